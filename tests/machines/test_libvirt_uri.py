@@ -83,11 +83,18 @@ def test_commands_know_them_by_their_own_names(vm: Driver) -> None:
     labctl("logs", "target", "--lab", NAME)
 
 
-def test_another_libvirt_is_refused_and_the_same_is_not(vm: Driver, host: HostLibvirt) -> None:
-    asked = vm("up", "--libvirt-uri", "qemu:///system", check=False)
-    refused(asked, USAGE, "are in the libvirt at", fix="labctl down --lab t-uri")
-    done = vm("up", "--libvirt-uri", host.uri, timeout=UP_SECONDS)
-    assert "nothing to do" in done.stdout
+@pytest.mark.parametrize(
+    ("option", "other"),
+    [("--mode", "container"), ("--storage", "userspace"), ("--libvirt-uri", "qemu:///system")],
+)
+def test_what_only_a_new_lab_can_have_is_refused(vm, host, option, other):
+    has = {"--mode": "vm", "--storage": "lio", "--libvirt-uri": host.uri}[option]
+    refused(vm("up", option, other, check=False), USAGE, f"{option} {has}", fix="labctl down --lab t-uri")
+
+
+def test_the_same_libvirt_changes_nothing(vm, host):
+    done = vm("up", "--json", "--libvirt-uri", host.uri, timeout=UP_SECONDS)
+    assert json.loads(done.stdout)["changed"] is False
 
 
 def test_a_fenced_node_comes_back(vm: Driver) -> None:

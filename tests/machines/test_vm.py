@@ -18,7 +18,7 @@ import pytest
 
 from labctl.engine.base import File, State
 from labctl.engine.pace import EMULATED
-from labctl.errors import BAD_FILE, HOST_LACKS, USAGE
+from labctl.errors import BAD_FILE, HOST_LACKS
 from labctl.host.tsc import counter_khz
 from labctl.run import Result
 from labctl.wait import wait_until
@@ -176,12 +176,6 @@ def test_commands_files_and_the_console(vm: Driver, tmp_path: Any) -> None:
     names = labctl("virsh", "--lab", NAME, "--", "list", "--name").stdout.split()
     assert sorted(names) == [*NODES, "target"]
     assert "login:" in vm.engine.console("node1")
-
-
-def test_what_containers_have_and_machines_lack_is_told(vm: Driver) -> None:
-    asked = vm("up", "--mode", "container", "--storage", "lio", check=False)
-    refused(asked, USAGE, "made in mode vm", fix="labctl down")
-    refused(vm("up", "--storage", "userspace", check=False), USAGE, "storage driver")
 
 
 STRANGERS = r"""

@@ -15,10 +15,10 @@ import pytest
 
 from labctl.course.exercise import Exercise
 from tests.rig.contract import COURSE, IN_MACHINES, IN_SCENARIOS, Starts, hold
-from tests.rig.driver import FAMILY, Driver
+from tests.rig.driver import Driver
 
 NAME = "t-machines"
-UP_SECONDS = PATIENCE = 1800.0
+PATIENCE = 1800.0
 DIFFERENT = [COURSE.find(each) for each in ("day1/snapshot", "day1/network")]
 EVERY = os.environ.get("LABCTL_TEST_MACHINES") == "all"
 ANYWHERE = [each for each in COURSE.exercises if each not in IN_SCENARIOS]
@@ -29,17 +29,18 @@ EXERCISES = ANYWHERE if EVERY else [*DIFFERENT, *IN_MACHINES]
 def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver(NAME)
     made.log = tmp_path_factory.mktemp(NAME)
-    made("up", "--mode", "vm", "--storage", "lio", "--family", FAMILY, timeout=UP_SECONDS)
+    made.patience = PATIENCE
+    made.up("--mode", "vm", "--storage", "lio")
     yield made
     made.down()
 
 
 @pytest.fixture(scope="module")
 def starts() -> Starts:
-    return Starts(PATIENCE)
+    return Starts()
 
 
 @pytest.mark.timeout(7200)
 @pytest.mark.parametrize("exercise", EXERCISES, ids=lambda each: each.id)
 def test_the_contract(lab: Driver, starts: Starts, exercise: Exercise) -> None:
-    hold(lab, exercise, starts, patience=PATIENCE)
+    hold(lab, exercise, starts)

@@ -48,8 +48,7 @@ Prints = dict[str, dict[str, Any]]
 class Starts:
     """What the nodes are at each start that exercises go out from, looked at once: one lab is as another."""
 
-    def __init__(self, patience: float = LONG) -> None:
-        self._patience = patience
+    def __init__(self) -> None:
         self._known: dict[str, Prints] = {}
         self._looking = Lock()
 
@@ -60,8 +59,8 @@ class Starts:
     def of(self, lab: Driver, exercise: Exercise, *options: str) -> Prints:
         with self._looking:
             if exercise.start not in self._known:
-                lab("exercise", exercise.word, *options, timeout=self._patience)
-                lab("finish", *options, timeout=self._patience)  # nothing was done yet
+                lab("exercise", exercise.word, *options, timeout=patience(lab))
+                lab("finish", *options, timeout=patience(lab))  # nothing was done yet
                 self._known[exercise.start] = settled_print(place(lab))
             return self._known[exercise.start]
 
@@ -100,6 +99,11 @@ class Contracts:
             self._free.put(lab)
 
 
+def patience(lab: Driver) -> float:
+    """Seconds that one command of the course may take in this lab."""
+    return max(LONG, lab.patience)
+
+
 def place(lab: Driver) -> Place:
     return place_of(known_lab(lab.places), lab.places)
 
@@ -122,10 +126,10 @@ def settled_print(here: Place) -> Prints:
     return last
 
 
-def graded(lab: Driver, *words: str, course: Path | None = None, patience: float = LONG) -> dict[str, Any]:
+def graded(lab: Driver, *words: str, course: Path | None = None) -> dict[str, Any]:
     """check --json; its exit code must say the same as the document."""
     options = ["--course", str(course)] if course else []
-    result = lab("check", "--json", *options, *words, check=False, timeout=patience)
+    result = lab("check", "--json", *options, *words, check=False, timeout=patience(lab))
     assert "Traceback" not in result.stderr, result.stderr
     document: dict[str, Any] = json.loads(result.stdout)
     assert result.rc == (FAILED if document["failed"] else 0), result.describe()
@@ -141,48 +145,46 @@ def wrong(document: dict[str, Any]) -> dict[str, list[str]]:
     return found
 
 
-def hold(
-    lab: Driver, exercise: Exercise, starts: Starts, course: Path | None = None, patience: float = LONG
-) -> None:
+def hold(lab: Driver, exercise: Exercise, starts: Starts, course: Path | None = None) -> None:
     """The whole contract of one exercise."""
     options = ["--course", str(course)] if course else []
     before = starts.of(lab, exercise, *options)
-    judged(lab, exercise, course, patience)
-    lab("finish", *options, timeout=patience)
+    judged(lab, exercise, course)
+    lab("finish", *options, timeout=patience(lab))
     left = differences(before, settled_print(place(lab)))
     assert left == [], left
 
 
-def judged(lab: Driver, exercise: Exercise, course: Path | None = None, patience: float = LONG) -> None:
+def judged(lab: Driver, exercise: Exercise, course: Path | None = None) -> None:
     """The part of it that is about verdicts; the exercise stays under way."""
     options = ["--course", str(course)] if course else []
     proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
-    lab("exercise", exercise.word, *options, timeout=patience)
-    assert set(wrong(graded(lab, course=course, patience=patience))) == set(exercise.at_start)
-    lab("solve", *options, timeout=patience)
-    assert not wrong(graded(lab, "--quick", course=course, patience=patience))
-    lab("solve", *options, timeout=patience)
-    document = graded(lab, course=course, patience=patience)
+    lab("exercise", exercise.word, *options, timeout=patience(lab))
+    assert set(wrong(graded(lab, course=course))) == set(exercise.at_start)
+    lab("solve", *options, timeout=patience(lab))
+    assert not wrong(graded(lab, "--quick", course=course))
+    lab("solve", *options, timeout=patience(lab))
+    document = graded(lab, course=course)
     assert document["done"], wrong(document)
     assert document["skipped"] == 0
     # Those that go on from the solution come before the near misses, which spoil it.
     for way in exercise.also_right:
         if way.after == "solution":
-            also_right(lab, exercise, way, course, patience)
+            also_right(lab, exercise, way, course)
     for miss in exercise.near_miss:
         if miss.after == "start":
-            lab("exercise", exercise.word, "--reset", *options, timeout=patience)
+            lab("exercise", exercise.word, "--reset", *options, timeout=patience(lab))
         run_steps(place(lab), exercise, miss.steps)
         quick = [] if miss.fails in proofs else ["--quick"]
-        found = wrong(graded(lab, *quick, course=course, patience=patience))
+        found = wrong(graded(lab, *quick, course=course))
         assert any(miss.says in message for message in found.get(miss.fails, ())), (miss.why.en, found)
     for way in exercise.also_right:
         if way.after == "start":
-            lab("exercise", exercise.word, "--reset", *options, timeout=patience)
-            also_right(lab, exercise, way, course, patience)
+            lab("exercise", exercise.word, "--reset", *options, timeout=patience(lab))
+            also_right(lab, exercise, way, course)
 
 
-def also_right(lab: Driver, exercise: Exercise, way: AlsoRight, course: Path | None, patience: float) -> None:
+def also_right(lab: Driver, exercise: Exercise, way: AlsoRight, course: Path | None) -> None:
     run_steps(place(lab), exercise, way.steps)
-    document = graded(lab, *([] if way.proofs else ["--quick"]), course=course, patience=patience)
+    document = graded(lab, *([] if way.proofs else ["--quick"]), course=course)
     assert not wrong(document), (way.why.en, wrong(document))

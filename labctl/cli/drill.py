@@ -179,7 +179,7 @@ def _drill(
         if seed is not None:
             console.note(Text("seed {seed}", seed=seed))
         members = Members(engine, known.lab)
-        sound.require(members, places, known, shown.say)
+        sound.claim(members, places, known, shown.say)
         one = drill.Drill(members, places, bubble, shown.say, resource or "", words)
         end = one.run(steps or (lambda _: [Step(1, name, at_service=True)]))
     results = verdict(end)

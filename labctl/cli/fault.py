@@ -98,8 +98,10 @@ def inject(
         seconds=seconds(lasting) if lasting else None,
     )
     places, _ = require_running(lab)
-    require_no_drill(places)
-    begun = faults.inject(place_of(places), wanted)
+    place = place_of(places)
+    with faults.turn(places, place.engine.pace):
+        require_no_drill(places)
+        begun = faults.inject(place, wanted)
     if as_json:
         console.document({"lab": lab, "fault": document(begun)})
     else:

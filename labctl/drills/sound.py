@@ -16,8 +16,18 @@ from labctl.text import Joined, Say, Text
 MAY_BE_WRONG = frozenset({"fencing.enabled"})
 
 
-def require(members: Members, places: LabPlaces, known: ResolvedLab, say: Say) -> None:
-    """Clear what a killed drill has left, then look. Raises ActionFailed for a lab that is not whole."""
+def claim(members: Members, places: LabPlaces, known: ResolvedLab, say: Say) -> None:
+    """Take a lab for a drill. Raises ActionFailed for one that is not whole.
+
+    `labctl fault inject` waits while the lab is examined, and refuses once the drill's record is there.
+    """
+    with faults.turn(places, members.engine.pace):
+        _require_whole(members, places, known, say)
+        leftovers.Record().save(places)
+
+
+def _require_whole(members: Members, places: LabPlaces, known: ResolvedLab, say: Say) -> None:
+    """Clear what a killed drill has left, then look."""
     flag = lab_flag(places.lab)
     if known.until is Until.NODES:
         raise ActionFailed(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
@@ -34,8 +35,13 @@ OPTIONS = {  # of `labctl fault inject`, for the fields of Fault
 }
 
 
+def turn(places: LabPlaces, pace: float) -> AbstractContextManager[object]:
+    """No other `labctl fault inject` changes the lab while the block runs. Raises TimedOut."""
+    return files.locked(places.conf, Text("the other `labctl fault`"), timeout=LOCK_SECONDS * pace)
+
+
 def inject(place: Place, fault: Fault) -> Active:
-    """Set a fault up; it has its effect when this returns.
+    """Set a fault up; it has its effect when this returns. The caller must have the turn(), or be a drill.
 
     Raises UsageError, HostLacks or ActionFailed before anything is changed, ActionFailed when it could not
     be set up: then it is undone.
@@ -47,11 +53,8 @@ def inject(place: Place, fault: Fault) -> Active:
     except UsageError as error:
         error.fix = error.fix or place.command(f"inject {kind.example}")
         raise
-    places, pace = place.places, place.engine.pace
-    with files.locked(places.conf, Text("the other `labctl fault`"), timeout=LOCK_SECONDS * pace):
-        _require_free(place, kind, fault)
-        answer = _asked(places, {"do": "inject", "fault": asdict(fault), "plan": plan}, pace)
-    return answer[0]
+    _require_free(place, kind, fault)
+    return _asked(place.places, {"do": "inject", "fault": asdict(fault), "plan": plan}, place.engine.pace)[0]
 
 
 def heal(places: LabPlaces, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[Active, ...]:

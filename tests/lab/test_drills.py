@@ -48,11 +48,11 @@ def drill(lab: Driver, *words: str, code: int = OK) -> dict[str, Any]:
     return document
 
 
-def begin(lab: Driver, *words: str) -> Begun:
-    """A drill that is under way: its fault has begun when this returns."""
+def begin(lab: Driver, *words: str, until: str = "] 1 ") -> Begun:
+    """A drill that is under way, and has said these words: by default, that its fault begins."""
     argv = [*LABCTL, "drill", *words, "--lab", lab.name]
     one = Begun(argv, lab.log / f"{lab.name}.log", None)
-    one.await_words("] 1 ", timeout=LONG)
+    one.await_words(until, timeout=LONG)
     return one
 
 
@@ -191,6 +191,14 @@ def test_one_drill_at_a_time(pair: Driver) -> None:
     one = begin(pair, "failover")
     refused(labctl("drill", "failover", "--lab", pair.name, check=False), BUSY, "labctl drill failover")
     assert one.end(LONG) == OK
+
+
+def test_no_fault_slips_in_while_a_drill_examines_the_lab(pair):
+    one = begin(pair, "failover", until="whole")
+    asked = labctl("fault", "inject", "bmc-gone", "node2", "--for", "1s", "--lab", pair.name, check=False)
+    one.signal(signal.SIGINT)
+    assert one.end(LONG) == INTERRUPTED
+    refused(asked, BUSY, "labctl drill failover")
 
 
 def test_a_broken_lab_is_refused(pair: Driver) -> None:

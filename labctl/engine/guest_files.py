@@ -21,7 +21,7 @@ PROFILES = "/etc/NetworkManager/system-connections"
 PCSD_TIMER = """\
 [Unit]
 Description=pcsd, when the cluster has had time to start
-# systemctl disable takes this link away (see pace_files).
+# systemctl disable takes this link away (see cluster_pace_files).
 ConditionPathExists={wants}/pcsd.service
 [Timer]
 OnBootSec={late}s
@@ -129,11 +129,20 @@ def pace_files(pace: float) -> list[File]:
     # its program for not installed, and the service leaves the node.
     manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
     logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={limit}\n"  # sshd_config(5)
-    late, patience = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-patience.service"
-    pacemaker = PACEMAKER_PATIENCE.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
     return [
         File("/etc/systemd/system.conf.d/vm-pace.conf", manager.encode()),
         File("/etc/ssh/sshd_config.d/vm-pace.conf", logins.encode()),
+    ]
+
+
+def cluster_pace_files(pace: float) -> list[File]:
+    """The same for Pacemaker, pcs and pcsd. Only for nodes: the timer would start pcsd in an appliance."""
+    if pace <= EMULATED:
+        return []
+    limit = f"{SYSTEMD_SECONDS * pace:.0f}"
+    late, patience = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-patience.service"
+    pacemaker = PACEMAKER_PATIENCE.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
+    return [
         # A link to nothing takes the dependency away (systemd.unit(5)).
         *(
             File(f"{WANTS}/{unit}", b"", link_to="/dev/null")

@@ -18,7 +18,13 @@ from labctl.engine import agent, domain, pending
 from labctl.engine.archive import pack
 from labctl.engine.base import Appliance, File, Machine, State
 from labctl.engine.domain import Hardware
-from labctl.engine.guest_files import appliance_files, identity_files, network_files, pace_files
+from labctl.engine.guest_files import (
+    appliance_files,
+    cluster_pace_files,
+    identity_files,
+    network_files,
+    pace_files,
+)
 from labctl.engine.handle import Handle
 from labctl.engine.libvirt_link import Link
 from labctl.engine.site import Site, undefine
@@ -92,7 +98,8 @@ class LibvirtEngine(Link):
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         machine = domain.of_node(lab, node, image, self._folder(node.name))
-        self._create(machine, [*identity_files(), *network_files(lab, node), *pace_files(self.pace), *files])
+        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace)]
+        self._create(machine, [*identity_files(), *network_files(lab, node), *paced, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         machine = domain.of_appliance(appliance, image, self._folder(appliance.name))

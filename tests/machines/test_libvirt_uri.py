@@ -76,6 +76,11 @@ def test_validate_passes(vm: Driver) -> None:
     assert [check["id"] for check in document["checks"] if check["status"] == "failed"] == []
 
 
+def test_nothing_starts_pcsd_in_the_target(vm):
+    units = vm.engine.node("target").run(["systemctl", "list-units", "--no-legend", "*pcsd*"], timeout=60)
+    assert units.stdout == ""
+
+
 def test_commands_know_them_by_their_own_names(vm: Driver) -> None:
     assert vm.on("node1", "hostname").stdout.strip() == FQDN[0]
     assert "labctl-t-uri-node1" in labctl("virsh", "--lab", NAME, "--", "dominfo", "node1").stdout

@@ -109,7 +109,7 @@ def test_only_the_way_outside_has_a_gateway() -> None:
 
 
 def test_an_emulated_machines_units_name_what_is_there() -> None:
-    files = {file.path: file.content.decode() for file in guest_files.pace_files(10)}
+    files = {file.path: file.content.decode() for file in guest_files.cluster_pace_files(10)}
     timer = files["/etc/systemd/system/labctl-pcsd.timer"]
     condition = re.search("^ConditionPathExists=(.*)$", timer, re.MULTILINE)
     assert condition
@@ -117,7 +117,7 @@ def test_an_emulated_machines_units_name_what_is_there() -> None:
     started = re.search("^ExecStartPost=-(\\S+) \\$MAINPID 300$", files[PACEMAKER], re.MULTILINE)
     assert started
     assert (sources() / "images/vm/root" / started[1].lstrip("/")).is_file()
-    assert guest_files.pace_files(1) == []
+    assert guest_files.pace_files(1) == guest_files.cluster_pace_files(1) == []
 
 
 def test_an_appliances_program_is_quoted_for_systemd_and_waits_for_its_address() -> None:

@@ -12,7 +12,7 @@ from labctl.course.ask import ask
 from labctl.course.exercise import Exercise
 from labctl.course.judge import Scene, judge, with_lab
 from labctl.course.kinds import Asked, Check, ClusterCheck, Proof
-from labctl.course.look import observe
+from labctl.course.look import observe, pause
 from labctl.course.place import Place
 from labctl.course.prove import prove
 from labctl.course.rest import recovered, too_slow, unsettled
@@ -137,6 +137,6 @@ def _settled(
             "the lab to come to rest",
             at_rest,
             timeout=min(SETTLE_SECONDS * place.engine.pace, SETTLE_AT_MOST),
-            every=0.3,
+            every=pause(place, 0.3),
         )
     return scene, results

@@ -13,7 +13,7 @@ from labctl.course.ask import cut_off
 from labctl.course.exercise import Exercise
 from labctl.course.judge import Scene, result, within
 from labctl.course.kinds import Check, Proof
-from labctl.course.look import gathered
+from labctl.course.look import gathered, pause
 from labctl.course.place import Place
 from labctl.course.tour import tour
 from labctl.errors import LabError
@@ -147,7 +147,7 @@ def reboot(place: Place, node: str) -> None:
         Text("{node} to come back", node=node),
         back,
         timeout=BOOT_SECONDS * place.engine.pace,
-        every=0.5,
+        every=pause(place, 0.5),
         fix="labctl up",
     )
     booted(place, node)

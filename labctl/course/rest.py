@@ -12,7 +12,7 @@ from labctl.cluster.state import LATE
 from labctl.course.exercise import Exercise
 from labctl.course.judge import Scene
 from labctl.course.kinds import Check, CommandCheck, TimeSourceCheck, UnitCheck
-from labctl.course.look import observe
+from labctl.course.look import observe, pause
 from labctl.course.place import Place
 from labctl.errors import TimedOut
 from labctl.probe.facts import TIMED_OUT, NodeFacts
@@ -46,7 +46,7 @@ def recovered(place: Place, exercise: Exercise, before: Scene, say: Say) -> None
 
     seconds = min(RECOVERY_SECONDS * place.engine.pace, RECOVERY_AT_MOST)
     with contextlib.suppress(TimedOut):  # then the next proof says what is wrong
-        wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=1)
+        wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=pause(place, 1))
 
 
 def away(before: Scene, scene: Scene) -> list[str]:

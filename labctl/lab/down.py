@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 from pathlib import Path
 
 from labctl.bubble import loops
@@ -83,10 +84,26 @@ def _forget_libvirt(labs: Path) -> None:
     made = made_for_libvirt(labs)
     if not made.exists() or bubble.running(labs):
         return
-    for name in made.read_text().splitlines():
+    names = made.read_text().splitlines()
+    if not _mount_points().isdisjoint(names):  # by a lab of another state folder; a later `down` tries again
+        return
+    for name in names:
         with contextlib.suppress(OSError):
             Path(name).rmdir()
     made.unlink()
+
+
+def _mount_points() -> set[str]:
+    """Those of all processes: field 5 of proc_pid_mountinfo(5).
+
+    Removing a folder unmounts what other namespaces have mounted on it (mount_namespaces(7)).
+    """
+    found: set[str] = set()
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # the process has ended
+            lines = (process / "mountinfo").read_bytes().splitlines()
+            found.update(os.fsdecode(line.split()[4]) for line in lines)
+    return found
 
 
 def _remove_images() -> None:

@@ -10,9 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.bubble.settings import made_for_libvirt
+from labctl.host.namespaces import unshare
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver
+from tests.rig.driver import PATIENCE, Begun, Driver, labctl
 from tests.rig.host_snapshot import (
     MARK,
     alive,
@@ -112,3 +114,21 @@ def sessions() -> dict[int, int]:
         with contextlib.suppress(OSError):
             found[int(path.parent.name)] = int(path.read_text().rpartition(")")[2].split()[3])
     return found
+
+
+def test_a_folder_stays_while_a_lab_of_another_state_folder_has_mounted_on_it(tmp_path_factory):
+    state = tmp_path_factory.mktemp("s")
+    folder, made = state / "libvirt", made_for_libvirt(state / "labs")
+    folder.mkdir()
+    made.parent.mkdir()
+    made.write_text(f"{folder}\n")
+    holds = 'mount -t tmpfs other "$0" && echo mounted && exec sleep 600'
+    other = Begun([*unshare("--mount"), "sh", "-c", holds, str(folder)], state / "log", None)
+    try:
+        other.await_words("mounted")
+        labctl("down", "--lab", NAME, env={"LABCTL_STATE": str(state)})
+        assert str(folder) in Path(f"/proc/{other.pid}/mountinfo").read_text()
+    finally:
+        other.kill()
+    labctl("down", "--lab", NAME, env={"LABCTL_STATE": str(state)})
+    assert not folder.exists()

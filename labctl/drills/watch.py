@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -28,6 +29,7 @@ class Watch:
         self._members = members
         self._names = {node.hostname: node.name for node in members.lab.nodes}
         self._seen = {name: Witness(name) for name in members.names}
+        self._layers = {name: members.engine.writable_layer(name) for name in members.names}
         self._asked: dict[str, Future[Witness]] = {}
         self._pool = ThreadPoolExecutor(len(members.names))
 
@@ -67,7 +69,14 @@ class Watch:
         return tuple(self._seen.values())
 
     def _read(self, node: str) -> Witness:
+        """From the host where possible: for each command podman keeps a process for five minutes.
+
+        That is exit_command_delay of containers.conf(5); a drill would have thousands.
+        """
         now = time.time()
+        if layer := self._layers[node]:
+            with contextlib.suppress(OSError):  # the record may be on a volume
+                return self._parsed(node, (layer / SEEN.lstrip("/")).read_text(), now)
         return self._parsed(node, self._members.on(node, "cat", SEEN, timeout=READ_SECONDS).stdout, now)
 
     def _read_disk(self, node: str) -> Witness:

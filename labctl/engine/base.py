@@ -11,6 +11,7 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
+from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from labctl.run import Result
@@ -176,6 +177,10 @@ class Engine(Protocol):
 
     def node(self, name: str) -> Node:
         """The handle to act inside a node."""
+        ...
+
+    def writable_layer(self, name: str) -> Path | None:
+        """The host's folder with the files that a container has written, to read only; else None."""
         ...
 
     def console(self, name: str) -> str:

@@ -268,6 +268,9 @@ class LibvirtEngine(Link):
             raise ActionFailed(Text("{path} on {node} is not a file.", path=path, node=name))
         return out
 
+    def writable_layer(self, name: str) -> Path | None:  # noqa: ARG002 (a disk is no folder)
+        return None
+
     def console(self, name: str) -> str:
         return "\n".join(self._site.console(name).splitlines()[-CONSOLE_LINES:])
 

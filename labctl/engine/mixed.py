@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.engine.base import Appliance, Engine, File, Machine, Node
@@ -65,6 +66,9 @@ class MixedEngine:
 
     def node(self, name: str) -> Node:
         return self._of(name).node(name)
+
+    def writable_layer(self, name: str) -> Path | None:
+        return self._of(name).writable_layer(name)
 
     def console(self, name: str) -> str:
         return self._of(name).console(name)

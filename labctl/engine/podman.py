@@ -254,6 +254,12 @@ class PodmanEngine:
         code = self._api.call("GET", f"/exec/{made}/json").json()["ExitCode"]
         return int(code), (out or b"").decode(errors="replace"), (err or b"").decode(errors="replace")
 
+    def writable_layer(self, name: str) -> Path | None:
+        """GraphDriver of podman-container-inspect(1); only the overlay driver has an UpperDir."""
+        driver = self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]
+        upper = (driver["Data"] or {}).get("UpperDir")
+        return Path(upper) if upper else None
+
     def console(self, name: str) -> str:
         from podman.api.output_utils import demux_output
 

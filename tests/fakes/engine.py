@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Appliance, File, Machine, State
@@ -119,6 +120,9 @@ class FakeEngine:
 
     def node(self, name: str) -> FakeNode:
         return FakeNode(self, name)
+
+    def writable_layer(self, name: str) -> Path | None:
+        return None
 
     def console(self, name: str) -> str:
         self._call("console", name)

@@ -66,6 +66,13 @@ def test_the_console_shows_what_a_broken_init_said(bench: Bench) -> None:
     wait_until("node1 to be off", lambda: bench.state() is State.OFF, timeout=PATIENCE)
 
 
+@ONLY_PODMAN
+def test_the_host_reads_what_a_container_has_written(bench):
+    bench.on()
+    bench.engine.node("node1").run(["sh", "-c", "echo written >/root/note"], timeout=10)
+    assert (bench.engine.writable_layer("node1") / "root/note").read_text() == "written\n"
+
+
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
     (tmp_path / "seen").write_text("from the host")

@@ -53,7 +53,7 @@ def grade(
             results.append(skipped(check.id, None, Text("Left out for now: it would change the lab.")))
         else:
             if disturbed:
-                recovered(place, exercise, scene, say)
+                recovered(place, exercise, scene, check, say)
             disturbed = True
             results.append(
                 prove(place, exercise, check, lambda wanted: _settled(place, exercise, wanted, say)[1], say)

@@ -11,7 +11,7 @@ from labctl.cluster.pcs import asks_pcsd
 from labctl.cluster.state import LATE
 from labctl.course.exercise import Exercise
 from labctl.course.judge import Scene
-from labctl.course.kinds import Check, CommandCheck, TimeSourceCheck, UnitCheck
+from labctl.course.kinds import Check, CommandCheck, Proof, TimeSourceCheck, UnitCheck
 from labctl.course.look import observe, pause
 from labctl.course.place import Place
 from labctl.errors import TimedOut
@@ -27,18 +27,16 @@ RETURN_SECONDS = 90.0  # the power supply waits for the others, 75 at most; then
 RECOVERY_SECONDS, RECOVERY_AT_MOST = 180.0, 600.0
 
 
-def recovered(place: Place, exercise: Exercise, before: Scene, say: Say) -> None:
+def recovered(place: Place, exercise: Exercise, before: Scene, proof: Proof, say: Say) -> None:
     """Wait, for a time, until the lab has got over a proof: the next one would meet nodes that are away.
 
-    before: the lab as it was before the first proof.
+    before: the lab as it was before the first proof.  proof: the next one.
     """
     said = ""
 
     def at_rest() -> bool:
         nonlocal said
-        scene = observe(place, exercise)
-        missing = ", ".join(away(before, scene))
-        reason = Text("{node} is not back yet", node=missing) if missing else unsettled(scene, ())
+        reason = not_ready(before, observe(place, exercise), proof)
         if reason and reason != said:
             say(Text("waiting: {reason}", reason=reason))
             said = reason
@@ -47,6 +45,27 @@ def recovered(place: Place, exercise: Exercise, before: Scene, say: Say) -> None
     seconds = min(RECOVERY_SECONDS * place.engine.pace, RECOVERY_AT_MOST)
     with contextlib.suppress(TimedOut):  # then the next proof says what is wrong
         wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=pause(place, 1))
+
+
+def not_ready(before: Scene, scene: Scene, proof: Proof) -> str:
+    """Why a proof cannot begin yet, in words; "" when it can.
+
+    A node that was fenced from its disk leaves the cluster until it is rebooted: the proof that reboots it
+    does not wait for it.
+    """
+    out = [name for name in proof.on or () if proof.reboot and _stays_out(scene, name)]
+    if missing := [name for name in away(before, scene) if name not in out]:
+        return Text("{node} is not back yet", node=", ".join(missing))
+    return unsettled(scene, (), out=out)
+
+
+def _stays_out(scene: Scene, name: str) -> bool:
+    """Whether a node is up, with a Pacemaker that has ended and that systemd is not about to start."""
+    fact = scene.facts.get(name)
+    if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
+        return False
+    daemon = fact.unit("pacemaker")
+    return daemon is not None and daemon.active in ("inactive", "failed")
 
 
 def away(before: Scene, scene: Scene) -> list[str]:
@@ -120,8 +139,8 @@ def coming_back(scene: Scene) -> list[str]:
     ]
 
 
-def unsettled(scene: Scene, wrong: Sequence[Check]) -> str:
-    """What in the lab is still changing, in words; "" when it is at rest."""
+def unsettled(scene: Scene, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
+    """What in the lab is still changing, in words; "" when it is at rest. out: nodes that will not join."""
     if fenced := coming_back(scene):
         return Text("{node} was fenced a moment ago and is booting", node=", ".join(fenced))
     known = {name: fact for name, fact in scene.facts.items() if isinstance(fact, NodeFacts)}
@@ -136,7 +155,7 @@ def unsettled(scene: Scene, wrong: Sequence[Check]) -> str:
             node.pending for node in view.nodes
         ):
             return Text("the cluster is still busy")
-    if any(_joining(scene, fact) for fact in known.values()):
+    if any(_joining(scene, fact) for name, fact in known.items() if name not in out):
         return Text("the cluster is still busy")
     servers = [check.server for check in wrong if isinstance(check, TimeSourceCheck)]
     addresses = {str(scene.lab.node(name).address(scene.lab.cluster.links[0])) for name in servers}

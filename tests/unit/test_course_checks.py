@@ -17,7 +17,7 @@ from labctl.course.fingerprint import fingerprint
 from labctl.course.judge import MOST_TOLD, Scene, for_lab, judge, with_lab
 from labctl.course.kinds import Check
 from labctl.course.place import Place
-from labctl.course.rest import away, unsettled
+from labctl.course.rest import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
@@ -376,6 +376,26 @@ def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> N
     assert away(scene(), scene(silent)) == ["node2"]
     assert away(scene(), scene(fenced)) == ["node3"]
     assert away(scene(silent), scene()) == []
+
+
+def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
+    def without_node3(*jobs):
+        def edit(own):
+            if own.hostname.startswith("node3"):
+                units = {**own.units, "pacemaker": Unit("pacemaker", "inactive", "enabled", 0.0)}
+                return replace(own, cluster=None, units=units, uptime=50.0, jobs=jobs)
+            nodes = tuple(replace(one, online=not one.name.startswith("node3")) for one in own.cluster.nodes)
+            return replace(own, cluster=replace(own.cluster, nodes=nodes))
+
+        return scene(edited(edit))
+
+    def proof(on, **does):
+        return check("again", on=on, checks=["other"], **does)
+
+    assert not not_ready(scene(), without_node3(), proof("node3", reboot=True))
+    assert not_ready(scene(), without_node3("pacemaker.service"), proof("node3", reboot=True))
+    assert not_ready(scene(), without_node3(), proof("node2", reboot=True))
+    assert not_ready(scene(), without_node3(), proof("node3", run="true"))
 
 
 def test_a_source_that_is_there_is_waited_for_and_one_that_is_not_is_not() -> None:

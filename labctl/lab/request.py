@@ -31,6 +31,7 @@ class Request:
     pcsd: wait until pcsd answers, too; it starts last, and the cluster does without it.
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
     check: judge the lab as `validate` does.  repair: put right what that finds wrong.
+    replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
     """
 
     lab: str
@@ -45,6 +46,7 @@ class Request:
     check: bool = False
     repair: bool = True
     patience: float = 0.0
+    replaces: bool = False
 
 
 def asked_for(

@@ -84,7 +84,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         pcsd=request.pcsd,
         fencing=request.fencing,
     )
-    if before and before.machines:
+    if before and before.machines and not request.replaces:
         running = bubble.find(places) is not None
         machines.require_memory(lab, before.machines, context.engine, site, runs=running)
     changes = known.changes if before else None

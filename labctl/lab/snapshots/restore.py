@@ -12,6 +12,7 @@ from contextlib import closing
 from dataclasses import dataclass
 
 from labctl.bubble import freeze
+from labctl.bubble import start as bubble
 from labctl.cluster import state
 from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
@@ -88,10 +89,13 @@ def restore(
             put = _copied(places, chosen, progress, give_way=give_way)
             progress.say(Text("ending the lab and putting the snapshot in its place"))
             freeze.thaw_if_left(places)
+            ran = bubble.find(places) is not None
             put(places, chosen.names, name)
             resolved.save(places, known)
         woken = snapshot.folder(places, name) / memory.MEMORY if chosen.memory else None
-        request = Request(places.lab, options=None, until=known.until, pcsd=pcsd, fencing=fencing)
+        request = Request(
+            places.lab, options=None, until=known.until, pcsd=pcsd, fencing=fencing, replaces=ran
+        )
         bring_up_held(request, progress, memory_in=woken)
         quorate = chosen.quorate  # beyond "nodes", `up` has waited for it
         if quorate and known.until == Until.NODES:

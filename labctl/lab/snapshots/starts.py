@@ -9,6 +9,7 @@ from __future__ import annotations
 from contextlib import closing
 
 from labctl.bubble import freeze
+from labctl.bubble import start as bubble
 from labctl.engine.pace import EMULATED
 from labctl.errors import BadFile, LabError, UsageError
 from labctl.lab import lock, machines, pcsd, resolved, waits
@@ -99,10 +100,11 @@ def _make(places: LabPlaces, until: Until, progress: Progress) -> None:
     freeze.thaw_if_left(places)
     snapshot.clear_leftovers(places)
     swap.finish_interrupted(places)
+    ran = bubble.find(places) is not None
     swap.clear(places, [places.secrets.name, *swap.SAYS_WHAT_IT_IS])
     with copying.full_disk_is(
         Text("There was no room left to make lab {lab} from scratch.", lab=places.lab),
         Text("Its snapshots and the record of your progress are still there."),
         Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=places.lab),
     ):
-        bring_up_held(Request(places.lab, options=None, until=until), progress)
+        bring_up_held(Request(places.lab, options=None, until=until, replaces=ran), progress)

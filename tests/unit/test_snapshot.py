@@ -457,6 +457,17 @@ def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
         restore.restore(places, "one", Progress(say=quiet), for_start=True)
 
 
+@pytest.mark.usefixtures("stored")
+@pytest.mark.parametrize("ran", [True, False])
+def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(places, monkeypatch, ran):
+    asked = []
+    take(places)
+    monkeypatch.setattr(restore, "bring_up_held", lambda request, *_, **__: asked.append(request))
+    monkeypatch.setattr(restore, "bubble", SimpleNamespace(find=lambda _: object() if ran else None))
+    restore.restore(places, "one", Progress(say=quiet))
+    assert [request.replaces for request in asked] == [ran]
+
+
 # -- made anew, because no snapshot of the start can be used ------------------------------------
 
 

@@ -83,6 +83,19 @@ def cluster_property(lab: Driver, name: str, value: str, *, after: str) -> Itera
 # -- a cluster that survives ----------------------------------------------------------------
 
 
+@contextlib.contextmanager
+def head_start(lab, node):
+    """This node wins a fence race: without a delay two nodes can switch each other off."""
+    device = ("crm_resource", "--resource", f"fence-{node}")
+    lab.on(node, *device, "--set-parameter", "pcmk_delay_base", "--parameter-value", "30s")
+    try:
+        lab.on(node, "crm_resource", "--wait")
+        yield
+    finally:
+        lab.up()
+        lab.on(node, *device, "--delete-parameter", "pcmk_delay_base")
+
+
 def test_a_failover_in_figures(pair: Driver) -> None:
     told = drill(pair, "failover")
     [fault] = told["faults"]
@@ -105,7 +118,7 @@ def test_the_same_seed_brings_the_same_faults(pair: Driver) -> None:
 
 
 def test_a_node_that_fencing_leaves_off_is_switched_on_and_named(pair: Driver) -> None:
-    with cluster_property(pair, "stonith-action", "off", after="reboot"):
+    with cluster_property(pair, "stonith-action", "off", after="reboot"), head_start(pair, "node1"):
         told = drill(pair, "split-brain")
     assert failed(told) == set()
     assert told["faults"][0]["switched_on"] == told["faults"][0]["fenced"] != []

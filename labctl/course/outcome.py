@@ -22,6 +22,7 @@ from labctl.course.scheduler import (
     forget,
     members,
     move,
+    never_failed,
     never_ran,
     resource_of,
     stop,
@@ -109,8 +110,12 @@ class _Question:
             yield from self._everywhere(check.moved, case, options)
 
     def _everywhere(self, moved: str, case: list[str], options: list[str]) -> Iterator[str]:
-        """The resource on each node in turn that may run it."""
+        """The resource on each node in turn that may run it.
+
+        A wrong constraint lets it start where it must fail; the ban that follows would hide the mistake.
+        """
         resource, ran = resource_of(self._cib, moved), False
+        never_failed(self._cib, resource)
         for name in self._scene.nodes:
             there = copy.deepcopy(self._cib)
             move(there, resource, self._hosts[name])

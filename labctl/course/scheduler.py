@@ -137,6 +137,14 @@ def never_ran(cib: ET.Element, resource: str) -> None:
             known.remove(one)
 
 
+def never_failed(cib: ET.Element, resource: str) -> None:
+    """As `pcs resource cleanup` would: drop the resource's fail counts, and its history where it failed."""
+    forget(cib, re.compile(f"({FAILURES.pattern}){re.escape(resource)}#"))
+    for known in cib.iterfind("status/node_state/lrm/lrm_resources"):
+        for one in known.findall(f"lrm_resource/lrm_rsc_op[@id='{resource}_last_failure_0']/.."):
+            known.remove(one)
+
+
 def move(cib: ET.Element, resource: str, node: str) -> None:
     """Bar the resource from all other nodes."""
     constraints = cib.find("configuration/constraints")

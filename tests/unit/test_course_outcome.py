@@ -117,6 +117,19 @@ def test_a_place_is_judged(
     assert said in "".join(found[:1])
 
 
+def test_a_failed_start_does_not_hide_the_node_where_a_constraint_is_wrong(engine):
+    def scheduler(words, stdin):
+        barred = "fail-count-web" in stdin or "web_last_failure_0" in stdin
+        return Result(words, 0, answer({"web": "node2" if barred else "node1", "vip": "node2"}), "")
+
+    failed = "<lrm_resource id='web'><lrm_rsc_op id='web_last_failure_0' operation='start'/></lrm_resource>"
+    cib = CIB.replace("</node_state>", f"<lrm><lrm_resources>{failed}</lrm_resources></lrm></node_state>")
+    engine.script(["cibadmin"], Result((), 0, cib, ""))
+    engine.script(["crm_simulate"], scheduler)
+    assert asked(engine, where={"web": "vip"}) == []
+    assert asked(engine, where={"web": "vip"}, moved="web")
+
+
 def test_scores_and_preferences_are_judged(engine: FakeEngine) -> None:
     scores = "".join(
         f"<node_weight id='web' node='{node}' score='{score}'/>"

@@ -292,6 +292,26 @@ def test_pacemakerd_is_held_until_all_its_daemons_listen(pacemakerd: Pacemakerd)
         assert not pacemakerd.still()
 
 
+@pytest.mark.parametrize("end", ["it listens", "the time ends"])
+def test_the_fencer_is_held_while_the_cib_manager_starts(pacemakerd, tmp_path, end):
+    fencer = Pacemakerd(tmp_path / "fencer")  # only its process
+    parent, child = pacemakerd.process.pid, fencer.process.pid
+    pacemakerd.write(f"{child}/stat", f"{child} (pacemaker-fence) S 1 1\n")
+    pacemakerd.write(f"{parent}/task/{parent}/children", f"901 {child} 903 904 905 906 ")
+    with fencer.process, pacemakerd.script() as script:
+        try:
+            wait_until("the fencer to be held", fencer.still, timeout=20)
+            if end == "it listens":
+                pacemakerd.listen("cib_rw")
+            else:
+                pacemakerd.write("uptime", "150.0 9.0\n")
+            wait_until("the fencer to continue", lambda: not fencer.still(), timeout=20)
+            assert pacemakerd.still() is (end == "it listens")
+        finally:
+            script.kill()
+            fencer.process.kill()
+
+
 @pytest.mark.parametrize("end", ["a daemon ends", "the time ends", "it is ended"])
 def test_pacemakerd_goes_on_when_it_is_needed(pacemakerd: Pacemakerd, end: str) -> None:
     with pacemakerd.script() as script:

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from labctl.course.exercise import Exercise
 from labctl.course.judge import Scene
 from labctl.course.place import Place
-from labctl.engine.pace import EMULATED
 from labctl.probe.facts import Facts
 from labctl.probe.gather import gather
 
@@ -15,12 +14,12 @@ PROBE_SECONDS = 15.0
 
 
 def pause(place: Place, seconds: float) -> float:
-    """Seconds between two looks of a wait.
+    """Seconds between two looks of a wait. seconds: at pace 1.
 
     A look keeps emulated machines busy for about a second times their pace. They get as long again for the
     work that is awaited.
     """
-    return place.engine.pace if place.engine.pace > EMULATED else seconds
+    return seconds + (place.engine.pace - 1)
 
 
 def observe(place: Place, exercise: Exercise, nodes: Iterable[str] | None = None) -> Scene:

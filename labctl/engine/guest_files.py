@@ -52,6 +52,9 @@ TimeoutStartSec={limit}
 CPUWeight=1000
 ExecStartPost=-/usr/lib/labctl/pacemaker-patience $MAINPID {seconds}
 """
+# Agents have Pacemaker's weight, and some wait for udev: dlm_controld ends when /dev/misc/dlm-control has not
+# come within 10 s (find_udev_device() in dlm_controld/action.c).
+UDEV_FIRST = "[Service]\nCPUWeight=4000\n"
 # The program binds the machine's address. $$ is systemd's way to write $.
 AWAIT_ADDRESS = (
     'n=0; until ip -4 -o address | grep -qF " {address}/"; do '
@@ -150,6 +153,7 @@ def cluster_pace_files(pace: float) -> list[File]:
         ),
         File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_LOOKS.encode()),
         File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker.encode()),
+        File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
         File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(late=late, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
         File(f"{UNITS}/{patience}", PCS_PATIENCE.format(seconds=round(PCS_SECONDS * pace)).encode()),

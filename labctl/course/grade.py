@@ -24,7 +24,7 @@ SETTLE_SECONDS, SETTLE_AT_MOST = 150.0, 600.0
 
 AT_ONCE = 6
 # How often a node is asked again if its tools do not answer in time.
-LOOKS = 4
+AGAIN = 3
 
 
 def grade(
@@ -114,18 +114,18 @@ def _settled(
     scene = Scene(place.lab, exercise.nodes, {}, place.units)
     results: list[CheckResult] = []
     said = ""
-    looks = 0
+    asked_again = 0
 
     def at_rest() -> bool:
-        nonlocal scene, results, said, looks
-        looks += 1
+        nonlocal scene, results, said, asked_again
         scene, results = _once(place, exercise, checks)
         wrong = {one.id for one in results if one.failed}
         reason = ""
         failing = [check for check in checks if check.id in wrong]
         if failing and not any(check.final for check in failing):
             reason = unsettled(scene, failing)
-            if not reason and looks < LOOKS and (slow := too_slow(scene)):
+            if not reason and asked_again < AGAIN and (slow := too_slow(scene)):
+                asked_again += 1
                 reason = Text("slow to answer: {node}", node=", ".join(slow))
         if reason and reason != said:
             say(Text("waiting: {reason}", reason=reason))

@@ -294,7 +294,22 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
     engine.script(["python3", "-I"], probe, node="node3")
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results)["name"] == ({"passed"} if recovers else {"passed", "failed"})
-    assert looks == (2 if recovers else grading.LOOKS)
+    assert looks == (2 if recovers else 1 + grading.AGAIN)
+
+
+def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):
+    right = recorded.document("healthy", "node3")
+
+    def wrong(**answers):
+        return right | {"hostname": "", "uptime": 1.0, "commands": right["commands"] | answers}
+
+    booting = wrong(jobs={"rc": 0, "out": "7 chrony.service start running", "err": ""})
+    late = wrong(cib={"rc": None, "out": "", "err": "no answer within 5 s"})
+    documents = iter([*[booting] * (1 + grading.AGAIN), late, right])
+    engine.script(
+        ["python3", "-I"], lambda words, _: Result(words, 0, json.dumps(next(documents)), ""), node="node3"
+    )
+    assert statuses(grading.grade(here, made(), proofs=False))["name"] == {"passed"}
 
 
 @pytest.mark.parametrize("final", [True, False])
@@ -314,7 +329,7 @@ def test_what_no_waiting_mends_is_told_at_once(here: Place, engine: FakeEngine, 
     spoilt = check("said", "command", run="say it", equals="no", on=["node1"], final=final)
     results = grading.grade(here, made(checks=[spoilt], at_start=["said"]))
     assert statuses(results) == {"said": {"failed"}}
-    assert looks == (1 if final else grading.LOOKS)
+    assert looks == (1 if final else 1 + grading.AGAIN)
 
 
 # -- steps ------------------------------------------------------------------------------------------

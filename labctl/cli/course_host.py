@@ -100,7 +100,7 @@ def variables(lab: Lab) -> dict[str, str]:
 
 
 def _machine_words(lab: Lab, pace: Pace) -> dict[str, str]:
-    operation, watchdog = pace.operation_seconds(60), pace.operation_seconds(5)
+    operation, watchdog = pace.operation_seconds(60), pace.watchdog_seconds
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
         "pace.operation": str(operation),

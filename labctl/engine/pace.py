@@ -32,6 +32,7 @@ STONITH_SECONDS = 60
 STONITH_PER_FACTOR = 15
 STONITH_MAX = 600
 OPERATION_MAX = 900
+WATCHDOG_SECONDS, WATCHDOG_MAX = 5, 40
 # Pacemaker's load-threshold is 80%, pacemaker-controld(7). With it a node of one processor is "high" from a
 # load average of 0.96 on, and while any node is, the whole cluster runs half as many actions at a time as it
 # has nodes (controld_throttle.c).
@@ -47,6 +48,14 @@ class Pace:
     def operation_seconds(self, base: float) -> int:
         """A cluster operation's time-out in seconds, in tens when longer than base, its value under KVM."""
         return _longer(base, base * self.factor, OPERATION_MAX)
+
+    @property
+    def watchdog_seconds(self) -> int:
+        """SBD's watchdog time-out: its default 5 at factor 1 (sbd(8)).
+
+        sbd runs at real-time priority, so a busy node hardly delays it; every fencing waits twice this long.
+        """
+        return _longer(WATCHDOG_SECONDS, WATCHDOG_SECONDS * self.factor, WATCHDOG_MAX)
 
     @property
     def stonith_seconds(self) -> int:

@@ -22,6 +22,7 @@ def test_a_good_laptop_keeps_every_default() -> None:
     assert quick == Pace(1.0)
     assert quick.token_ms is None
     assert quick.stonith_seconds == 60
+    assert quick.watchdog_seconds == 5
     assert quick.load_threshold == "80%"
     assert quick.operation_seconds(20) == 20
 
@@ -70,6 +71,7 @@ def test_nothing_grows_beyond_sense(factor: float, base: float) -> None:
     slow = Pace(factor)
     assert slow.operation_seconds(base) <= max(base + 1, pacing.OPERATION_MAX)
     assert slow.stonith_seconds <= pacing.STONITH_MAX
+    assert slow.watchdog_seconds <= pacing.WATCHDOG_MAX
     assert slow.token_ms is None or pacing.TOKEN_DEFAULT_MS < slow.token_ms <= pacing.TOKEN_MAX_MS
 
 

@@ -65,6 +65,17 @@ def test_the_documented_example(lab: Driver, starts: Starts, tmp_path: Path) -> 
     hold(lab, exercise, starts, course=tmp_path)
 
 
+@pytest.mark.timeout(600)
+def test_a_broken_contract_fails_and_keeps_the_journals(lab: Driver, starts: Starts) -> None:
+    broken = COURSE.find("day1/names").model_copy(update={"at_start": ()})
+    with pytest.raises(AssertionError) as failure:
+        hold(lab, broken, starts)
+    file = lab.log / "day1-names.journal"
+    assert str(file) in failure.value.__notes__[0]
+    _, *journals = re.split(r"^== node\d$", file.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    assert ["systemd[1]" in journal for journal in journals] == [True] * 4
+
+
 # -- as a learner uses it ---------------------------------------------------------------------------
 
 

@@ -8,8 +8,9 @@ Proofs, which take their time, are done once, after the second run, and where a 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from queue import SimpleQueue
 from threading import Lock
@@ -25,7 +26,7 @@ from labctl.course.kinds import Proof
 from labctl.course.look import gathered
 from labctl.course.place import Place
 from labctl.course.steps import run_steps
-from labctl.errors import FAILED
+from labctl.errors import FAILED, LabError
 from labctl.wait import wait_until
 from tests.fakes.course import differences
 from tests.rig.driver import ALL, PATIENCE, Driver
@@ -42,6 +43,7 @@ QUICK = [COURSE.find(each) for each in ("day2/acl", "day1/ssh")]
 IN_SCENARIOS = [each for each in EXERCISES if not OF_A_SCENARIO.keys().isdisjoint(each.needs)]
 IN_CONTAINERS = [each for each in EXERCISES if each not in [*IN_MACHINES, *QUICK, *IN_SCENARIOS]]
 LONG = 600.0  # s; pcs needs a minute for a cluster, and a busy machine several
+JOURNAL_LINES = 3000  # of each node
 Prints = dict[str, dict[str, Any]]
 
 
@@ -148,11 +150,28 @@ def wrong(document: dict[str, Any]) -> dict[str, list[str]]:
 def hold(lab: Driver, exercise: Exercise, starts: Starts, course: Path | None = None) -> None:
     """The whole contract of one exercise."""
     options = ["--course", str(course)] if course else []
-    before = starts.of(lab, exercise, *options)
-    judged(lab, exercise, course)
-    lab("finish", *options, timeout=patience(lab))
-    left = differences(before, settled_print(place(lab)))
-    assert left == [], left
+    with journals_on_failure(lab, exercise):
+        before = starts.of(lab, exercise, *options)
+        judged(lab, exercise, course)
+        lab("finish", *options, timeout=patience(lab))
+        left = differences(before, settled_print(place(lab)))
+        assert left == [], left
+
+
+@contextmanager
+def journals_on_failure(lab: Driver, exercise: Exercise) -> Iterator[None]:
+    """Save the nodes' journals and name the file in the failure: the next exercise resets the nodes."""
+    try:
+        yield
+    except Exception as failure:
+        file = lab.log / f"{exercise.word.replace('/', '-')}.journal"
+        try:
+            logs = lab("logs", "--lines", str(JOURNAL_LINES), check=False)
+            file.write_text(logs.stdout + logs.stderr, encoding="utf-8")
+            failure.add_note(f"journals: {file}")
+        except (LabError, OSError) as error:
+            failure.add_note(f"no journals: {error}")
+        raise
 
 
 def judged(lab: Driver, exercise: Exercise, course: Path | None = None) -> None:

@@ -90,9 +90,10 @@ def _path(course: Course, known: CourseProgress) -> None:
             count=len(exercises),
         )
     )
+    width = max((len(each.id) for each in exercises), default=0)
     for number, each in enumerate(exercises, start=1):
         minutes = Text("{minutes:3} min", minutes=each.minutes) if each.minutes else " " * 7
-        before = f"{number:4} {MARKS[_state(each, known)]} {each.id:18} "
+        before = f"{number:4} {MARKS[_state(each, known)]} {each.id:{width}} "
         console.line(Joined("", [before, minutes, "  ", each.title.text]))
 
 

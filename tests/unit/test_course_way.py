@@ -106,7 +106,9 @@ def test_the_path_is_listed_with_its_times(
     assert run(["exercise", "list"]) == OK
     rows = capsys.readouterr().out.splitlines()
     first = next(number for number, row in enumerate(rows) if "New to clusters?" in row) + 1
-    assert [row.split()[1] for row in rows[first : first + len(BY_PATH)]] == BY_PATH
+    listed = rows[first : first + len(BY_PATH)]
+    assert [row.split()[1] for row in listed] == BY_PATH
+    assert len({row.index(" min ") for row in listed}) == 1, "the times stand in one column"
     assert run(["exercise", PATH]) == USAGE, "there is no lab"
 
 

@@ -150,7 +150,8 @@ def test_packets_are_late_where_the_kernel_can(lab: Driver) -> None:
 
 def test_a_node_without_power_stays_off(lab: Driver) -> None:
     def fenced() -> int:
-        history = ["stonith_admin", "--output-as", "xml", "--history", f"node3{FQDN}"]
+        # Without --verbose it shows one event at most (stonith_admin(8)); node3 may have an earlier one.
+        history = ["stonith_admin", "--verbose", "--output-as", "xml", "--history", f"node3{FQDN}"]
         return lab.on("node1", *history).stdout.count('status="success"')
 
     before, times = lab.started("node3"), fenced()

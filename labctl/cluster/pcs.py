@@ -6,9 +6,9 @@ import re
 from typing import Final
 
 PCSD_PORT: Final = 2224  # in a node
-# What asks pcsd, here or on other nodes.
+# What asks pcsd, here or on other nodes. Its file of tokens is there without it.
 PCSD: Final = re.compile(
-    r"\bpcsd\b|:2224\b|\bpcs (?:-\S+ )*(?:host|cluster|client|quorum|dr|booth|stonith sbd)\b"
+    r"\bpcsd\b(?!/known-hosts)|:2224\b|\bpcs (?:-\S+ )*(?:host|cluster|client|quorum|dr|booth|stonith sbd)\b"
 )
 
 

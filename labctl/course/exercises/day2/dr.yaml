@@ -55,15 +55,32 @@ needs: [dr]
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
-  - on: node1
-    run: pcs host deauth {node3.hostname} {node4.hostname}
-  - on: node3
-    run: pcs host deauth {node1.hostname} {node2.hostname}
+  - on: [node1, node2]
+    # What `pcs host deauth` does, without the seconds that pcsd needs to start.
+    run: |
+      python3 - {node3.hostname} {node4.hostname} <<'END'
+      import json, pathlib, sys
+      file = pathlib.Path("/var/lib/pcsd/known-hosts")
+      tokens = json.loads(file.read_text())
+      for host in sys.argv[1:]:
+          tokens["known_hosts"].pop(host, None)
+      file.write_text(json.dumps(tokens, indent=2))
+      END
+  - on: [node3, node4]
+    run: |
+      python3 - {node1.hostname} {node2.hostname} <<'END'
+      import json, pathlib, sys
+      file = pathlib.Path("/var/lib/pcsd/known-hosts")
+      tokens = json.loads(file.read_text())
+      for host in sys.argv[1:]:
+          tokens["known_hosts"].pop(host, None)
+      file.write_text(json.dumps(tokens, indent=2))
+      END
   - on: node1
     # The lab's own dc-deadtime is made for nodes that boot together. After `pcs cluster start --all` a node may take
     # longer, and would be fenced.
     run: |
-      pcs property set dc-deadtime=20s
+      crm_attribute --name dc-deadtime --update 20s
       pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} op monitor interval=10s
     settle: true
 solution:

@@ -68,6 +68,7 @@ def test_what_needs_it_waits_once(places: LabPlaces) -> None:
         ("pcs host auth node1", True),
         ("systemctl status pcsd", True),
         ("pcs status", False),
+        ("rm /var/lib/pcsd/known-hosts", False),
         ("pcs resource create web ocf:heartbeat:apache", False),
     ],
 )

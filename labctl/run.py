@@ -138,6 +138,8 @@ def stream(
         process.wait(timeout=10)
     except BaseException:
         kill_group(process)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(timeout=5)
         raise
     finally:
         deadline.cancel()

@@ -19,6 +19,8 @@ from labctl.text import Say, Text
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
+# Where podman 4.3, and later ones, keep layers on their way to the store (containers/image, internal/tmpdir).
+HALF_COPIED = ("storage[0-9]*", "container_images_*")
 
 
 @dataclass(frozen=True)
@@ -158,7 +160,7 @@ class ImageStore:
         left = listed.stdout.split()
         if left:
             self.podman("rm", "--force", *left, timeout=120, check=False)
-        for pattern in ("context-*", "buildah*", "mmdebstrap.*"):
+        for pattern in ("context-*", "buildah*", "mmdebstrap.*", *HALF_COPIED):
             for folder in self.run_root.glob(pattern):
                 shutil.rmtree(folder, ignore_errors=True)
         (self.run_root / "base.tar").unlink(missing_ok=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import tarfile
 import tempfile
 import threading
@@ -123,6 +124,24 @@ def test_podman_pulls_it_and_builds_upon_it(store, tmp_path):
     small_image(tmp_path)
     (tmp_path / "more").write_text("second\n")
     assert built_upon(store, tmp_path) == ("first\n", "second\n")
+
+
+def test_what_an_interrupted_pull_leaves_is_cleared(store, tmp_path):
+    def interrupt(line):
+        if "image source" in line:
+            raise KeyboardInterrupt
+
+    small_image(tmp_path)
+    layer = max((tmp_path / "image").iterdir(), key=lambda file: file.stat().st_size)
+    layer.unlink()
+    os.mkfifo(layer)  # podman waits for it, so it cannot finish first
+    store.clear_leftovers()
+    before = set(store.run_root.iterdir())
+    with pytest.raises(KeyboardInterrupt):
+        store.podman_stream("pull", f"dir:{tmp_path}/image", timeout=120, on_line=interrupt)
+    assert set(store.run_root.iterdir()) > before
+    store.clear_leftovers()
+    assert set(store.run_root.iterdir()) == before
 
 
 def test_the_next_family_is_tried_when_one_cannot_be_built(store, tmp_path):

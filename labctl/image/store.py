@@ -21,6 +21,8 @@ BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
 # Where podman 4.3, and later ones, keep layers on their way to the store (containers/image, internal/tmpdir).
 HALF_COPIED = ("storage[0-9]*", "container_images_*")
+# With SELinux a RUN step would be container_t, which may not write to mounted directories of the host.
+NO_LABELS = ("--security-opt", "label=disable")
 
 
 @dataclass(frozen=True)
@@ -101,7 +103,7 @@ class ImageStore:
         with tempfile.TemporaryDirectory(dir=self.run_root, prefix="context-") as own:
             file = Path(own, "Containerfile")
             file.write_text(text, encoding="utf-8")
-            fixed = ("--isolation=chroot", "--network=host", "--layers", "--force-rm")
+            fixed = ("--isolation=chroot", "--network=host", "--layers", "--force-rm", *NO_LABELS)
             words = ("build", *fixed, *options, "--file", str(file), "--tag", tag, str(context or own))
             return self.podman_stream(*words, timeout=timeout, on_line=on_line)
 

@@ -14,11 +14,12 @@ import typer
 from labctl import console, run
 from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
-from labctl.cli.reach import PASS_ON, NodeArgument, Way, root_at, ssh_options, tell_who_rests
+from labctl.cli.reach import PASS_ON, NodeArgument, Way, tell_who_rests
 from labctl.cli.side_by_side import side_by_side
 from labctl.cluster.pcs import asks_pcsd
 from labctl.errors import ActionFailed, LabError, TimedOut, UsageError
 from labctl.guest import scripts
+from labctl.lab.ssh import root_at, ssh_options
 from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
 from labctl.text import Text
 

@@ -11,9 +11,10 @@ import typer
 from labctl import console, run
 from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
-from labctl.cli.reach import PASS_ON, NodeArgument, is_target, remote, root_at, ssh_options, tell_who_rests
+from labctl.cli.reach import PASS_ON, NodeArgument, is_target, remote, tell_who_rests
 from labctl.cli.side_by_side import side_by_side
 from labctl.errors import OK, UsageError
+from labctl.lab.ssh import root_at, ssh_options
 from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
 from labctl.storage.base import TARGET
 from labctl.text import Text

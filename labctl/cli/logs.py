@@ -11,8 +11,9 @@ import typer
 from labctl import console, run
 from labctl.cli.frame import LabOption, known_lab, require_lab, require_root, require_running
 from labctl.cli.helping import add
-from labctl.cli.reach import is_target, remote, root_at, ssh_options
+from labctl.cli.reach import is_target, remote
 from labctl.errors import FAILED, OK, LabError, UsageError
+from labctl.lab.ssh import root_at, ssh_options
 from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
 from labctl.storage.base import TARGET
 from labctl.text import Text

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Annotated, Any
@@ -28,7 +27,6 @@ from labctl.cli.status_words import (
 from labctl.cli.why import HOURS, event_documents, show_events
 from labctl.cluster.pcs import PCSD_PORT
 from labctl.errors import FAILED, OK, LabError
-from labctl.lab.plan import Until
 from labctl.places import DEFAULT_LAB, LabPlaces, lab_places, require_place_for
 from labctl.text import Joined, Text
 
@@ -184,25 +182,16 @@ def validate(
         Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
     ] = None,
 ) -> int:
-    """Prove that the lab works: nodes, names, time, networks, cluster, fencing, shared disks."""
+    """Prove that the lab works: nodes, names, time, networks, cluster, fencing, shared disks, logins."""
     require_root("validate")
     if junit:
         require_place_for(junit)
-    places, _ = require_running(lab)
+    places, bubble = require_running(lab)
     from labctl.checks.report import as_json as to_json
     from labctl.checks.report import write_junit
-    from labctl.lab import pcsd, resolved, waits
-    from labctl.lab.engine import engine_of
-    from labctl.lab.examine import examine
+    from labctl.lab.validate import validate_lab
 
-    known = resolved.known(places)
-    engine, until = engine_of(places, known), known.until
-    if known.machines and until is not Until.NODES:
-        pcsd.await_answers(engine, known.lab, waits.BOOT_SECONDS, known.pace)
-    elif places.pcsd_starts.exists():
-        with suppress(LabError):  # the checks tell what does not answer
-            pcsd.settle(places, known.lab, engine)
-    results = examine(engine, known, try_it=True).results
+    results = validate_lab(places, bubble)
     document = to_json(results)
     if junit:
         write_junit(results, junit, f"labctl validate {lab}")

@@ -12,6 +12,7 @@ import typer
 
 from labctl import console
 from labctl.errors import LabError
+from labctl.lab.ssh import root_at, ssh_options
 from labctl.places import LabPlaces, lab_flag
 from labctl.storage.base import NONE, TARGET
 from labctl.text import Text
@@ -24,41 +25,11 @@ if TYPE_CHECKING:
 
 PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
 NodeArgument = Annotated[str, typer.Argument(metavar="NODE", help="node1, node2, …")]
-# A node that was recreated has new host keys, and nobody else can be at its address.
-UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
 
 
 def remote(places: LabPlaces, *words: str) -> list[str]:
     """The host's podman as a client of the lab's service."""
     return ["podman", "--remote", "--url", f"unix://{places.socket}", *words]
-
-
-def root_at(lab: Lab, node: NodeSpec) -> str:
-    """Root at a node's address on the cluster's first link, as ssh takes it."""
-    return f"root@{node.address(lab.cluster.links[0])}"
-
-
-def ssh_options(places: LabPlaces, *, shared: bool = False) -> list[str]:
-    """Options of ssh for the lab's nodes.
-
-    shared: over one connection for a minute's commands, kept by a process of the bubble.
-    """
-    from labctl.cluster.secrets import ssh_key_file
-
-    options = [
-        # The user's own may share connections by address, and all labs have the same addresses.
-        "-F", "none",
-        "-i", str(ssh_key_file(places.secrets)),
-        "-o", "IdentitiesOnly=yes",
-        "-o", "ConnectTimeout=10",
-        *(word for name, value in UNKNOWN_HOSTS.items() for word in ("-o", f"{name}={value}")),
-    ]  # fmt: skip
-    if shared:
-        path = f"ControlPath={places.logs}/ssh-%h"  # logs are in no snapshot
-        options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
-        # A connection whose other end was locked out must not be taken for one that works.
-        options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]
-    return options
 
 
 @dataclass(frozen=True)

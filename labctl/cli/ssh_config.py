@@ -12,8 +12,8 @@ import typer
 from labctl import console
 from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
-from labctl.cli.reach import UNKNOWN_HOSTS
 from labctl.errors import OK, NotPermitted
+from labctl.lab.ssh import UNKNOWN_HOSTS
 from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
 from labctl.text import Text
 

@@ -1,0 +1,122 @@
+"""The login checks of `validate`: ssh by key, ssh by password, and pcsd, on every node.
+
+Everything else enters a node through its engine or with a token, which works even if PAM lets nobody in.
+"""
+
+from __future__ import annotations
+
+import json
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+
+from labctl.bubble.start import Bubble
+from labctl.checks.result import CheckResult, failed, in_node, passed, skipped
+from labctl.cluster import secrets
+from labctl.description.model import Lab, NodeSpec
+from labctl.engine.base import Engine
+from labctl.errors import LabError
+from labctl.guest import scripts
+from labctl.guest.scripts.log_in import KEYS, REJECTED
+from labctl.lab.ssh import root_at, ssh_options
+from labctl.places import LabPlaces, for_lab
+from labctl.probe.facts import Facts, NodeFacts
+from labctl.run import run
+from labctl.text import Text
+
+KEY, PASSWORD, PCSD = "login.key", "login.password", "login.pcsd"
+LOGINS = {
+    KEY: Text("ssh login as root with the lab's key"),
+    PASSWORD: Text("ssh login as root with the lab's password"),
+    PCSD: Text("pcsd login as hacluster with the lab's password"),
+}
+BY_PASSWORD = {PASSWORD: ("ssh", "root"), PCSD: ("pcsd", "hacluster")}  # service and account
+LOGIN_SECONDS = 20.0
+PARALLEL_NODES = 4  # password hashing is slow by design
+
+
+@dataclass(frozen=True)
+class Logins:
+    """Tries the logins of one running lab. facts: tell which daemons are there to log in to."""
+
+    lab: Lab
+    places: LabPlaces
+    bubble: Bubble
+    engine: Engine
+    facts: Facts
+
+    def check(self) -> list[CheckResult]:
+        """One result per login and node; never raises for a node's state."""
+        with ThreadPoolExecutor(PARALLEL_NODES) as pool:
+            by_node = list(pool.map(self._check_node, self.lab.nodes))
+        return [results[check] for check in LOGINS for results in by_node]
+
+    def _check_node(self, node: NodeSpec) -> dict[str, CheckResult]:
+        reasons = {check: self._skip_reason(check, node) for check in LOGINS}
+        results = {check: skipped(check, node.name, reason) for check, reason in reasons.items() if reason}
+        if all(reasons.values()):
+            return results
+        key = secrets.load_or_make(self.places.secrets, self.lab.name).ssh_public.strip()
+        errors, key_listed = self._by_password(node, key, [one for one in BY_PASSWORD if not reasons[one]])
+        if not reasons[KEY]:
+            errors[KEY] = self._by_key(node)
+        for check, error in errors.items():
+            if not error:
+                results[check] = passed(check, node.name, Text("{login} works.", login=LOGINS[check]))
+                continue
+            hint = f"labctl logs {node.name}"
+            if check == KEY and not key_listed:
+                script = f'umask 077; mkdir -p {KEYS.parent}; printf "\\n%s\\n" "$0" >>{KEYS}'
+                hint = in_node(node.name, "sh", "-c", script, key)
+            # If a listed key is refused, too, the fault is in PAM and a new password does not help.
+            elif error == REJECTED and not (key_listed and errors.get(KEY)):
+                hint = in_node(node.name, "passwd", BY_PASSWORD[check][1])
+            reason = Text("the password was rejected") if error == REJECTED else error
+            message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
+            results[check] = failed(check, node.name, message, for_lab(self.lab.name, hint))
+        return results
+
+    def _password(self, check: str) -> str:
+        credentials = self.lab.credentials
+        return credentials.hacluster_password if check == PCSD else credentials.root_password
+
+    def _skip_reason(self, check: str, node: NodeSpec) -> str:
+        facts = self.facts.get(node.name)
+        if not isinstance(facts, NodeFacts):
+            return Text("{node} was not probed, see node.running.", node=node.name)
+        names = ("pcsd",) if check == PCSD else ("sshd", "ssh")
+        unit = facts.unit(*names)
+        if unit is None or unit.active != "active":
+            return Text("{unit} is not active.", unit=names[0])
+        if check != KEY and not self._password(check):
+            return Text("The lab file sets no password for this account.")
+        return ""
+
+    def _by_key(self, node: NodeSpec) -> str:
+        """The error of a login from the host, as `labctl ssh` does it; "" on success."""
+        timeout = LOGIN_SECONDS * self.engine.pace
+        # The first value of an option counts: ssh_config(5).
+        options = [
+            "-o",
+            "BatchMode=yes",
+            "-o",
+            f"ConnectTimeout={timeout / 2:.0f}",
+            *ssh_options(self.places),
+        ]
+        argv = [*self.bubble.enter("--net"), "ssh", *options, root_at(self.lab, node), "true"]
+        try:
+            done = run(argv, timeout=timeout, check=False)
+        except LabError as error:
+            return error.message
+        return "" if done.ok else done.stderr.strip().rpartition("\n")[2] or f"exit code {done.rc}"
+
+    def _by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
+        """The error of each of these logins, and whether root's authorized_keys lists the key."""
+        passwords = {BY_PASSWORD[check][0]: self._password(check) for check in checks}
+        request = {"timeout": LOGIN_SECONDS * self.engine.pace, "key": key, "passwords": passwords}
+        argv = ["python3", "-IS", "-c", scripts.source("log_in.py")]
+        try:
+            done = self.engine.node(node.name).run(argv, stdin=json.dumps(request), timeout=3 * LOGIN_SECONDS)
+        except LabError as error:
+            return dict.fromkeys(checks, error.message), True
+        answer = json.loads(done.stdout)
+        return {check: answer["errors"][BY_PASSWORD[check][0]] for check in checks}, answer["key_listed"]

@@ -1,0 +1,44 @@
+"""`validate` really logs in: each login is broken on one node, and the printed fix repairs it."""
+
+import json
+import shlex
+
+from labctl.run import run
+from tests.rig.driver import LABCTL, PATIENCE
+
+
+def failures(lab):
+    checks = lab.json("validate", check=False)["checks"]
+    return {(one["id"], one["node"]): one["hint"] for one in checks if one["status"] == "failed"}
+
+
+def test_a_broken_login_fails_alone_and_its_fix_works(main):
+    main.on("node1", "rm", "-r", "/root/.ssh")
+    main.on("node2", "sh", "-c", "echo root:other | chpasswd")
+    main.on("node3", "usermod", "--lock", "hacluster")
+    found = failures(main)
+    assert set(found) == {("login.key", "node1"), ("login.password", "node2"), ("login.pcsd", "node3")}
+    for hint in found.values():
+        run([*LABCTL, *shlex.split(hint)[1:]], stdin="centos\ncentos\n", timeout=PATIENCE)
+    assert failures(main) == {}
+
+
+def test_pam_that_refuses_every_account_fails_all_logins(main):
+    files = ("/etc/pam.d/sshd", "/etc/pam.d/pcsd")
+    main.on("node4", "sed", "-i", "1i account requisite pam_deny.so", *files)
+    try:
+        found = failures(main)
+    finally:
+        main.on("node4", "sed", "-i", "1d", *files)
+    assert set(found) == {(f"login.{kind}", "node4") for kind in ("key", "password", "pcsd")}
+    assert not any("passwd" in hint for hint in found.values())
+
+
+def test_logging_in_leaves_no_token(calm):
+    def tokens():
+        return json.loads(calm.on("node1", "cat", "/var/lib/pcsd/pcs_users.conf").stdout)
+
+    before = tokens()
+    checks = calm.json("validate")["checks"]
+    assert {one["status"] for one in checks if one["id"] == "login.pcsd"} == {"passed"}
+    assert tokens() == before

@@ -91,8 +91,10 @@ def document(
         "machines": [node.name for node in nodes if node.mode == "vm"],
         **more,
     }
+    # Ansible has one namespace for hosts and groups.
+    names = {name: f"{name}_nodes" if name in hosts else name for name in groups}
     return {
-        **{name: {"hosts": members} for name, members in groups.items() if members},
+        **{names[name]: {"hosts": members} for name, members in groups.items() if members},
         "_meta": {"hostvars": hosts},
     }
 

@@ -131,3 +131,11 @@ def test_who_called(tmp_path: Path) -> None:
     assert caller({"SUDO_UID": "1000"}, login=somebody) == 1000
     assert caller({"DOAS_USER": "daemon"}, login=nobody) == 1
     assert caller({}, login=somebody) == 1001
+
+
+def test_no_group_has_the_name_of_a_host():
+    lab = load_lab("x", scenario="booth")
+    hosts = {node.name: {} for node in lab.nodes}
+    inventory = ssh_config.document(list(lab.nodes), hosts, ssh_config.groups(lab))
+    assert not set(inventory) & set(hosts)
+    assert inventory["arbitrator_nodes"] == {"hosts": ["arbitrator"]}

@@ -277,8 +277,9 @@ def test_variables_of_the_environment_hold_for_later_calls(write, monkeypatch) -
     ("line", "value"),
     [
         ("A=b", "b"), ("A = b c # d", "b c"), ("A=b#c", "b#c"), ("A='$B # c'", "$B # c"), ("A: b", "b"),
-        ('A="b\\n$B"', "b\n2"), ("A=${B:-c}", "2"), ("A=", ""), ("A=# c", ""), ("A='1\n2'", "1\n2"),
-        ('A="\\$B"', "$B"),
+        ('A="b\\n$B"', "b\n2"), ("A=${B:-c}", "2"), ("A=", ""), ("A=#c", "#c"), ("A='1\n2'", "1\n2"),
+        ('A="\\$B"', "$B"), (r'A="C:\dir\sub"', r"C:\dir\sub"), (r'A="\0101\a\\"', "A\a\\"), ("A=pa$", "pa$"),
+        (r"A='Let\'s go!'", "Let's go!"), (r"A='C:\'", "C:\\"), ("A=b\t#c", "b\t#c"),
     ],
 )  # fmt: skip
 def test_a_line_of_a_dotenv(line, value) -> None:
@@ -299,17 +300,35 @@ def test_any_dotenv_ends(write) -> None:
     ("text", "value"),
     [
         ("${A:-${B:-c}}", "c"), ("${A:-${B}}x", "2x"), ("${B:-${A}}", "2"), ("${B:+<$B>}", "<2>"),
-        ("${A:+${A}}", ""), ("$$B", "$B"), ("${B:-${A:?why}}", "2"),
+        ("${A:+${A}}", ""), ("$$B", "$B"), ("${B:-${A:?why}}", "2"), ('${B:-{"a":1}}', "2"),
+        ('${A:-{"a":{"b":$B}}}!', '{"a":{"b":2}}!'), ("${A:-{}", "{"), ("^a$ $1 $(date)", "^a$ $1 $(date)"),
     ],
 )  # fmt: skip
 def test_variables_nest(text, value) -> None:
     assert interpolate(text, {"B": "2"} if "c}" not in text else {}) == value
 
 
-@pytest.mark.parametrize("text", ["$", "${", "${A", "${A:-${B}", "${A:-" * 20 + "}" * 20, "${A:?why}"])
+@pytest.mark.parametrize("text", ["${1}", "${", "${A", "${A:-${B}", "${A:-" * 20 + "}" * 20, "${A:?why}"])
 def test_a_variable_that_is_none(text) -> None:
     with pytest.raises(ValueError, match=r"\$|why"):
         interpolate(text, {})
+
+
+def test_an_override_that_repeats_an_entry_changes_it(write):
+    base = write("""
+services:
+  a: {ports: ["8080:80"], build: {context: ., args: [V=1, W=1]}}
+  b: {}
+networks: {default: {ipam: {config: [{subnet: 10.1.0.0/24, gateway: 10.1.0.9}]}}}
+""")
+    override = """
+services: {a: {ports: ["8080:80/tcp", "127.0.0.1:8080:80"], build: {args: [V=2]}}}
+networks: {default: {ipam: {config: [{subnet: 10.1.0.0/24}]}}}
+"""
+    merged = read_files([base, write(override, "override.yaml")], {}).root.plain()
+    assert len(merged["services"]["a"]["ports"]) == 1
+    assert merged["services"]["a"]["build"]["args"] == {"V": "2", "W": "1"}
+    assert merged["networks"]["default"]["ipam"]["config"][0]["gateway"] == "10.1.0.9"
 
 
 # -- words -------------------------------------------------------------------------------------

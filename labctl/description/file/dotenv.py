@@ -1,6 +1,7 @@
 """The .env file next to a Compose file: NAME=value lines, as Compose reads them.
 
 https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
+Escapes and comments follow compose-go, dotenv/parser.go.
 """
 
 from __future__ import annotations
@@ -20,12 +21,14 @@ MAX_BYTES: Final = 64 * 1024
 # A value in quotes may go over several lines; one without ends at a comment, which a space comes before.
 _LINE: Final = re.compile(
     r"""[^\S\n]*(?:export[^\S\n]+)?(?P<name>[^\s=:\#\'"]+)[^\S\n]*
-        (?:[=:][^\S\n]*(?:'(?P<literal>[^']*)'|"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<bare>[^'"\n][^\n]*|))
+        (?:[=:][^\S\n]*
+          (?:'(?P<literal>(?:[^'\\]|\\.)*|[^']*)'|"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<bare>[^'"\n][^\n]*|))
           (?P<rest>[^\n]*))?(?:\n|$)""",
     re.VERBOSE | re.DOTALL,
 )
 _NOTHING: Final = re.compile(r"[^\S\n]*(?:\#[^\n]*)?(?:\n|$)")
-_ESCAPES: Final = {"n": "\n", "r": "\r", "t": "\t", "$": "$$"}
+_ESCAPE: Final = re.compile(r"\\(?:0(?P<octal>[0-3][0-7]{2})|(?P<character>.))", re.DOTALL)
+_ESCAPES: Final = {**dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)), "$": "$$"}
 
 
 def read_dotenv(
@@ -81,12 +84,16 @@ def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[st
 def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:
     """The value of a line. A name alone takes it from the environment, None where that has none."""
     if found["literal"] is not None:
-        return found["literal"]
+        return found["literal"].replace("\\'", "'")
     if found["quoted"] is not None:
-        plain = re.sub(
-            r"\\(.)", lambda each: _ESCAPES.get(each[1], each[1]), found["quoted"], flags=re.DOTALL
-        )
-        return interpolate(plain, known)
+        return interpolate(_ESCAPE.sub(_unescaped, found["quoted"]), known)
     if found["bare"] is None:
         return known.get(found["name"])
-    return interpolate(re.split(r"(?:^|\s)#", found["bare"])[0].strip(), known)
+    return interpolate(found["bare"].partition(" #")[0].strip(), known)
+
+
+def _unescaped(escape: re.Match[str]) -> str:
+    """A backslash that starts no known escape sequence stays."""
+    if escape["octal"]:
+        return chr(int(escape["octal"], 8))
+    return _ESCAPES.get(escape["character"], escape[0])

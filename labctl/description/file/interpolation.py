@@ -1,6 +1,7 @@
 """Compose's variables in values: $NAME, ${NAME}, ${NAME:-default} and their like; $$ is a dollar.
 
-compose-spec, 12-interpolation.md.
+compose-spec, 12-interpolation.md. A dollar that starts no variable is literal, and a default may contain
+pairs of braces (compose-go, template/template.go).
 """
 
 from __future__ import annotations
@@ -14,8 +15,9 @@ from labctl.text import Text
 MAX_DEPTH: Final = 8
 _NAME: Final = r"[A-Za-z_][A-Za-z0-9_]*"
 _VARIABLE: Final = re.compile(
-    rf"\$(?:(?P<escaped>\$)|(?P<bare>{_NAME})|\{{(?P<name>{_NAME})(?P<operator>:?[-?+])?|(?P<bad>))"
+    rf"\$(?:(?P<escaped>\$)|(?P<bare>{_NAME})|\{{(?P<name>{_NAME})(?P<operator>:?[-?+])?|\{{)"
 )
+_BRACE: Final = re.compile(r"[{}]")
 
 
 def interpolate(text: str, environment: Mapping[str, str]) -> str:
@@ -24,36 +26,44 @@ def interpolate(text: str, environment: Mapping[str, str]) -> str:
     Unlike Compose, a variable that is not set and has no default is refused: an empty
     password or address would only fail later.  Raises ValueError.
     """
-    return _filled(text, 0, environment, 0)[0] if "$" in text else text
+    return _filled(text, environment, 0) if "$" in text else text
 
 
-def _filled(text: str, at: int, environment: Mapping[str, str], depth: int, end: str = "") -> tuple[str, int]:
-    """The text from `at` to its end, or to the brace that closes a variable, and where that is."""
-    made = ""
-    while True:
-        found = _VARIABLE.search(text, at)
-        until = text.find(end, at) if end else len(text)
-        if until < 0:
-            raise ValueError(_BAD)
-        if found is None or found.start() >= until:
-            return made + text[at:until], until
-        made, at = made + text[at : found.start()], found.end()
+def _filled(text: str, environment: Mapping[str, str], depth: int) -> str:
+    parts, at = [], 0
+    while found := _VARIABLE.search(text, at):
+        parts.append(text[at : found.start()])
+        at = found.end()
         if found["escaped"]:
-            made += "$"
+            parts.append("$")
             continue
         name, operator, word = found["bare"] or found["name"], found["operator"] or "", ""
         if name is None or depth == MAX_DEPTH:
             raise ValueError(_BAD)
         if operator:
-            given = _given(name, operator, environment)
             # What is not taken may name variables that are not set.
-            needed = (given is None) is not operator.endswith("+")
-            word, at = _filled(text, at, environment if needed else _Any(), depth + 1, "}")
+            needed = (_given(name, operator, environment) is None) is not operator.endswith("+")
+            end = _closing_brace(text, at)
+            word, at = _filled(text[at:end], environment if needed else _Any(), depth + 1), end
         if found["name"]:
             if text[at : at + 1] != "}":
                 raise ValueError(_BAD)
             at += 1
-        made += _value(name, operator, word, environment)
+        parts.append(_value(name, operator, word, environment))
+    return "".join(parts) + text[at:]
+
+
+def _closing_brace(text: str, start: int) -> int:
+    """The index of the brace that closes an open variable; of the last one if braces are unbalanced."""
+    level, last = 1, len(text)
+    for brace in _BRACE.finditer(text, start):
+        if brace[0] == "{":
+            level += 1
+            continue
+        level, last = level - 1, brace.start()
+        if not level:
+            break
+    return last
 
 
 _BAD: Final = Text("a single $ begins a variable such as ${NAME:-default}; write $$ for a dollar")

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Final
 
-from labctl.description.file.ports import as_long
+from labctl.description.file.ports import LOCAL, as_long
 from labctl.text import Text
 from labctl.yamlfile.mistake import KeyPath, Mistake
 from labctl.yamlfile.tree import Data, Entry, Item
@@ -22,7 +22,12 @@ REPLACED: Final = ("services.command", "services.entrypoint", "services.healthch
 ONE_OR_MORE: Final = tuple(
     f"services.{key}" for key in ("dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs")
 )
-PAIRS: Final = tuple(f"services.{key}" for key in ("annotations", "environment", "labels", "sysctls"))
+PAIRS: Final = (
+    *(f"services.{key}" for key in ("annotations", "environment", "labels", "sysctls", "deploy.labels")),
+    *(f"services.build.{key}" for key in ("additional_contexts", "args", "labels")),
+    "networks.labels",
+    "volumes.labels",
+)
 SUBNETS: Final = "networks.ipam.config"
 
 
@@ -66,8 +71,8 @@ def _rule(path: KeyPath) -> str:
 
 def _port(entry: Data) -> object:
     long = as_long(entry)
-    kept = ("host_ip", "published", "target", "protocol")
-    return [long.get(key) for key in kept] if isinstance(long, dict) else entry
+    defaults = {"host_ip": LOCAL, "published": None, "target": None, "protocol": "tcp"}
+    return [long.get(key, default) for key, default in defaults.items()] if isinstance(long, dict) else entry
 
 
 def _target(entry: Data) -> object:
@@ -104,10 +109,11 @@ def _appended(base: Item, over: Item, rule: str) -> Item:
 
 
 def _with_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath) -> Item:
-    """The override's subnet in the place of the base's; without one, it only changes what it names."""
+    """Another subnet replaces the base's entry; the same subnet, or none, changes only the given keys."""
     match base.value, over.value:
-        case (Item(value=Mapping()) as had, *_), (Item(value=Mapping() as changes) as new,):
-            if "subnet" not in changes:
+        case (Item(value=Mapping() as keys) as had, *_), (Item(value=Mapping() as changes) as new,):
+            old, wanted = keys.get("subnet"), changes.get("subnet")
+            if wanted is None or (old is not None and old.item.value == wanted.item.value):
                 return replace(base, value=(merge(had, new, mistakes, (*path, 0)),))
     return settle(over)
 

@@ -13,7 +13,7 @@ trap 'rm -rf --one-file-system -- "$work"' EXIT
 root=$work/root disk=$work/disk.raw
 
 words() { sed -e 's/#.*//' "$@" | tr -s ' \n' '\n' | sed '/^$/d'; }
-packages=$(words images/debian/packages/*.txt images/vm/debian/packages.txt | paste -sd,)
+packages=$(words images/debian/packages/*.txt images/debian/vm/packages.txt | paste -sd,)
 packages+=,cloud-init,cloud-guest-utils,netplan.io,grub-common,grub-pc-bin
 
 # The host's own mirror and proxy, where it is of the same release.

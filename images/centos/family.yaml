@@ -1,7 +1,12 @@
 # CentOS Stream 9: names and places that differ between families. SOURCES.md says where each is from.
 name: centos
-title: CentOS Stream 9
-base: quay.io/centos/centos:stream9
+title: CentOS Stream {release}
+release: "9"
+base: quay.io/centos/centos:stream{release}
+os_ids: [centos, rhel]
+auto: 10
+cpu_model: Nehalem # x86-64-v2, which EL9 requires
+capabilities: [dlm] # its kernel has no DRBD
 # logical name: systemd unit
 units:
   ssh: sshd.service
@@ -39,6 +44,7 @@ paths:
   chrony_options: /etc/sysconfig/chronyd
   sysconfig: /etc/sysconfig
   initiatorname: /etc/iscsi/initiatorname.iscsi
+  iscsi_records: /var/lib/iscsi
   web_conf: /etc/httpd/conf/httpd.conf
   web_dropins: /etc/httpd/conf.d
   web_root: /var/www/html
@@ -60,4 +66,19 @@ values:
   tomcat_user: tomcat
   web_status_url: http://127.0.0.1/server-status
   pcs_web_ui: "yes"
-  qemu_iscsi: "no"
+  qemu_iscsi: "yes"
+# What the acceptance test demands of a node, besides the units and paths above.
+programs: [
+  booth, chronyc, cibadmin, cmp, corosync-cfgtool, corosync-quorumtool, crm_mon, crm_simulate, curl, diff,
+  firewall-cmd, ip, ipmitool, iscsiadm, lvm, mkfs.xfs, nft, nmcli, pcs, python3, ssh, sshpass, sudo, targetcli, tc,
+]
+agents: ["ocf:heartbeat:Filesystem", "ocf:heartbeat:IPaddr2", "ocf:pacemaker:Dummy", "stonith:fence_ipmilan"]
+# Units and paths that a healthy node may lack.
+optional:
+  - paths.corosync_log # written once corosync runs
+  - paths.initiatorname # each node gets its own
+  - paths.iscsi_records # created with the first record
+  - units.target_userspace # the distribution's own tgt, which labctl does not use
+  - paths.target_userspace_dropins
+  - units.dlm # Resilient Storage does not exist for arm64
+  - units.lvmlockd

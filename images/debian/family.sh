@@ -21,7 +21,7 @@ path-include=/usr/lib/python3/dist-packages/botocore/data/ec2/*
 path-include=/usr/lib/python3/dist-packages/botocore/data/sts/*
 path-exclude=/usr/lib/postgresql/*/lib/llvmjit*
 path-exclude=/usr/lib/postgresql/*/lib/bitcode/*
-path-exclude=/usr/lib/*/libLLVM-*
+path-exclude=/usr/lib/*/libLLVM*
 path-exclude=/usr/lib/llvm-*/*
 path-exclude=/usr/lib/*/libz3.so*
 END

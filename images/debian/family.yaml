@@ -1,9 +1,15 @@
 # Debian 12: names and places that differ between families. All seen in the built image.
 name: debian
-title: Debian 12
-base: docker.io/library/debian:12
+title: Debian {release}
+release: "12"
+base: docker.io/library/debian:{release}
 base_from_packages:
   suite: bookworm
+os_ids: [debian]
+auto: 20
+proven: true
+cpu_model: Nehalem # x86-64-v2 and no more: wide vectors are slow to emulate
+capabilities: [dlm, drbd]
 # logical name: systemd unit
 units:
   ssh: ssh.service
@@ -41,6 +47,7 @@ paths:
   chrony_options: /etc/default/chrony
   sysconfig: /etc/default
   initiatorname: /etc/iscsi/initiatorname.iscsi
+  iscsi_records: /etc/iscsi
   web_conf: /etc/apache2/apache2.conf
   web_dropins: /etc/apache2/conf-enabled
   web_root: /var/www/html
@@ -63,3 +70,16 @@ values:
   web_status_url: http://127.0.0.1/server-status
   pcs_web_ui: "no"
   qemu_iscsi: "yes"
+# What the acceptance test demands of a node, besides the units and paths above.
+programs: [
+  booth, chronyc, cibadmin, cmp, corosync-cfgtool, corosync-quorumtool, crm_mon, crm_simulate, curl, diff,
+  firewall-cmd, ip, ipmitool, iscsiadm, lvm, mkfs.xfs, nft, nmcli, pcs, python3, ssh, sshpass, sudo, targetcli, tc,
+]
+agents: ["ocf:heartbeat:Filesystem", "ocf:heartbeat:IPaddr2", "ocf:pacemaker:Dummy", "stonith:fence_ipmilan"]
+# Units and paths that a healthy node may lack.
+optional:
+  - paths.corosync_log # written once corosync runs
+  - paths.initiatorname # each node gets its own
+  - paths.iscsi_records # created with the first record
+  - units.target_userspace # the distribution's own tgt, which labctl does not use
+  - paths.target_userspace_dropins

@@ -17,6 +17,8 @@ from pydantic import Field
 from labctl.description.sections import MIN_NODES, Frozen, LabSections, Mode, Role, Time
 from labctl.description.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
 from labctl.errors import UsageError, unknown
+from labctl.image.family import AUTO
+from labctl.image.family import Name as FamilyName
 from labctl.text import Text
 
 
@@ -149,6 +151,8 @@ class Lab(LabSections):
     """
 
     name: str
+    # Any well-formed name: a stored lab must load, for `down`, even if its family's directory is gone.
+    family: FamilyName = AUTO
     source: Path | None
     nodes: tuple[NodeSpec, ...]
     networks: tuple[Network, ...]

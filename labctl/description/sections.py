@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, model_validator
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, model_validator
 
 from labctl.description.values import (
     OPEN_ADDRESS,
@@ -31,6 +31,8 @@ from labctl.description.values import (
     Secret,
     Size,
 )
+from labctl.image.family import AUTO, families
+from labctl.text import Text
 
 MIN_NODES = 2
 MAX_NODES = 16
@@ -38,9 +40,21 @@ MAX_NODES = 16
 MODES = ("container", "vm")
 
 Mode = Annotated[Literal["container", "vm"], AnyCase]
-Family = Annotated[Literal["auto", "centos", "debian"], AnyCase]
 Role = Annotated[Literal["member", "qnetd", "arbitrator", "client"], AnyCase]
 StorageDriver = Annotated[Literal["auto", "lio", "userspace", "none"], AnyCase]
+
+
+def _known_family(name: str) -> str:
+    if name not in (known := [AUTO, *families()]):
+        raise ValueError(Text("must be one of: {names}", names=", ".join(known)))
+    return name
+
+
+def _list_families(schema: dict[str, Any]) -> None:
+    schema["enum"] = [AUTO, *families()]
+
+
+Family = Annotated[str, AfterValidator(_known_family), AnyCase, Field(json_schema_extra=_list_families)]
 
 
 class Frozen(BaseModel):

@@ -46,6 +46,7 @@ class Hardware:
     reason: str = ""
     source: str = ""
     translations_mib: int = 256  # of labs whose record does not say
+    cpu_model: str = "Nehalem"  # emulated, from family.yaml; the default is for such labs, too
 
 
 @dataclass(frozen=True)
@@ -118,9 +119,8 @@ def document(machine: Machine, hardware: Hardware) -> ET.Element:
         _add(domain, "cpu", mode="host-passthrough")
     else:
         _add(_add(features, "tcg"), "tb-cache", str(hardware.translations_mib), unit="MiB")
-        # x86-64-v2, which CentOS Stream 9 asks for, and no more: wide vectors are slow to emulate.
         cpu = _add(domain, "cpu", mode="custom", match="exact", check="none")
-        _add(cpu, "model", "Nehalem", fallback="forbid")
+        _add(cpu, "model", hardware.cpu_model, fallback="forbid")
     _add(domain, "clock", offset="utc")
     # As a real machine: what a guest's kernel does at its end is its own affair, and fencing's.
     for event, action in (("on_poweroff", "destroy"), ("on_reboot", "restart"), ("on_crash", "preserve")):

@@ -6,7 +6,8 @@ import subprocess
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
+BUNDLE = "/usr/lib/labctl/iscsi"  # see images/iscsi; an older image has the distribution's programs instead
+ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": f"{BUNDLE}/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 
 
 class Done(NamedTuple):

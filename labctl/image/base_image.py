@@ -19,14 +19,15 @@ from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.host import packages
 from labctl.host.needs import available_memory
 from labctl.image.build_log import BuildLog
-from labctl.image.family import Family, sources
-from labctl.image.inputs import packages_hash, stage
+from labctl.image.family import Family, load_family, sources
+from labctl.image.inputs import input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
 from labctl.text import Joined, Say, Text
 
 BASES = "localhost/labctl/base"  # of those that were made from packages
-PULL_SECONDS = 180.0
+ANSWER_SECONDS = 20.0
+PULL_SECONDS = 600.0
 MMDEBSTRAP_SECONDS = 1800.0
 # dpkg syncs its records with every package: in memory that costs nothing. The tree takes 1.9 GiB.
 TREE = 3 * 1024**3
@@ -65,16 +66,35 @@ class BaseImage:
 
 
 def packages_tag(family: Family) -> str:
-    """The name in the store of a base that was made from packages, another one when their lists change."""
-    return f"{BASES}:{family.name}-{packages_hash(sources(), family)[:12]}"
+    """The name in the store of a base that was made from packages, another one when their lists change.
+
+    A family that installs the same packages as its parent shares the parent's base.
+    """
+    digest = packages_hash(sources(), family)
+    if family.extends and packages_hash(sources(), parent := load_family(family.extends)) == digest:
+        return packages_tag(parent)
+    return f"{BASES}:{family.name}-{digest[:12]}"
 
 
-def local_base(store: ImageStore, family: Family, *, fresh: bool = False) -> BaseImage | None:
+def _stem(tag: str) -> str:
+    """A tag of packages_tag() without its hash."""
+    return tag.rpartition("-")[0]
+
+
+def bare_tag(family: Family) -> str:
+    """The name in the store of a base that was made from packages, without a node's."""
+    return f"{BASES}:bare-{family.name}"
+
+
+def local_base(
+    store: ImageStore, family: Family, *, fresh: bool = False, bare: bool = False
+) -> BaseImage | None:
     """The base that the store holds already: pulled before, or made from packages before.
 
-    fresh: not the latter, whose packages would be as old.
+    fresh: not the latter, whose packages would be as old.  bare: one without a node's packages will do.
     """
-    for reference in (family.base, *([] if fresh else [packages_tag(family)])):
+    made = [] if fresh else [packages_tag(family), *([bare_tag(family)] if bare else [])]
+    for reference in (family.base, *made):
         if store.inspect(reference) is not None:
             return BaseImage(reference, "local")
     return None
@@ -83,10 +103,14 @@ def local_base(store: ImageStore, family: Family, *, fresh: bool = False) -> Bas
 def pull(store: ImageStore, family: Family, on_line: Say) -> tuple[BaseImage | None, str]:
     """Pull the base. (base, "") or (None, why not): one line, podman's own reason."""
     on_line(Text("Pulling {base}.", base=family.base))
+    seconds = ANSWER_SECONDS
     try:
-        result = store.podman_stream("pull", family.base, timeout=PULL_SECONDS, on_line=on_line)
+        # Any answer will do: a silent registry must not use up the time that a slow download needs.
+        store.podman("manifest", "inspect", family.base, timeout=seconds, check=False)
+        seconds = PULL_SECONDS
+        result = store.podman_stream("pull", family.base, timeout=seconds, on_line=on_line)
     except TimedOut:
-        return None, Text("no answer within {seconds:.0f} s", seconds=PULL_SECONDS)
+        return None, Text("no answer within {seconds:.0f} s", seconds=seconds)
     if result.ok:
         return BaseImage(family.base, "pulled"), ""
     return None, pull_reason(result.stdout)
@@ -146,48 +170,50 @@ def host_proxies() -> list[str]:
     return options
 
 
-def from_packages(store: ImageStore, family: Family, suite: str, on_line: Say) -> BaseImage:
-    """Make the base from the distribution's packages, a node's own among them.
+def from_packages(
+    store: ImageStore, family: Family, suite: str, on_line: Say, *, bare: bool = False
+) -> BaseImage:
+    """Make the base from the distribution's packages, a node's own among them unless bare is set.
 
     Raises HostLacks, CommandFailed, TimedOut; BuildFailed if one of the node's packages cannot be installed.
     """
     on_line(Text("Making {title} from packages.", title=family.title))
-    tag = packages_tag(family)
+    tag = bare_tag(family) if bare else packages_tag(family)
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as name:
         folder = Path(name)
         archive = folder / "base.tar"
-        _make(store, family, suite, archive, on_line)
+        _make(store, family, suite, archive, on_line, bare=bare)
         on_line(Text("Putting it into the image store."))
         write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
         pulled = store.podman("pull", "--quiet", f"dir:{folder}/image", timeout=600).stdout.split()[-1]
-        former = [name for name in store.names(f"{BASES}:{family.name}*") if name != tag]
+        former = [name for name in store.names(f"{BASES}:*") if name != tag and _stem(name) == _stem(tag)]
         store.podman("tag", pulled, tag, timeout=60)
     if former:  # podman keeps what other images are based on, without the name
         store.podman("rmi", *former, timeout=120, check=False)
     return BaseImage(tag, "packages")
 
 
-def _make(store: ImageStore, family: Family, suite: str, archive: Path, on_line: Say) -> None:
+def _make(store: ImageStore, family: Family, suite: str, archive: Path, on_line: Say, *, bare: bool) -> None:
     """Write the file system to an archive, and its hash next to it; the folder is the archive's own."""
     log = BuildLog(on_line)
     context, tree = archive.with_name("context"), archive.with_name("tree")
     context.mkdir()
     tree.mkdir()
-    stage(sources(), family, context)
+    stage(input_files(sources(), family), context)
     mirrors = host_mirrors(suite)
     secure = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
+    hook = [] if bare else [f"--customize-hook={context}/images/common/bootstrap"]
     memory = TREE if available_memory() >= MEMORY_FOR_TREE else 0
     # fmt: off
     argv = ["sh", "-c", _MAKE, "sh", str(memory), str(tree), str(archive), sys.executable, _WRITE,
             "mmdebstrap", "--variant=minbase", "--format=directory", "--dpkgopt=force-unsafe-io",
-            f"--customize-hook={context}/images/common/bootstrap", *secure, *host_proxies(),
+            *hook, *secure, *host_proxies(),
             suite, f"{tree}/root", *mirrors]
     # fmt: on
     environment = {
         **store.environment,
         "TMPDIR": str(tree),
         "LABCTL_CONTEXT": str(context),
-        "LABCTL_FAMILY": family.name,
         "LABCTL_ARCHIVES": str(store.archives()),
     }
     made = run.stream(store.isolated(*argv), timeout=MMDEBSTRAP_SECONDS, on_line=log.line, env=environment)
@@ -220,12 +246,14 @@ def _install_mmdebstrap(on_line: Say) -> None:
     packages.ensure(["debian"], on_line=on_line)
 
 
-def get_base(store: ImageStore, family: Family, on_line: Say, *, fresh: bool = False) -> BaseImage:
+def get_base(
+    store: ImageStore, family: Family, on_line: Say, *, fresh: bool = False, bare: bool = False
+) -> BaseImage:
     """The family's base in the store, by the first way that works. Raises HostLacks.
 
-    What failed on the way is said through on_line, and again in the error.  fresh: see local_base.
+    What failed on the way is said through on_line, and again in the error.  fresh, bare: see local_base.
     """
-    base = local_base(store, family, fresh=fresh)
+    base = local_base(store, family, fresh=fresh, bare=bare)
     if base is not None:
         return base
     pulled, why = pull(store, family, on_line)
@@ -236,6 +264,7 @@ def get_base(store: ImageStore, family: Family, on_line: Say, *, fresh: bool = F
         details=Text("pull: {failure}", failure=why),
         fix=f"podman --root {store.graph_root} pull {family.base}",
     )
+    missing.transient = True  # says nothing about the family on this host
     if family.base_from_packages is None:
         raise missing
     on_line(Text("{base} cannot be pulled ({failure}).", base=family.base, failure=why))
@@ -248,9 +277,9 @@ def get_base(store: ImageStore, family: Family, on_line: Say, *, fresh: bool = F
             missing.fix = Text("labctl doctor --fix (installs mmdebstrap)")
             raise missing from error
     try:
-        return from_packages(store, family, family.base_from_packages.suite, on_line)
+        return from_packages(store, family, family.base_from_packages.suite, on_line, bare=bare)
     except (CommandFailed, TimedOut) as error:
         reason = Text("from packages: {refused}", refused=error.message)
         missing.details = Joined("\n", [missing.details, reason, error.details])
-        missing.fix = Text("make a registry or a Debian mirror reachable, then: labctl build --family debian")
+        missing.fix = Text("make a registry or a Debian mirror reachable, then run the command again")
         raise missing from error

@@ -7,29 +7,27 @@ and the CIB's feature set are read from the finished image and put on it as labe
 
 from __future__ import annotations
 
+import itertools
 import json
 import shutil
 import tempfile
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 import labctl
-from labctl.errors import LabError
+from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image import base_image
-from labctl.image.build_log import BuildFailed, BuildLog
-from labctl.image.family import Family, load_family, sources
-from labctl.image.inputs import inputs_hash, stage
+from labctl.image.build_log import BuildLog
+from labctl.image.bundle import get_bundle
+from labctl.image.family import AUTO, Family, auto_families, load_family, sources
+from labctl.image.inputs import input_files, inputs_hash, stage
 from labctl.image.store import ImageStore
 from labctl.text import Say, Text
 
-FamilyName = Literal["auto", "debian", "centos"]
-
 BUILD_SECONDS = 3600.0
-# In the order that --family auto prefers.
-_PREFERRED = ("centos", "debian")
 _FACTS = ("/usr/lib/labctl/packages.list", "/usr/lib/labctl/empty-cib.xml")
 
 
@@ -58,120 +56,85 @@ def node_tag(family: str) -> str:
     return f"localhost/labctl/node:{family}"
 
 
-def find_image(family: FamilyName, *, store: ImageStore) -> BuiltImage | None:
+def find_image(family: str, *, store: ImageStore) -> BuiltImage | None:
     """The node image if it exists and is up to date, else None. Builds and pulls nothing."""
-    for name in _PREFERRED if family == "auto" else (family,):
+    for name in _candidates(family):
         found = _find(load_family(name), store)
         if found is not None:
             return found
     return None
 
 
-def build(family: FamilyName, *, store: ImageStore, on_line: Say, force: bool = False) -> BuiltImage:
+def stored_image(image_id: str, family: str, *, store: ImageStore) -> BuiltImage | None:
+    """The node image with this id, up to date or not: the one that an existing lab was made from."""
+    raw = store.inspect(image_id) if image_id else None
+    return image_from_inspect(raw, family) if raw else None
+
+
+def build(family: str, *, store: ImageStore, on_line: Say, force: bool = False) -> BuiltImage:
     """The node image, built when it is not there or its inputs changed, or when force is set.
 
-    on_line gets the build's lines as they come.  With auto, the next family is tried when one fails.
+    on_line gets the build's lines as they come.  With auto, any failure moves on to the next family.
     Raises HostLacks (no base, no room, no podman), BuildFailed, UsageError (unknown family), NotPermitted,
     TimedOut.
     """
+    candidates = [load_family(name) for name in _candidates(family)]
     store.prepare()
-    if not force:
-        found = find_image(family, store=store)
-        if found is not None:
-            return found
-    start = time.monotonic()
+    if not force and (found := find_image(family, store=store)):
+        return found
     store.require_room()
     with store.locked(on_line):
-        if not force:
-            found = find_image(family, store=store)  # the one that was waited for may have made it
-            if found is not None:
-                return found
-        store.clear_leftovers()
-        chosen, base = _choose(family, store, on_line, fresh=force)
-        try:
-            _build(chosen, base, store, on_line, force=force)
-        except BuildFailed as error:
-            last = load_family(_PREFERRED[-1])
-            if family != "auto" or chosen == last:
-                raise
-            on_line(
-                Text(
-                    "{failure} Family: {title} instead. To see the whole error: {command}",
-                    failure=error.message,
-                    title=last.title,
-                    command=f"labctl build --family {chosen.name}",
+        # The build that held the lock may have made it.
+        if not force and (found := find_image(family, store=store)):
+            return found
+        for candidate, following in itertools.pairwise(candidates):
+            try:
+                return _build(candidate, store, on_line, force=force)
+            except (ActionFailed, HostLacks) as error:
+                on_line(
+                    Text(
+                        "{failure} Family: {title} instead. To see the whole error: {command}",
+                        failure=error.message,
+                        title=following.title,
+                        command=f"labctl build --family {candidate.name}",
+                    )
                 )
-            )
-            chosen = last
-            _build(
-                chosen, base_image.get_base(store, last, on_line, fresh=force), store, on_line, force=force
-            )
-    image = _find(chosen, store)
-    shutil.rmtree(store.archives())
-    if image is None:
-        raise LabError(
-            Text(
-                "The built image {image} is not in {path}.",
-                image=node_tag(chosen.name),
-                path=store.graph_root,
-            )
-        )
-    return BuiltImage(**{**vars(image), "seconds": time.monotonic() - start, "rebuilt": True})
+        return _build(candidates[-1], store, on_line, force=force)
 
 
-def _choose(
-    family: FamilyName, store: ImageStore, on_line: Say, *, fresh: bool
-) -> tuple[Family, base_image.BaseImage]:
-    """The family and its base; auto says in one line which it took and why."""
-    if family != "auto":
-        chosen = load_family(family)
-        return chosen, base_image.get_base(store, chosen, on_line, fresh=fresh)
-    first, second = (load_family(name) for name in _PREFERRED)
-    base = base_image.local_base(store, first)
-    if base is not None:
-        on_line(Text("Family: {title}, because its base {base} is here.", title=first.title, base=first.base))
-        return first, base
-    quiet: list[str] = []
-    base, why = base_image.pull(store, first, quiet.append)
-    if base is not None:
-        on_line(
-            Text(
-                "Family: {title}, because its base {base} can be pulled.", title=first.title, base=first.base
-            )
-        )
-        return first, base
-    on_line(
-        Text(
-            "Family: {title}, because {base} is not here and cannot be pulled ({failure}).",
-            title=second.title,
-            base=first.base,
-            failure=why,
-        )
-    )
-    return second, base_image.get_base(store, second, on_line, fresh=fresh)
+def _candidates(family: str) -> list[str]:
+    return auto_families() if family == AUTO else [family]
 
 
-def _build(
-    family: Family, base: base_image.BaseImage, store: ImageStore, on_line: Say, *, force: bool
-) -> None:
+def _build(family: Family, store: ImageStore, on_line: Say, *, force: bool) -> BuiltImage:
+    start = time.monotonic()
+    store.clear_leftovers()
+    base = base_image.get_base(store, family, on_line, fresh=force)
+    bundle = get_bundle(store, family, on_line, fresh=force)
     log = BuildLog(on_line)
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
+    files, inputs = input_files(sources(), family), inputs_hash(sources(), family)
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
         context = Path(folder)
-        stage(sources(), family, context)
-        inputs = inputs_hash(context, family)
+        stage(files, context)
         options = [
             *(["--no-cache"] if force else []), *ulimit_options(container_limits()),
             "--volume", f"{store.archives()}:/var/cache/labctl",
-            "--build-arg", f"BASE={base.reference}", "--build-arg", f"FAMILY={family.name}",
+            "--build-arg", f"BASE={base.reference}", "--build-arg", f"BUNDLE={bundle}",
         ]  # fmt: skip
-        text = (context / "Containerfile.node").read_text(encoding="utf-8")
+        text = files["Containerfile.node"].decode()
         result = store.build(
             unlabelled, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=context
         )
         if not result.ok:
             raise log.error(family.name, store.root, result.describe())
         _label(family, unlabelled, _labels(family, base, inputs, unlabelled, store), store, context)
+    shutil.rmtree(store.archives())
+    image = _find(family, store)
+    if image is None:
+        words = {"image": node_tag(family.name), "path": store.graph_root}
+        raise LabError(Text("The built image {image} is not in {path}.", **words))
+    return replace(image, seconds=time.monotonic() - start, rebuilt=True)
 
 
 def _labels(

@@ -20,7 +20,7 @@ _PACKAGE = (
 )
 # apt's private-download.cc and dnf's progress.py say so when the last mirror has failed.
 _UNFETCHED = (
-    re.compile(r"E: Failed to fetch (\S+)"),
+    re.compile(r"[EW]: Failed to fetch (\S+)"),
     re.compile(r"\[FAILED\] (\S+): "),
     re.compile(r"Error: Failed to download metadata for repo '([^']+)'"),
 )
@@ -88,10 +88,12 @@ class BuildLog:
         if group:
             file = f"images/{family}/packages/{group}.txt"
             fix = Text("correct {file} or the mirror, then {command}", file=file, command=fix)
-        return BuildFailed(
+        failed = BuildFailed(
             Text("The {family} image's build failed{where}{which}.", family=family, where=where, which=which),
             group=group,
             packages=tuple(self.packages),
             details="\n".join(self._tail),
             fix=fix,
         )
+        failed.transient = bool(self.unfetched)
+        return failed

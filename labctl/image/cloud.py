@@ -151,7 +151,7 @@ def _member(tar: tarfile.TarFile, name: str, most: int) -> bytes:
 
 def _require(guest: Mapping[str, str]) -> None:
     forms = {"uuid": r"[0-9a-fA-F-]{8,36}", "type": "ext4|xfs", "kernel": r"[\w.+~-]+"}
-    forms["family"] = "|".join(families())
+    forms["family"] = "|".join(map(re.escape, families()))
     for key, form in forms.items():
         if not re.fullmatch(form, guest.get(key, "")):
             raise CommandFailed(

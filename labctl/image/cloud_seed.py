@@ -11,18 +11,17 @@ import os
 import shlex
 import tarfile
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 
-from labctl.image.family import families
-from labctl.image.inputs import put
+from labctl.image.family import Family, families, load_family
+from labctl.image.inputs import below, family_files, put, read_files, stage
 from labctl.image.iso import iso
-from labctl.image.vm import lay, stage_additions
+from labctl.image.vm import stage_additions
 
 LABEL = "cidata"
 OUT_SERIAL = "labctl-out"  # the disk that the guest writes its kernel to
 PROXIES = ("http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
-GROUPS = ("base", "cluster", "fencing", "arbitration", "storage", "services", "learner")
 # Replaced by the words of one preparation.
 _USER_DATA = """\
 #!/bin/sh
@@ -83,10 +82,11 @@ def payload(source: Path) -> bytes:
     with tempfile.TemporaryDirectory(prefix="labctl-seed-") as name:
         folder = Path(name)
         put((images / "vm/prepare/prepare").read_bytes(), folder / "prepare")
+        put(releases().encode(), folder / "releases")
         for file in ("install", "finish", "container-masks.txt"):
             put((images / "common" / file).read_bytes(), folder / "common" / file)
         for family in families():
-            _family(images, family, folder / family, source)
+            _family(load_family(family), folder / "families" / family, source)
         out = io.BytesIO()
         with tarfile.open(fileobj=out, mode="w", format=tarfile.GNU_FORMAT) as tar:
             for path in sorted(folder.rglob("*")):
@@ -94,24 +94,23 @@ def payload(source: Path) -> bytes:
         return out.getvalue()
 
 
-def _family(images: Path, family: str, folder: Path, source: Path) -> None:
-    own, machine = images / family, images / "vm" / family
-    for file in (own / "family.sh", own / "finish.sh", machine / "prepare.sh"):
-        put(file.read_bytes(), folder / file.name)
-    # One group of all, so that the guest asks its mirrors once.
-    for suffix in ("", "-optional"):
-        lists = [own / f"packages/{group}{suffix}.txt" for group in GROUPS]
-        lists.append(machine / f"packages{suffix}.txt")
-        text = "\n".join(line for path in lists if path.is_file() for line in _words(path))
-        put(f"{text}\n".encode(), folder / f"packages/all{suffix}.txt")
-    lay(images / "node", folder / "node")
-    lay(own / "root", folder / "node")
-    stage_additions(source, family, folder / "vm")
+def _family(family: Family, folder: Path, source: Path) -> None:
+    own = family_files(
+        source, family, "family.sh", "finish.sh", "packages", "vm/prepare.sh", "vm/packages.txt"
+    )
+    moved = {"vm/prepare.sh": "prepare.sh", "vm/packages.txt": "packages/vm.txt"}
+    stage({moved.get(name, name): content for name, content in own.items()}, folder)
+    root = below(family_files(source, family, "root"), "root")
+    stage(read_files(source / "images/node", ".") | root, folder / "node")
+    stage_additions(source, family.name, folder / "vm")
 
 
-def _words(path: Path) -> Iterator[str]:
-    for line in path.read_text().splitlines():
-        yield from line.partition("#")[0].split()
+def releases() -> str:
+    """The table by which a cloud image finds its family: "ID RELEASE FAMILY" on each line, parents first."""
+    ordered = sorted(map(load_family, families()), key=lambda family: len(family.directories))
+    return "".join(
+        f"{os_id} {family.release} {family.name}\n" for family in ordered for os_id in family.os_ids
+    )
 
 
 def _plain(member: tarfile.TarInfo) -> tarfile.TarInfo:

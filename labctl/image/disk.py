@@ -38,12 +38,16 @@ rmdir "$whole"
 """
 
 
-def add_layer(store: ImageStore, base: str, tag: str, steps: str, *, on_line: Say) -> None:
+def add_layer(
+    store: ImageStore, base: str, tag: str, steps: str, *, on_line: Say, context: Path | None = None
+) -> None:
     """Build `tag` from the image `base` and Containerfile steps (what follows FROM); layers are cached.
 
     The caller holds the store's lock. Raises ActionFailed, TimedOut.
     """
-    result = store.build(tag, f"FROM {base}\n{steps}", timeout=BUILD_SECONDS, on_line=on_line)
+    result = store.build(
+        tag, f"FROM {base}\n{steps}", timeout=BUILD_SECONDS, on_line=on_line, context=context
+    )
     if not result.ok:
         raise ActionFailed(
             Text("The layer {tag} could not be built on {base}.", tag=tag, base=base),

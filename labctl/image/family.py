@@ -1,20 +1,42 @@
-"""A family of nodes: one distribution, with what differs from the other as data.
+"""A family of nodes: one release of one distribution, described by data (docs/images.md).
 
-The data is images/<family>/family.yaml; the package lists and scripts next to it
-are read by the build itself (see docs/images.md). What `auto` means is decided in labctl.image.build.
+A family is a directory with a family.yaml, below images/ or below a directory of LABCTL_FAMILY_PATH. It may
+extend another family and state only the differences. labctl.image.inputs merges the other files.
 """
 
 from __future__ import annotations
 
+import os
+import re
 from functools import cache
 from pathlib import Path
+from typing import Annotated, Any
 
 import pydantic
+from pydantic import Field
 
-from labctl.errors import BadFile, unknown
+from labctl.errors import BadFile, UsageError, unknown
 from labctl.packaged import data_file
 from labctl.text import Text
 from labctl.yamlfile.validate import load
+
+AUTO = "auto"
+FILE = "family.yaml"
+PATH_VARIABLE = "LABCTL_FAMILY_PATH"
+NAME_PATTERN = r"[a-z0-9][a-z0-9._-]{0,39}"  # fits into an image tag, a file name and a shell word
+
+Name = Annotated[str, Field(pattern=f"^{NAME_PATTERN}$", examples=["my-name"])]
+Word = Annotated[str, Field(pattern=r"^\w[\w.+-]*$", examples=["word-1.0"])]
+Unit = Annotated[str, Field(pattern=r"^\w[\w@.-]*\.[a-z]+$", examples=["sshd.service"])]
+AbsolutePath = Annotated[str, Field(pattern=r"^/[\w@+./-]*$", examples=["/etc/chrony.conf"])]
+Agent = Annotated[str, Field(pattern=r"^(ocf:[\w.-]+|stonith):[\w.-]+$", examples=["ocf:heartbeat:IPaddr2"])]
+
+# What labctl itself looks up; exercises use further keys.
+_REQUIRED = {
+    "units": ("chrony", "iscsi_login", "pcsd", "target"),
+    "paths": ("chrony_conf", "corosync_log", "iscsi_records"),
+}
+_NOT_INHERITED = {"auto", "proven"}
 
 
 class FromPackages(pydantic.BaseModel):
@@ -22,25 +44,40 @@ class FromPackages(pydantic.BaseModel):
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
 
-    suite: str
+    suite: Word
 
 
-class Family(pydantic.BaseModel):
-    """One family. units, paths and values are keyed by the same logical names in every family.
+class FamilyFile(pydantic.BaseModel):
+    """The keys of family.yaml; docs/images.md explains each."""
 
-    base: the image reference to pull.  units: systemd unit names.  paths: absolute paths in a node.
-    values: users, words and switches ("yes"/"no") that differ.
+    model_config = pydantic.ConfigDict(frozen=True, extra="forbid", coerce_numbers_to_str=True)
+
+    name: Name
+    extends: Name | None = None
+    title: str = ""
+    release: Word = ""
+    base: Annotated[str, Field(pattern=r"^\w\S*$", examples=["registry.example.com/name:{release}"])] = ""
+    base_from_packages: FromPackages | None = None
+    os_ids: tuple[Word, ...] = ()
+    auto: int | None = None
+    proven: bool = False
+    cpu_model: Word = ""
+    capabilities: frozenset[Name] = frozenset()
+    units: dict[str, Unit] = {}
+    paths: dict[str, AbsolutePath] = {}
+    values: dict[str, str] = {}
+    programs: tuple[Word, ...] = ()
+    agents: tuple[Agent, ...] = ()
+    optional: frozenset[str] = frozenset()
+
+
+class Family(FamilyFile):
+    """A family with everything that it inherits.
+
+    directories: its ancestors' and then its own; those of built-in families are relative to sources().
     """
 
-    model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
-
-    name: str
-    title: str
-    base: str
-    base_from_packages: FromPackages | None = None
-    units: dict[str, str]
-    paths: dict[str, str]
-    values: dict[str, str]
+    directories: tuple[Path, ...]
 
 
 def sources() -> Path:
@@ -49,25 +86,102 @@ def sources() -> Path:
 
 
 def families() -> list[str]:
-    """The names of all families, sorted."""
-    return sorted(path.parent.name for path in (sources() / "images").glob("*/family.yaml"))
+    """The names of all families, sorted. Raises UsageError and BadFile for a wrong LABCTL_FAMILY_PATH."""
+    return sorted(_directories(_search_path()))
+
+
+def auto_families() -> list[str]:
+    """The families that `auto` tries, in order: those with the key auto, lowest first."""
+    ranks = {name: load_family(name).auto for name in families()}
+    return [name for _, name in sorted((rank, name) for name, rank in ranks.items() if rank is not None)]
+
+
+def load_family(name: str) -> Family:
+    """The family of this name. Raises UsageError for an unknown one, BadFile for broken data."""
+    return _load(name, _search_path())
+
+
+def _search_path() -> str:
+    return os.environ.get(PATH_VARIABLE, "")
+
+
+def _directories(search_path: str) -> dict[str, Path]:
+    found = {
+        file.parent.name: file.parent.relative_to(sources()) for file in sources().glob(f"images/*/{FILE}")
+    }
+    for top in dict.fromkeys(Path(part).resolve() for part in search_path.split(":") if part):
+        if not top.is_dir() or (top / FILE).exists():
+            raise UsageError(
+                Text(
+                    "{variable} names {path}, which is not a directory of families.",
+                    variable=PATH_VARIABLE,
+                    path=top,
+                ),
+                fix=Text(
+                    "set {variable} to the directory that contains NAME/family.yaml", variable=PATH_VARIABLE
+                ),
+            )
+        for directory in sorted(file.parent for file in top.glob(f"*/{FILE}")):
+            name = directory.name
+            if name in (AUTO, *found) or not re.fullmatch(NAME_PATTERN, name):
+                raise BadFile(
+                    Text("The family name of {path} is invalid or already taken.", path=directory),
+                    fix=Text("rename the directory; use lowercase letters, digits and hyphens"),
+                )
+            found[name] = directory
+    return found
 
 
 @cache
-def load_family(name: str) -> Family:
-    """The family of this name. Raises UsageError for an unknown one, BadFile for broken data."""
-    known = families()
+def _load(name: str, search_path: str) -> Family:
+    known = _directories(search_path)
     if name not in known:
-        raise unknown(Text("family"), name, known, fix=f"use --family {known[0]}")
-    path = sources() / "images" / name / "family.yaml"
-    family = load(path, Family)
-    if family.name != name:
+        fix = Text("use one of these, or add its parent directory to {variable}", variable=PATH_VARIABLE)
+        raise unknown(Text("family"), name, sorted(known), fix=fix)
+    lineage = _lineage(name, known)
+    merged: dict[str, Any] = {}
+    for file in lineage:
+        for key in file.model_fields_set - (set() if file.name == name else _NOT_INHERITED):
+            value = getattr(file, key)
+            merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
+    missing = [key for key in ("title", "release", "base", "cpu_model") if not merged.get(key)]
+    missing += [
+        f"{part}.{key}" for part, keys in _REQUIRED.items() for key in keys if key not in merged.get(part, ())
+    ]
+    if missing:
         raise BadFile(
             Text(
-                "{path} names the family {family!r}, its folder {name!r}.",
-                path=path,
-                family=family.name,
-                name=name,
-            )
+                "{path} lacks these keys: {keys}.",
+                path=sources() / known[name] / FILE,
+                keys=", ".join(missing),
+            ),
+            fix=Text("add them, or inherit them with the key extends"),
         )
-    return family
+    for key in ("title", "base"):
+        merged[key] = merged[key].replace("{release}", merged["release"])
+    return Family(**merged, directories=tuple(known[file.name] for file in lineage))
+
+
+def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
+    """The files of a family's ancestors, oldest first, and then its own."""
+    lineage: list[FamilyFile] = []
+    while True:
+        path = sources() / known[name] / FILE
+        file = load(path, FamilyFile)
+        if file.name != name:
+            words = {"path": path, "family": file.name, "name": name}
+            raise BadFile(Text("{path} names the family {family!r}, its folder {name!r}.", **words))
+        lineage.insert(0, file)
+        if file.extends is None:
+            return lineage
+        possible = sorted(known.keys() - {each.name for each in lineage})
+        if file.extends not in possible:
+            raise BadFile(
+                Text(
+                    "{path} extends {family!r}, which does not exist or forms a cycle.",
+                    path=path,
+                    family=file.extends,
+                ),
+                fix=Text("set extends to one of: {names}", names=", ".join(possible)),
+            )
+        name = file.extends

@@ -4,58 +4,96 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from labctl.image.family import Family
 
-# Read on the host, never by the build: a change there needs no new image.
-_HOST_SIDE = {"family.yaml", "SOURCES.md"}
+Files = dict[str, bytes]  # contents by relative path
+
+# The files of a family that the build of its node image reads, and those of them that decide its packages.
+_PACKAGE_PARTS = ("family.sh", "packages")
+_NODE_PARTS = (*_PACKAGE_PARTS, "finish.sh", "root")
+_SCRIPTS = ("family.sh", "finish.sh", "vm/prepare.sh")
+_LISTS = ("packages/", "vm/packages")
 
 
-def input_files(source: Path, family: Family) -> Iterator[tuple[str, Path]]:
-    """(relative path, file) of everything the build of a family reads, in a fixed order."""
-    yield "Containerfile.node", source / "Containerfile.node"
-    for folder in ("common", "node", family.name):
-        root = source / "images" / folder
-        for path in sorted(root.rglob("*")):
-            if path.is_file() and not (path.parent == root and path.name in _HOST_SIDE):
-                yield path.relative_to(source).as_posix(), path
+def read_files(top: Path, *parts: str) -> Files:
+    """These files below top, and all files in these directories. A part need not exist."""
+    return {
+        path.relative_to(top).as_posix(): path.read_bytes()
+        for part in parts
+        for path in (top / part, *sorted((top / part).rglob("*")))
+        # pip compiles every .py file of a wheel, data included.
+        if path.is_file() and path.parent.name != "__pycache__"
+    }
+
+
+def below(files: Files, directory: str) -> Files:
+    """The files in a directory, by their paths relative to it."""
+    prefix = f"{directory}/"
+    return {name.removeprefix(prefix): content for name, content in files.items() if name.startswith(prefix)}
+
+
+def family_files(source: Path, family: Family, *parts: str) -> Files:
+    """Parts of a family's directory, merged with those of its ancestors.
+
+    Scripts and package lists are appended to the inherited ones; any other file replaces the inherited one.
+    """
+    merged: Files = {}
+    for directory in family.directories:
+        for name, content in read_files(source / directory, *parts).items():
+            if name in _SCRIPTS or name.startswith(_LISTS):
+                lines = [*merged.get(name, b"").splitlines(), *content.splitlines()]
+                kept = lines if name in _SCRIPTS else _without_removed(lines)
+                merged[name] = b"".join(line + b"\n" for line in kept)
+            else:
+                merged[name] = content
+    return merged
+
+
+def _without_removed(lines: list[bytes]) -> list[bytes]:
+    """A package list in which each line -NAME has removed the package NAME."""
+    names = [line.partition(b"#")[0].strip() for line in lines]
+    removed = {name[1:] for name in names if name.startswith(b"-")}
+    return [line for line, name in zip(lines, names, strict=True) if name.removeprefix(b"-") not in removed]
+
+
+def input_files(source: Path, family: Family) -> Files:
+    """The build context of a family's node image. The family's own files are in family/."""
+    own = {f"family/{name}": content for name, content in family_files(source, family, *_NODE_PARTS).items()}
+    return read_files(source, "Containerfile.node", "images/common", "images/node", "images/iscsi") | own
 
 
 def inputs_hash(source: Path, family: Family) -> str:
     """SHA-256, in hex, over names and contents of the inputs and the base's reference."""
-    return hashed(family.base, input_files(source, family))
+    return hashed(f"{family.base} {_suite(family)}", input_files(source, family))
 
 
-def hashed(beginning: str, files: Iterable[tuple[str, Path]]) -> str:
+def packages_hash(source: Path, family: Family) -> str:
+    """SHA-256, in hex, over what decides which packages a node has, and how they are installed."""
+    installer = read_files(source, "images/common/install", "images/common/bootstrap")
+    return hashed(_suite(family), installer | family_files(source, family, *_PACKAGE_PARTS))
+
+
+def _suite(family: Family) -> str:
+    return family.base_from_packages.suite if family.base_from_packages else ""
+
+
+def hashed(beginning: str, files: Files) -> str:
     """SHA-256, in hex, over these words, and the names and contents of files."""
     digest = hashlib.sha256(beginning.encode())
-    for name, path in files:
-        content = path.read_bytes()
+    for name, content in sorted(files.items()):
         digest.update(f"\0{name}\0{len(content)}\0".encode())
         digest.update(content)
     return digest.hexdigest()
 
 
-def packages_hash(source: Path, family: Family) -> str:
-    """SHA-256, in hex, over what decides which packages a node has, and how they are installed."""
-    digest = hashlib.sha256()
-    deciding = ("images/common/install", "images/common/bootstrap", f"images/{family.name}/family.sh")
-    for name, path in input_files(source, family):
-        if name in deciding or name.startswith(f"images/{family.name}/packages/"):
-            digest.update(f"\0{name}\0".encode() + path.read_bytes())
-    return digest.hexdigest()
-
-
-def stage(source: Path, family: Family, target: Path) -> None:
-    """Copy the inputs below target with fixed modes and times, which COPY carries into the image."""
-    target.chmod(0o755)
-    for name, path in input_files(source, family):
-        put(path.read_bytes(), target / name)
-    for folder, _, files in os.walk(target, topdown=False):
-        for name in files:
-            os.utime(Path(folder) / name, (0, 0))
+def stage(files: Files, target: Path) -> None:
+    """Write files below target with fixed modes and times, which COPY carries into the image."""
+    for name, content in files.items():
+        put(content, target / name)
+        os.utime(target / name, (0, 0))
+    for folder, _, _ in os.walk(target, topdown=False):
         Path(folder).chmod(0o755)
         os.utime(folder, (0, 0))
 

@@ -1,7 +1,7 @@
 """The disk that every virtual machine of a lab starts from: the node image, a kernel, and vm-init.
 
 It is one ext4 file system without partitions or boot loader; QEMU starts the kernel next to it
-(docs/adr/0013-vm-image.md). What comes on top of the node image is data below images/vm.
+(docs/adr/0013-vm-image.md). What comes on top of the node image is data in images/vm and the family's vm/.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import contextlib
 import json
 import os
 import shutil
-from collections.abc import Iterator
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -19,8 +19,8 @@ from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.image import store as images
 from labctl.image.build import BuiltImage
 from labctl.image.disk import add_layer, pack
-from labctl.image.family import sources
-from labctl.image.inputs import hashed, put
+from labctl.image.family import load_family, sources
+from labctl.image.inputs import below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
 from labctl.text import Say, Text
@@ -104,8 +104,7 @@ def build_vm_image(image: BuiltImage, *, store: ImageStore, on_line: Say, force:
         on_line(Text("Adding a kernel to the {family} node image.", family=image.family))
         if force:
             store.podman("rmi", "--force", vm_tag(image.family), timeout=120, check=False)
-        steps = (source / "images" / "vm" / image.family / "steps").read_text()
-        add_layer(store, image.id, vm_tag(image.family), steps, on_line=on_line)
+        _add_kernel(image, source, store, on_line)
         on_line(Text("Packing the disk of the virtual machines."))
         _pack(store, image.family, folder / identity, source)
         remove_unused(folder, keep=identity, labs=places.labs_root())
@@ -122,16 +121,20 @@ def require_room(folder: Path) -> None:
 
 def image_id(node_image: str, source: Path, family: str) -> str:
     """16 hex digits over the node image's id and all that is put on top of it."""
-    return hashed(f"{_FORMAT} {DISK_MIB} {node_image}", _inputs(source, family))[:16]
+    loaded = load_family(family)
+    files = read_files(source / "images/vm", "add-kernel", "masks.txt", "root") | family_files(
+        source, loaded, "vm"
+    )
+    return hashed(f"{_FORMAT} {DISK_MIB} {node_image}", files)[:16]
 
 
-def _inputs(source: Path, family: str) -> Iterator[tuple[str, Path]]:
-    vm = source / "images" / "vm"
-    for part in ("masks.txt", "root", f"{family}/steps", f"{family}/root"):
-        top = vm / part
-        for path in [top] if top.is_file() else sorted(top.rglob("*")):
-            if path.is_file():
-                yield path.relative_to(vm).as_posix(), path
+def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: Say) -> None:
+    own = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
+    steps = "COPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
+    store.prepare()
+    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
+        stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), Path(folder))
+        add_layer(store, image.id, vm_tag(image.family), steps, on_line=on_line, context=Path(folder))
 
 
 def masked(source: Path) -> list[str]:
@@ -140,20 +143,13 @@ def masked(source: Path) -> list[str]:
     return [word for line in lines if (word := line.partition("#")[0].strip())]
 
 
-def lay(top: Path, target: Path) -> None:
-    """Copy a folder's files over the folder target."""
-    for path in sorted(top.rglob("*")):
-        if path.is_file():
-            put(path.read_bytes(), target / path.relative_to(top))
-
-
 def stage_additions(source: Path, family: str, target: Path) -> None:
     """Write what is put on top of the image's file system to the folder target; folders become 0755.
 
     What masks.txt names becomes a link to /dev/null.
     """
-    for top in (source / "images/vm/root", source / "images/vm" / family / "root"):
-        lay(top, target)
+    own = below(family_files(source, load_family(family), "vm/root"), "vm/root")
+    stage(read_files(source / "images/vm/root", ".") | own, target)
     for name in masked(source):
         kind = "system-generators" if name.endswith("-generator") else "system"
         link = target / "etc/systemd" / kind / name

@@ -13,6 +13,7 @@ from labctl.engine.base import Engine, State
 from labctl.engine.domain import Hardware
 from labctl.engine.pace import EMULATED, Pace, pace
 from labctl.errors import HostLacks
+from labctl.image.family import load_family
 from labctl.storage.base import NONE, TARGET
 from labctl.text import Say, Text
 
@@ -95,6 +96,7 @@ def choose(
         reason=fast.reason,
         source=base.source,
         translations_mib=fit.translations_mib,
+        cpu_model=load_family(lab.family).cpu_model,
     )
     given = {guest.name: (guest.memory_mib, guest.cpus) for guest in fit.guests}
     return fitted(lab, hardware.pace, given), hardware

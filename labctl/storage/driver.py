@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING
 from labctl.engine.base import Appliance, Engine, File, Node
 from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
-from labctl.guest.initiator.records import ROOTS, record_path, record_text
+from labctl.guest.initiator.records import record_path, record_text
+from labctl.image.family import load_family
 from labctl.probe.facts import TargetSeen
 from labctl.run import Result
 from labctl.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
@@ -23,8 +24,6 @@ if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
     from labctl.places import LabPlaces
 
-# What logs in at boot, by family.
-LOGIN_UNITS = {"debian": "open-iscsi.service", "centos": "iscsi.service"}
 SESSIONS = "/run/labctl-iscsi/sessions"
 LOGIN_SECONDS = 60.0
 SESSION_EXISTS, NO_OBJECTS = 15, 21  # iscsiadm(8)
@@ -122,9 +121,14 @@ class Driver(ABC):
         )
 
 
+def login_unit(lab: Lab) -> str:
+    """The unit that logs a node in at boot."""
+    return load_family(lab.family).units["iscsi_login"]
+
+
 def record_file(lab: Lab) -> str:
     """Where a node keeps the record of the lab's target."""
-    return record_path(lab.storage.target, _portal(lab), root=ROOTS[lab.family])
+    return record_path(lab.storage.target, _portal(lab), root=load_family(lab.family).paths["iscsi_records"])
 
 
 def login_record(lab: Lab) -> str:

@@ -69,10 +69,10 @@ class Lio(Driver):
         """For the lab's own disks nothing: it logs its nodes in from outside.
 
         What learners build by hand runs in user space inside the nodes: the kernel's initiator cannot be
-        reached from there. CentOS lacks the programs for it.
+        reached from there.
         """
         del login
-        return Userspace().node_files(lab, node, login=False) if lab.family == "debian" else []
+        return Userspace().node_files(lab, node, login=False)
 
     def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:
         """Bring the running target to its configuration; nodes that are logged in see new disks."""

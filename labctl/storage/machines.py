@@ -13,7 +13,7 @@ from labctl.engine.base import Appliance, Engine, File, at_boot
 from labctl.guest import scripts
 from labctl.storage import driver, saveconfig
 from labctl.storage.base import CONFIG, CONFIG_NAME, LIO, PROGRAM, TARGET
-from labctl.storage.driver import LOGIN_UNITS, Driver
+from labctl.storage.driver import Driver
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
@@ -48,7 +48,7 @@ class VmLio(Driver):
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
         machine = engine.node(node.name)
         driver.log_in(machine, lab, _login_files(lab))
-        machine.run(["systemctl", "reset-failed", LOGIN_UNITS[lab.family]], timeout=30, check=False)
+        machine.run(["systemctl", "reset-failed", driver.login_unit(lab)], timeout=30, check=False)
 
     def last_words(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
@@ -64,7 +64,7 @@ class VmLio(Driver):
 
     def login_units(self, lab: Lab) -> str:
         """What logs in at boot: systemd's units, for a shell."""
-        return LOGIN_UNITS[lab.family]
+        return driver.login_unit(lab)
 
 
 def _config(places: LabPlaces) -> File:
@@ -79,5 +79,5 @@ def _login_files(lab: Lab) -> list[File]:
         text = text.replace("# END RECORD", f"{lines}# END RECORD")
     return [
         File(driver.record_file(lab), text.encode(), mode=0o600),
-        at_boot(LOGIN_UNITS[lab.family]),
+        at_boot(driver.login_unit(lab)),
     ]

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import LabError
+from labctl.guest.command import BUNDLE
 from labctl.probe.facts import TargetSeen, TrialSeen
 from labctl.storage import saveconfig
 from labctl.storage.base import PORT
@@ -55,8 +56,9 @@ def trial(engine: Engine, lab: Lab, target: TargetSeen) -> TrialSeen:
 
 
 def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
+    """An older image has no bundle, and its own QEMU may lack the iSCSI driver."""
     try:
-        question = ["sh", "-c", "command -v qemu-io && ls /usr/lib/*/qemu/block-iscsi.so"]
+        question = ["sh", "-c", f"test -d {BUNDLE} || ls /usr/lib/*/qemu/block-iscsi.so"]
         return engine.node(node.name).run(question, timeout=STEP_SECONDS, check=False).ok
     except LabError:
         return False

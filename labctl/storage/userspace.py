@@ -10,9 +10,11 @@ from typing import TYPE_CHECKING
 
 from labctl import guest
 from labctl.engine.base import UNITS, VENDOR_UNITS, Engine, File, at_boot
+from labctl.guest.initiator.records import ROOT_SETTING
+from labctl.image.family import load_family
 from labctl.storage import driver
 from labctl.storage.base import CONFIG, TARGET, USERSPACE
-from labctl.storage.driver import LOGIN_UNITS, SESSIONS, Driver
+from labctl.storage.driver import SESSIONS, Driver
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
@@ -33,8 +35,11 @@ sys.path.insert(0, "{library}")
 from labctl.guest.{package}.main import main
 sys.exit(main())
 """
-# What restores a target at boot, by family.
-RESTORE_UNITS = {"debian": "rtslib-fb-targetctl.service", "centos": "target.service"}
+# Units that distributions name differently, by their key in family.yaml. Each name works in every node.
+UNIT_NAMES = {
+    "iscsi_login": ("open-iscsi.service", "iscsi.service"),
+    "target": ("target.service", "rtslib-fb-targetctl.service"),
+}
 
 
 class Userspace(Driver):
@@ -47,6 +52,7 @@ class Userspace(Driver):
 
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
         files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(lab), _login_at_boot(lab)]
+        files.append(File(ROOT_SETTING, load_family(lab.family).paths["iscsi_records"].encode()))
         return files + ([_record(lab)] if login else [])
 
     def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:  # noqa: ARG002 (the file says it all)
@@ -81,24 +87,23 @@ def _library() -> list[File]:
 
 
 def _program(name: str) -> File:
-    # Python starts faster without the distribution's packages; targetcli is one.
+    # Python starts faster without the distribution's packages; an older image has targetcli there.
     flags = "-I" if name == "targetcli" else "-IS"
     text = PROGRAM.format(flags=flags, library=LIBRARY, package=PROGRAMS[name])
     return File(f"/usr/local/sbin/{name}", text.encode(), mode=0o755)
 
 
 def _units(lab: Lab) -> list[File]:
-    """The units in place of the distribution's own. The other family's name for one works, too."""
+    """The units in place of the distribution's own, and their aliases."""
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
-        same = (names for names in (LOGIN_UNITS, RESTORE_UNITS) if path.name in names.values())
-        names = next(same, {lab.family: path.name})
-        own = names[lab.family]
+        key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
+        own = load_family(lab.family).units[key] if key else path.name
         files.append(File(f"{UNITS}/{own}", path.read_bytes()))
         # Where `systemctl disable` does not remove it.
         files += [
             File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{own}")
-            for name in names.values()
+            for name in UNIT_NAMES.get(key, ())
             if name != own
         ]
     return files
@@ -106,7 +111,7 @@ def _units(lab: Lab) -> list[File]:
 
 def _login_at_boot(lab: Lab) -> File:
     """As the packages have it: what has a record with node.startup = automatic is logged in to at boot."""
-    return at_boot(LOGIN_UNITS[lab.family], UNITS)
+    return at_boot(driver.login_unit(lab), UNITS)
 
 
 def _record(lab: Lab) -> File:

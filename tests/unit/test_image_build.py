@@ -16,7 +16,7 @@ from labctl.image.base_image import BaseImage, get_base, host_mirrors, pull_reas
 from labctl.image.build import image_from_inspect, node_tag
 from labctl.image.build_log import BuildLog
 from labctl.image.family import load_family, sources
-from labctl.image.inputs import input_files, inputs_hash, stage
+from labctl.image.inputs import input_files, inputs_hash, read_files, stage
 from labctl.image.store import ImageStore
 
 
@@ -49,19 +49,16 @@ def test_hash_follows_the_inputs_and_nothing_else(tree: Path) -> None:
     assert len(seen) == 6
 
 
-def test_staging_fixes_modes_and_keeps_the_hash(tree: Path, tmp_path: Path) -> None:
+def test_staging_fixes_modes_and_keeps_the_contents(tree: Path, tmp_path: Path) -> None:
     debian = load_family("debian")
     for path in tree.rglob("*"):
         path.chmod(0o700 if path.is_dir() else 0o600)
     staged = tmp_path / "staged"
     staged.mkdir(mode=0o700)
-    stage(tree, debian, staged)
-    assert inputs_hash(staged, debian) == inputs_hash(tree, debian)
-    assert [name for name, _ in input_files(staged, debian)] == [
-        name for name, _ in input_files(tree, debian)
-    ]
+    stage(input_files(tree, debian), staged)
+    assert read_files(staged, ".") == input_files(tree, debian)
     assert (staged / "images/common/install").stat().st_mode & 0o777 == 0o755
-    assert (staged / "images/debian/packages/base.txt").stat().st_mode & 0o777 == 0o644
+    assert (staged / "family/packages/base.txt").stat().st_mode & 0o777 == 0o644
     assert {path.stat().st_mode & 0o777 for path in staged.rglob("*") if path.is_dir()} == {0o755}
     assert {path.stat().st_mtime for path in staged.rglob("*")} == {0.0}
 
@@ -203,7 +200,7 @@ def packages_only(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     monkeypatch.setattr(base_image, "pull", lambda *_: (None, "no such host"))
     monkeypatch.setattr(base_image, "have_mmdebstrap", lambda: bool(asked))
     monkeypatch.setattr(packages, "ensure", lambda groups, **_: asked.extend(groups))
-    monkeypatch.setattr(base_image, "from_packages", lambda *_: BaseImage("made", "packages"))
+    monkeypatch.setattr(base_image, "from_packages", lambda *_, **__: BaseImage("made", "packages"))
     return asked
 
 

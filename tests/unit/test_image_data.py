@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from labctl.errors import UsageError
-from labctl.image.family import Family, families, load_family, sources
+from labctl.image.family import Family, auto_families, families, load_family, sources
+from labctl.image.inputs import family_files, stage
 from labctl.run import run
 
 IMAGES = sources() / "images"
@@ -20,8 +21,19 @@ def words(path: Path) -> list[str]:
     return [word for line in path.read_text().splitlines() for word in line.partition("#")[0].split()]
 
 
-def test_there_are_two_families() -> None:
-    assert families() == ["centos", "debian"]
+@pytest.fixture
+def merged(family: str, tmp_path: Path) -> Path:
+    """The family's directory with all that it inherits."""
+    stage(family_files(sources(), load_family(family), "."), tmp_path)
+    return tmp_path
+
+
+def test_the_released_names_keep_their_meaning() -> None:
+    assert [load_family(name).base for name in auto_families()] == [
+        "quay.io/centos/centos:stream9",
+        "docker.io/library/debian:12",
+    ]
+    assert auto_families() == ["centos", "debian"]
 
 
 @each_family
@@ -32,7 +44,7 @@ def test_families_load_and_are_frozen(family: str) -> None:
 
 
 def test_unknown_family_is_named_with_the_known_ones() -> None:
-    with pytest.raises(UsageError, match="centos, debian"):
+    with pytest.raises(UsageError, match="debian, debian13"):
         load_family("gentoo")
 
 
@@ -50,8 +62,8 @@ def test_every_unit_is_a_unit_and_every_path_absolute(family: str) -> None:
 
 
 @each_family
-def test_every_package_group_has_a_list_without_duplicates(family: str) -> None:
-    folder = IMAGES / family / "packages"
+def test_every_package_group_has_a_list_without_duplicates(merged: Path) -> None:
+    folder = merged / "packages"
     assert {path.stem for path in folder.glob("*.txt")} - {f"{group}-optional" for group in GROUPS} == set(
         GROUPS
     )
@@ -67,9 +79,9 @@ def test_centos_units_all_have_a_source() -> None:
 
 
 @each_family
-def test_preset_enables_what_every_node_runs_and_no_cluster(family: str) -> None:
+def test_preset_enables_what_every_node_runs_and_no_cluster(family: str, merged: Path) -> None:
     loaded: Family = load_family(family)
-    preset = words(IMAGES / family / "root/etc/systemd/system-preset/00-labctl.preset")
+    preset = words(merged / "root/etc/systemd/system-preset/00-labctl.preset")
     enabled = {unit for verb, unit in zip(preset[::2], preset[1::2], strict=True) if verb == "enable"}
     assert {loaded.units[name] for name in ("ssh", "chrony", "pcsd")} <= enabled
     assert "labctl-hostkeys.service" in enabled
@@ -78,9 +90,9 @@ def test_preset_enables_what_every_node_runs_and_no_cluster(family: str) -> None
 
 
 @each_family
-def test_chronyd_never_sets_the_clock(family: str) -> None:
+def test_chronyd_never_sets_the_clock(family: str, merged: Path) -> None:
     loaded = load_family(family)
-    root = IMAGES / family / "root"
+    root = merged / "root"
     assert '"-x"' in (root / loaded.paths["chrony_options"].lstrip("/")).read_text()
     drop_in = root / "etc/systemd/system" / f"{loaded.units['chrony']}.d" / "labctl.conf"
     assert "ConditionCapability=\n" in drop_in.read_text()
@@ -99,13 +111,6 @@ def test_centos_takes_back_what_its_base_has_masked(tmp_path: Path) -> None:
     assert sorted(path.name for path in units.iterdir()) == [
         "dbus.service", "own.service", "sshd-keygen@.service",
     ]  # fmt: skip
-
-
-def test_centos_takes_drbds_module_and_tools_from_one_repository() -> None:
-    """ELRepo's names; its tools do not go by the name drbd-utils."""
-    tools = {word for word in words(IMAGES / "centos/packages/storage-optional.txt") if "drbd" in word}
-    module = words(IMAGES / "vm/centos/packages-optional.txt")
-    assert {f"kmod-{tool.removesuffix('-utils')}" for tool in tools} == set(module)
 
 
 def test_container_masks_are_units_and_spare_what_a_node_needs() -> None:

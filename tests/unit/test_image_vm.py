@@ -23,7 +23,7 @@ from labctl.errors import ActionFailed, CommandFailed
 from labctl.image import vm
 from labctl.image.build import BuiltImage
 from labctl.image.family import families, load_family, sources
-from labctl.image.inputs import input_files, inputs_hash
+from labctl.image.inputs import family_files, inputs_hash
 from labctl.image.store import ImageStore
 from labctl.image.vm import (
     CMDLINE,
@@ -66,14 +66,20 @@ def test_the_id_follows_the_node_image_and_all_that_lies_upon_it(tree: Path) -> 
     assert image_id("f00", tree, "debian") == before
     seen = {before, image_id("f01", tree, "debian"), image_id("f00", tree, "centos")}
     assert len(seen) == 3
-    read = ("masks.txt", "root/usr/lib/labctl/vm-init", "debian/steps", "debian/root/etc/default/chrony")
+    read = (
+        "vm/masks.txt",
+        "vm/root/usr/lib/labctl/vm-init",
+        "vm/add-kernel",
+        "debian/vm/packages.txt",
+        "debian/vm/root/etc/default/chrony",
+    )
     for name in read:
-        path = tree / "images/vm" / name
+        path = tree / "images" / name
         path.write_text(path.read_text() + "\n# changed\n")
         seen.add(image_id("f00", tree, "debian"))
-    assert len(seen) == 7
-    path = tree / "images/vm/centos/steps"
-    path.write_text("changed")
+    assert len(seen) == 8
+    for unread in ("centos/vm/prepare.sh", "vm/prepare/prepare"):
+        (tree / "images" / unread).write_text("changed")
     assert image_id("f00", tree, "debian") in seen
 
 
@@ -81,20 +87,23 @@ def test_the_id_follows_the_node_image_and_all_that_lies_upon_it(tree: Path) -> 
 def test_the_node_image_does_not_depend_on_what_virtual_machines_have(family: str, tree: Path) -> None:
     loaded = load_family(family)
     before = inputs_hash(tree, loaded)
-    assert not [name for name, _ in input_files(tree, loaded) if name.startswith("images/vm/")]
-    shutil.rmtree(tree / "images/vm")
+    for folder in [tree / "images/vm", *tree.glob("images/*/vm")]:
+        shutil.rmtree(folder)
     assert inputs_hash(tree, loaded) == before
 
 
 @each_family
-def test_each_family_adds_kernel_agent_and_network_but_copies_nothing(family: str) -> None:
-    steps = (sources() / "images/vm" / family / "steps").read_text()
-    # The build has no context: COPY would find nothing.
-    assert {line.split()[0] for line in steps.splitlines() if re.match(r"[A-Z]", line)} == {"RUN"}
-    assert "qemu-guest-agent" in steps
-    assert "systemctl enable NetworkManager.service qemu-guest-agent.service iscsid.socket" in steps
-    for module in ("softdog", "i6300esb", "dlm", "gfs2", "drbd", "iscsi_tcp", "target_core_mod", "nfsd"):
-        assert re.search(rf"\b{module}\b", steps), module
+def test_each_family_demands_the_modules_of_its_capabilities(family: str) -> None:
+    loaded = load_family(family)
+    script = family_files(sources(), loaded, "vm")["vm/prepare.sh"].decode()
+    for function in ("before_kernel", "before_packages", "make_initramfs", "kernel_file", "after_files"):
+        script += f"type {function} >&2\n"
+    asked = run(["sh", "-euc", f"{script}echo $modules; echo $units"], timeout=20)
+    modules, units = (set(line.split()) for line in asked.stdout.splitlines())
+    assert {"softdog", "i6300esb", "iscsi_tcp", "target_core_mod", "nfsd"} <= modules
+    assert modules & {"dlm", "drbd"} == loaded.capabilities
+    assert ("gfs2" in modules) == ("dlm" in modules)
+    assert {"NetworkManager.service", "qemu-guest-agent.service", loaded.units["iscsi_login"]} <= units
 
 
 # -- what lies over the image -------------------------------------------------------------

@@ -113,7 +113,7 @@ def test_record_path() -> None:
     assert records.record_path(BLOCKS, "192.168.100.100") == (
         f"/etc/iscsi/nodes/{BLOCKS}/192.168.100.100,3260,1/default"
     )
-    assert records.record_path(BLOCKS, "192.168.100.100:3261", 3, root=records.ROOTS["centos"]) == (
+    assert records.record_path(BLOCKS, "192.168.100.100:3261", 3, root="/var/lib/iscsi") == (
         f"/var/lib/iscsi/nodes/{BLOCKS}/192.168.100.100,3261,3/default"
     )
 

@@ -18,7 +18,7 @@ from labctl.run import run
 ROOT = Path(__file__).parents[2]
 
 # Layer: (modules, longest prefix wins; layers they may use beside their own).
-GROUND = ("text", "errors", "run", "wait", "places", "packaged", "files", "daemon_socket")
+GROUND = ("text", "errors", "run", "wait", "places", "packaged", "files", "daemon_socket", "family")
 LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "text": (("labctl.text",), ()),
     "errors": (("labctl.errors",), ("text",)),
@@ -30,7 +30,8 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "daemon_socket": (("labctl.daemon_socket",), ("places", "text", "errors")),
     "console": (("labctl.console", "labctl.streams"), ("text", "errors")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
-    "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile")),
+    "family": (("labctl.image.family",), ("text", "errors", "packaged", "yamlfile")),
+    "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family")),
     "engine.base": (("labctl.engine.base",), ("description", "run", "text", "errors")),
     "facts": (("labctl.probe.facts",), ("text", "errors")),
     "guest": (("labctl.guest",), ()),
@@ -69,10 +70,15 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("lab", "faults", "bubble", "storage", "checks", "cluster", "facts", "guest", "engine",
          "engine.base", "description", *GROUND),
     ),
+    "acceptance": (
+        ("labctl.acceptance",),
+        ("lab", "exercises", "image", "storage", "checks", "facts", "bubble", "engine", "engine.base",
+         "description", "host", *GROUND),
+    ),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
         ("console", "exercises", "drills", "lab", "description", "engine", "engine.base", "storage",
-         "cluster", "bubble", "image", "facts", "faults", "guest", "checks", "host", *GROUND),
+         "cluster", "bubble", "image", "facts", "faults", "guest", "checks", "host", "acceptance", *GROUND),
     ),
 }  # fmt: skip
 
@@ -83,6 +89,7 @@ ONLY_IN = {
         "labctl.guest.command",
         "labctl.guest.scripts.drill_watch",
         "labctl.guest.scripts.lio_target",
+        "labctl.guest.scripts.log_in",
         "labctl.guest.scripts.probe",
     ),
     "rich": ("labctl.console", "labctl.streams"),

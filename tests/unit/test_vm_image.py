@@ -22,12 +22,12 @@ from labctl.image.cloud_file import (
     require_size,
     told_format,
 )
-from labctl.image.cloud_seed import OUT_SERIAL, payload, seed, user_data, word
+from labctl.image.cloud_seed import OUT_SERIAL, payload, releases, seed, user_data, word
 from labctl.image.family import families, sources
 from labctl.image.first_boot import Console, Limits, command, plain
 from labctl.image.iso import SECTOR, iso
 from labctl.image.store import ImageStore
-from labctl.image.vm import CMDLINE, image_id
+from labctl.image.vm import CMDLINE
 from labctl.run import run
 
 PREPARE = sources() / "images/vm/prepare/prepare"
@@ -171,42 +171,14 @@ def test_every_familys_packages_and_files_are_packed(family: str) -> None:
     assert packed == payload(sources())
     with tarfile.open(fileobj=io.BytesIO(packed)) as tar:
         names = {member.name: member for member in tar}
-        listed = tar.extractfile(f"{family}/packages/all.txt")
-        assert listed
-        words = listed.read().decode().split()
+        lists = [name for name in names if name.startswith(f"families/{family}/packages/")]
+        words = [line for name in lists for line in tar.extractfile(name).read().decode().splitlines()]
     assert {"pacemaker", "corosync", "pcs", "qemu-guest-agent", "lz4"} <= set(words)
-    assert {"prepare", "common/install", "common/finish", f"{family}/family.sh"} <= set(names)
-    assert names[f"{family}/vm/usr/lib/labctl/vm-init"].mode == 0o755
-    assert names[f"{family}/vm/etc/systemd/system/man-db.timer"].linkname == "/dev/null"
-    assert f"{family}/node/etc/ssh/sshd_config.d/10-labctl.conf" in names
+    assert {"prepare", "common/install", "common/finish", f"families/{family}/family.sh"} <= set(names)
+    assert names[f"families/{family}/vm/usr/lib/labctl/vm-init"].mode == 0o755
+    assert names[f"families/{family}/vm/etc/systemd/system/man-db.timer"].linkname == "/dev/null"
+    assert f"families/{family}/node/etc/ssh/sshd_config.d/10-labctl.conf" in names
     assert {(member.uid, member.mtime) for member in names.values()} == {(0, 0)}
-
-
-@each_family
-def test_preparing_looks_for_the_modules_and_units_of_the_packed_disk(family: str) -> None:
-    folder = sources() / "images/vm" / family
-    steps, own = (folder / "steps").read_text(), (folder / "prepare.sh").read_text()
-    asked = run(["sh", "-c", f'. "{folder / "prepare.sh"}"; echo $modules; echo $units'], timeout=20)
-    modules, units = asked.stdout.splitlines()
-    assert f"systemctl enable {units}" in steps
-    flat = " ".join(steps.replace("\\\n", " ").split())
-    assert f"for module in {modules}; do" in flat
-    for function in ("before_packages", "make_initramfs", "kernel_file", "after_files"):
-        assert f"\n{function}() {{\n" in own
-    assert run(["sh", "-n", folder / "prepare.sh"], timeout=20).ok
-
-
-@each_family
-def test_the_packed_disk_does_not_depend_on_the_preparation(family: str, tmp_path: Path) -> None:
-    copy = tmp_path / "images/vm"
-    for path in (sources() / "images/vm").rglob("*"):
-        if path.is_file():
-            (copy / path.relative_to(sources() / "images/vm")).parent.mkdir(parents=True, exist_ok=True)
-            (copy / path.relative_to(sources() / "images/vm")).write_bytes(path.read_bytes())
-    before = image_id("f00", tmp_path, family)
-    for name in ("prepare/prepare", f"{family}/prepare.sh", f"{family}/packages.txt"):
-        (copy / name).unlink()
-    assert image_id("f00", tmp_path, family) == before
 
 
 @pytest.mark.parametrize(
@@ -218,16 +190,17 @@ def test_the_packed_disk_does_not_depend_on_the_preparation(family: str, tmp_pat
         ('ID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.6"', "centos"),
         ('ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="10"\nPRETTY_NAME="CentOS 10"', ""),
         ('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\nPRETTY_NAME="Ubuntu 24.04"', ""),
-        ("ID=debian\nVERSION_ID=13", ""),
+        ("ID=debian\nVERSION_ID=13", "debian13"),
         ("ID=fedora\nVERSION_ID=42", ""),
     ],
 )
 def test_the_family_is_told_by_os_release(release: str, family: str, tmp_path: Path) -> None:
     file = tmp_path / "os-release"
     file.write_text(f"{release}\n")
-    told = run(["sh", PREPARE, "family", file], timeout=20, check=False)
+    (tmp_path / "table").write_text(releases())
+    told = run(["sh", PREPARE, "family", file, tmp_path / "table", "auto"], timeout=20, check=False)
     assert told.ok == bool(family)
-    assert told.stdout.strip() == family if family else "is neither Debian 12 nor" in told.stdout
+    assert told.stdout.strip() == family if family else "debian 12" in told.stdout
 
 
 # -- the boot -----------------------------------------------------------------------------

@@ -93,6 +93,6 @@ class Surroundings:
         if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
             return str(path)
         if path and path.name != OURS:
-            words = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:debian"}
+            words = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
             self.say(Text("services.{node}.build: no effect, since {path} has no {base}", **words))
         return ""

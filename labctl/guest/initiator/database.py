@@ -22,8 +22,7 @@ LOCK = Path("/run/labctl-iscsi/records.lock")
 
 def root() -> Path:
     """Where this distribution keeps the records."""
-    family = "debian" if Path("/etc/debian_version").exists() else "centos"
-    return Path(records.ROOTS[family])
+    return Path(Path(records.ROOT_SETTING).read_text(encoding="utf-8").strip())
 
 
 @contextlib.contextmanager

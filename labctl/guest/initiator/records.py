@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 VERSION = "2.1.8"  # iscsiadm writes its own version here
-ROOTS = {"debian": "/etc/iscsi", "centos": "/var/lib/iscsi"}
+DEFAULT_ROOT = "/etc/iscsi"
+ROOT_SETTING = "/usr/local/lib/labctl/iscsi-records"  # holds paths.iscsi_records of the node's family
 EMPTY = "<empty>"
 SECRETS = frozenset({
     "node.session.auth.password", "node.session.auth.password_in",
@@ -188,8 +189,8 @@ def record_text(
 
 
 def record_path(
-    target: str, portal: str, tpgt: int = 1, *, iface: str = "default", root: str = ROOTS["debian"]
+    target: str, portal: str, tpgt: int = 1, *, iface: str = "default", root: str = DEFAULT_ROOT
 ) -> str:
-    """The path for record_text(); its mode must be 0600. root: of ROOTS, by family."""
+    """The path for record_text(); its mode must be 0600. root: the family's directory of records."""
     address, port, _ = split_portal(portal)
     return f"{root}/nodes/{target}/{address},{port},{tpgt}/{iface}"

@@ -22,6 +22,7 @@ from labctl.guest.target import configuration, reconcile, tgtadm
 from labctl.guest.targetcli import backstores, rtslib
 from labctl.guest.targetcli.view import CONFIG, Entry, RTSLibError
 
+sys.path.insert(0, f"{command.BUNDLE}/python")
 rtslib.install()  # before targetcli is imported
 
 from configshell_fb import ConfigShell, ExecutionError  # noqa: E402
@@ -129,7 +130,7 @@ def one_at_a_time() -> AbstractContextManager[None]:
 
 
 def adapt() -> None:
-    """Change what does not fit a node in targetcli-fb 2.1.53 as Debian 12 has it."""
+    """Change what does not fit a node in targetcli-fb 2.1.53 as the bundle has it."""
     root, saved = ui_root.UIRoot, configuration.SAVED
     # Debian saves in /etc/rtslib-fb-target; the course, and this target's service, in /etc/target.
     ui_root.default_save_file = saved

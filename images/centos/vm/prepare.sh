@@ -1,9 +1,17 @@
-# CentOS's side of images/vm/prepare/prepare; images/vm/centos/steps does the same for the packed disk.
+# CentOS's side of images/vm/add-kernel and, for cloud images, of images/vm/prepare/prepare.
 # shellcheck disable=SC2034  # prepare reads it
 modules="softdog i6300esb dlm gfs2 iscsi_tcp target_core_mod iscsi_target_mod target_core_iblock
     target_core_file dm_mod dm_multipath nfsd nfs virtio_net virtio_console xfs"
 # shellcheck disable=SC2034
 units="NetworkManager.service qemu-guest-agent.service iscsid.socket iscsi.service"
+
+before_kernel() {
+    # The kernel's package would build two large initramfs images that are never used.
+    mkdir -p /etc/kernel/install.d
+    for hook in 50-dracut 51-dracut-rescue; do
+        ln -sf /dev/null "/etc/kernel/install.d/$hook.install"
+    done
+}
 
 before_packages() {
     systemctl stop dnf-makecache.timer dnf-makecache.service > /dev/null 2>&1 || :

@@ -1,9 +1,15 @@
-# Debian's side of images/vm/prepare/prepare; images/vm/debian/steps does the same for the packed disk.
+# Debian's side of images/vm/add-kernel and, for cloud images, of images/vm/prepare/prepare.
 # shellcheck disable=SC2034  # prepare reads it
 modules="softdog i6300esb dlm gfs2 drbd iscsi_tcp target_core_mod iscsi_target_mod target_core_iblock
     target_core_file dm_mod dm_multipath nfsd nfs virtio_net virtio_console xfs"
 # shellcheck disable=SC2034
 units="NetworkManager.service qemu-guest-agent.service iscsid.socket open-iscsi.service"
+
+before_kernel() {
+    # The kernel's package builds an initramfs that is never used: keep it small.
+    mkdir -p /etc/initramfs-tools/conf.d
+    printf 'MODULES=list\nCOMPRESS=lz4\n' > /etc/initramfs-tools/conf.d/labctl
+}
 
 before_packages() {
     # The image's own updates hold apt's lock at a first boot.

@@ -1,0 +1,13 @@
+# Debian 13: Pacemaker 3.0, pcs 0.12, Python 3.13.
+name: debian13
+extends: debian
+release: "13"
+base_from_packages:
+  suite: trixie
+proven: true
+paths:
+  iscsi_records: /var/lib/iscsi
+  postgresql_data: /var/lib/postgresql/17/main
+  postgresql_bin: /usr/lib/postgresql/17/bin
+values:
+  mail_server: postfix

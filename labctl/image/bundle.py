@@ -1,0 +1,60 @@
+"""The iSCSI bundle: user-space target and initiator for nodes of any distribution.
+
+It is a small image of its own, built once for all families (docs/adr/0025-iscsi-bundle.md). Node images copy
+its files, so only a build needs it.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+import pydantic
+
+from labctl.host.limits import container_limits, ulimit_options
+from labctl.image.base_image import get_base
+from labctl.image.build_log import BuildLog
+from labctl.image.family import Family, load_family, sources
+from labctl.image.inputs import hashed, read_files, stage
+from labctl.image.store import ImageStore
+from labctl.text import Say, Text
+from labctl.yamlfile.validate import load
+
+BUNDLES = "localhost/labctl/iscsi"
+BUILD_SECONDS = 1800.0
+
+
+class _Settings(pydantic.BaseModel):
+    family: str
+
+
+def source_family() -> Family:
+    """The family whose packages the bundle is made of."""
+    return load_family(load(sources() / "images/iscsi/bundle.yaml", _Settings).family)
+
+
+def get_bundle(store: ImageStore, family: Family, on_line: Say, *, fresh: bool = False) -> str:
+    """The name of the bundle's image, which is built if it is missing or fresh is set.
+
+    family: whose node image needs it.  The caller holds the store's lock.  Raises as a node image's build.
+    """
+    files = read_files(sources() / "images/iscsi", ".")
+    tag = f"{BUNDLES}:{hashed('', files)[:12]}"
+    if not fresh and store.inspect(tag) is not None:
+        return tag
+    on_line(Text("Collecting the user-space iSCSI programs."))
+    base = get_base(store, source_family(), on_line, bare=True)
+    log = BuildLog(on_line)
+    # Without layers, the stage that installs the packages is neither stored nor taken from a cache.
+    options = ["--layers=false", *ulimit_options(container_limits()), "--build-arg", f"BASE={base.reference}"]
+    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
+        stage(files, Path(folder))
+        text = files["Containerfile"].decode()
+        result = store.build(
+            tag, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=Path(folder)
+        )
+    if not result.ok:
+        raise log.error(family.name, store.root, result.describe())
+    if former := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:
+        store.podman("rmi", *former, timeout=120, check=False)
+    return tag

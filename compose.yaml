@@ -61,7 +61,7 @@ networks:
       config: [{subnet: 192.168.100.0/24}]
 
 x-lab:
-  family: auto  # centos where its base image is at hand or can be pulled, else debian
+  family: auto  # centos if it passes the acceptance test on this host, else debian
   cluster:
     name: ha_cluster_lab
     links: [internal]  # storage may be a second link

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
@@ -30,6 +30,38 @@ def _lab_name(value: str) -> str:
     return value
 
 
+def _family_name(value: str | None) -> str | None:
+    if value is None:
+        return None
+    from labctl.image.family import AUTO, load_family
+
+    return AUTO if value.lower() == AUTO else load_family(value.lower()).name
+
+
+def _family_names() -> list[str]:
+    from labctl.image.family import AUTO, families
+
+    return [AUTO, *families()]
+
+
+FamilyOption = Annotated[
+    str | None,
+    typer.Option(
+        "--family",
+        metavar="NAME",
+        help="Distribution of the nodes: auto, or a family that `labctl doctor` lists.",
+        callback=_family_name,
+        autocompletion=_family_names,
+    ),
+]
+StorageOption = Annotated[
+    Literal["auto", "lio", "userspace", "none"] | None,
+    typer.Option(envvar="LABCTL_STORAGE", help="Who serves the shared disks."),
+]
+ModeOption = Annotated[
+    Literal["container", "vm"] | None,
+    typer.Option(envvar="LABCTL_MODE", help="What nodes are; without it, as the lab's file says."),
+]
 LabOption = Annotated[
     str,
     typer.Option("--lab", "-l", metavar="NAME", envvar="LABCTL_LAB", help="Which lab.", callback=_lab_name),

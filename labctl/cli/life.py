@@ -5,12 +5,21 @@ from __future__ import annotations
 import time
 from contextlib import suppress
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import Annotated
 
 import typer
 
 from labctl import console
-from labctl.cli.frame import FileOption, JsonOption, LabOption, WaitOption, require_root
+from labctl.cli.frame import (
+    FamilyOption,
+    FileOption,
+    JsonOption,
+    LabOption,
+    ModeOption,
+    StorageOption,
+    WaitOption,
+    require_root,
+)
 from labctl.cli.helping import add
 from labctl.errors import OK, BadFile, HostLacks, LabError
 from labctl.lab.plan import Until
@@ -37,17 +46,9 @@ def up(
     scenario: Annotated[
         str | None, typer.Option("--scenario", help="A named change of the lab: two-node, …")
     ] = None,
-    family: Annotated[
-        Literal["auto", "centos", "debian"] | None, typer.Option(help="The nodes' distribution.")
-    ] = None,
-    storage: Annotated[
-        Literal["auto", "lio", "userspace", "none"] | None,
-        typer.Option(envvar="LABCTL_STORAGE", help="Who serves the shared disks."),
-    ] = None,
-    mode: Annotated[
-        Literal["container", "vm"] | None,
-        typer.Option(envvar="LABCTL_MODE", help="What nodes are; without it, as the lab's file says."),
-    ] = None,
+    family: FamilyOption = None,
+    storage: StorageOption = None,
+    mode: ModeOption = None,
     vm_image: Annotated[
         Path | None,
         typer.Option(
@@ -85,6 +86,7 @@ def up(
 ) -> int:
     """Build what is missing, start the nodes, form the cluster. Run again, it repairs the lab."""
     require_root("up")
+    from labctl.acceptance.selection import select
     from labctl.lab.options import Options
     from labctl.lab.progress import Progress
     from labctl.lab.request import Request
@@ -110,6 +112,7 @@ def up(
         check=True,
         repair=not exercise,  # what is broken may be its task
         patience=wait,
+        select=select,
     )
     _require_programs()
     with console.Steps(Text("{command}, lab {lab}", command="labctl up", lab=lab)) as steps:

@@ -203,11 +203,17 @@ def _surroundings() -> Iterator[Finding]:
         yield Finding("host-cluster", None, other, required=False)
     if _read(Path("/sys/fs/selinux/enforce")) == "1":
         yield Finding(
-            "selinux", True, Text("SELinux is enforcing; nodes run unconfined (privileged)"), required=False
+            "selinux",
+            True,
+            Text("SELinux is enforcing; builds and nodes run without label separation"),
+            required=False,
         )
     if _read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
         yield Finding(
-            "apparmor", True, Text("AppArmor is on; nodes run unconfined (privileged)"), required=False
+            "apparmor",
+            True,
+            Text("AppArmor is on; profiles that attach by path also apply inside nodes"),
+            required=False,
         )
     for name, device in (("fuse", "/dev/fuse"), ("loop", "/dev/loop-control")):
         if Path(device).exists():

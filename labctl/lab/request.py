@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from labctl.lab import machines
 from labctl.lab.changes import compare
 from labctl.lab.options import Options, settled
 from labctl.lab.plan import Until
+from labctl.lab.progress import Progress
 from labctl.lab.resolved import ResolvedLab
 from labctl.places import lab_flag
 from labctl.text import Say, Text
@@ -32,6 +34,7 @@ class Request:
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
     check: judge the lab as `validate` does.  repair: put right what that finds wrong.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
+    select: decides the family and the storage driver of a new lab (labctl.acceptance).
     """
 
     lab: str
@@ -47,6 +50,7 @@ class Request:
     repair: bool = True
     patience: float = 0.0
     replaces: bool = False
+    select: Callable[[Lab, Request, Progress], Lab] | None = None
 
 
 def asked_for(

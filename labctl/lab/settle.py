@@ -53,6 +53,25 @@ def site_for(asked: ResolvedLab, request: Request, places: LabPlaces, progress: 
     return site
 
 
+def selected(asked: ResolvedLab, request: Request, site: Site, progress: Progress) -> ResolvedLab:
+    """A new lab with the family and the storage driver that request.select chooses. Raises LabError."""
+    if request.select is None:
+        return asked
+    if asked.lab.has_machines and not request.dry_run:
+        machines.require_host(asked.lab, site)  # a lab that does not fit is refused without any build
+    return asked.model_copy(update={"lab": request.select(asked.lab, request, progress)})
+
+
+def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage:
+    """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
+    with progress.during(Text("image")):
+        image = find_image(family, store=store)
+        if image is None:
+            progress.say(Text("building the node image of {family}; this happens once", family=family))
+            image = build(family, store=store, on_line=progress.say)
+    return image
+
+
 def settle(
     asked: ResolvedLab, request: Request, site: Site, store: ImageStore, progress: Progress
 ) -> tuple[ResolvedLab, BuiltImage]:
@@ -70,11 +89,8 @@ def settle(
 
                 base = prepared(request.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base.family, lab.storage.driver)
+    image = node_image(lab.family, store, progress)
     with progress.during(Text("image")):
-        image = find_image(lab.family, store=store)
-        if image is None:
-            progress.say(Text("building the node image; this happens once"))
-            image = build(lab.family, store=store, on_line=progress.say)
         lab = with_own_images(lab, image, store, progress)
     lab = storage.resolved(settled(lab, image.family, lab.storage.driver))
     if new_machines:

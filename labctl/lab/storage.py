@@ -8,7 +8,6 @@ from typing import Any
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
-from labctl.image.family import load_family
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
 from labctl.places import LabPlaces, lab_flag, lab_places
@@ -23,16 +22,20 @@ from labctl.text import Text
 
 
 def choice(lab: Lab) -> DriverChoice:
-    """The driver for this lab on this host; lab.family must be resolved. Raises HostLacks."""
-    able = lab.family != "auto" and load_family(lab.family).values["qemu_iscsi"] == "yes"
+    """The driver for this lab on this host. Raises HostLacks."""
     wanted = lab.storage.driver
     if lab.has_machines:
-        return choose_for_machines(wanted, userspace_lacks(able) if lab.has_containers else "")
-    return choose(
-        wanted,
-        lio="; ".join(lack.what for lack in _lio_lacks(lab)) if wanted in ("auto", LIO) else "not asked for",
-        userspace=userspace_lacks(able) if wanted in ("auto", USERSPACE) else "not asked for",
-    )
+        return choose_for_machines(wanted, userspace_lacks() if lab.has_containers else "")
+    userspace = "" if wanted == NONE else userspace_lacks()
+    lio = "; ".join(lack.what for lack in _lio_lacks(lab)) if userspace or wanted == LIO else ""
+    return choose(wanted, lio=lio, userspace=userspace)
+
+
+def candidates(lab: Lab) -> list[str]:
+    """The lab's driver, followed by the one that `auto` can fall back to. Raises HostLacks."""
+    first = choice(lab).driver
+    fallback = lab.storage.driver == "auto" and first == USERSPACE and not _lio_lacks(lab)
+    return [first, LIO] if fallback else [first]
 
 
 def resolved(lab: Lab) -> Lab:
@@ -96,7 +99,9 @@ def reason_of(lab: Lab) -> str:
         again = choice(settled(lab, lab.family, "auto"))
     except LabError as error:
         return error.message
-    return again.reason if again.driver == lab.storage.driver else ASKED_FOR
+    if again.driver == lab.storage.driver:
+        return again.reason
+    return ASKED_FOR if lab.storage.driver == NONE else Text("selected when the lab was created")
 
 
 def why_none(lab: Lab) -> tuple[str, str]:
@@ -106,7 +111,7 @@ def why_none(lab: Lab) -> tuple[str, str]:
     lacks = _lio_lacks(lab)
     if len(lacks) == 1 and lacks[0].fix == lio_host.install_command():
         return reason, f"{lacks[0].fix} && {again}"
-    return reason, f"{again} --family debian"
+    return reason, f"modprobe -a fuse loop && {again}"
 
 
 def status(lab: Lab, storage: StorageFacts, facts: Facts) -> dict[str, Any]:

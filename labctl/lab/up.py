@@ -30,7 +30,7 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import carry_out
-from labctl.lab.settle import settle, site_for, with_own_images
+from labctl.lab.settle import selected, settle, site_for, with_own_images
 from labctl.lab.snapshots import capture, swap
 from labctl.places import LabPlaces, image_store, lab_places
 from labctl.storage.base import NONE
@@ -65,6 +65,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         require_podman()  # before anything else reads what an old one prints
     held = asked.changes.held if asked.changes else ()
     site = site_for(asked, request, places, progress)
+    asked = asked if before else selected(asked, request, site, progress)
     store = ImageStore(image_store())
     if request.dry_run:
         lab, actions, wrong = _planned(asked, request, places, store, progress)
@@ -116,7 +117,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
     refused = (
         before is None
         and known.until.with_storage
-        and asked.lab.storage.driver == "auto"
+        and asked.described.storage.driver == "auto"
         and lab.storage.driver == NONE
     )
     return Outcome(

@@ -32,10 +32,10 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
                 fix=_other_driver(wanted, userspace if wanted == LIO else lio),
             )
         return DriverChoice(wanted, ASKED_FOR)
-    if not lio:
-        return DriverChoice(LIO, Text("the kernel has the iSCSI target and the initiator"))
     if not userspace:
-        return DriverChoice(USERSPACE, Text("the kernel's own is not available: {lack}", lack=lio))
+        return DriverChoice(USERSPACE, Text("the default, which needs no iSCSI in the host's kernel"))
+    if not lio:
+        return DriverChoice(LIO, Text("the userspace driver is not available: {lack}", lack=userspace))
     return DriverChoice(
         NONE, Text("neither driver can run here (lio: {lack}; userspace: {other})", lack=lio, other=userspace)
     )
@@ -81,20 +81,21 @@ def finding(lacks: Sequence[Lack]) -> Finding:
     lacks: of lio_host.lacks().
     """
     if not lacks:
-        return Finding("lio", True, Text("shared disks by the kernel's own iSCSI: works"), required=False)
+        return Finding("lio", True, Text("the optional storage driver lio is available"), required=False)
     return Finding(
         "lio",
         None,
-        Text("shared disks by userspace programs, for {lack}", lack="; ".join(lack.what for lack in lacks)),
+        Text(
+            "the optional storage driver lio is not available: {lack}",
+            lack="; ".join(lack.what for lack in lacks),
+        ),
         fix=lacks[0].fix,
         required=False,
     )
 
 
-def userspace_lacks(family_has_initiator: bool, *, dev: Path = Path("/dev")) -> str:
-    """Why the user-space driver cannot run on this host with this family's nodes; "" when it can."""
-    if not family_has_initiator:
-        return Text("the nodes' family has no iSCSI initiator in user space (labctl up --family debian has)")
+def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
+    """Why the user-space driver cannot run on this host; "" when it can."""
     for device, module in (("fuse", "fuse"), ("loop-control", "loop")):
         if not (dev / device).exists():
             with contextlib.suppress(LabError):  # a module may be there, not loaded yet

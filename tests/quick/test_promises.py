@@ -13,9 +13,10 @@ import pytest
 
 from labctl.course.exercise import Exercise
 from labctl.engine.base import State
+from labctl.image.family import auto_families
 from labctl.wait import wait_until
 from tests.rig.contract import QUICK, Starts, hold
-from tests.rig.driver import ALL, FQDN, PATIENCE, Driver, dos, labctl
+from tests.rig.driver import ALL, FAMILY, FQDN, PATIENCE, Driver, dos, labctl
 from tests.rig.host_snapshot import (
     MARK,
     OF_ALL_LABS,
@@ -35,7 +36,7 @@ NAME = "t-quick"
 BMC_OF_NODE3 = ("-a", "192.168.122.1", "--ipport=7753", "-P", "-l", "centos", "-p", "centos")
 CHANGE = """
 echo after >/root/kept; rm /root/twin; touch /root/made-since
-rm -r /etc/corosync /usr/share/empty/made /usr/share/doc; mkdir /usr/share/bug /usr/share/doc
+rm -r /etc/corosync /usr/share/empty/made /usr/share/doc; mkdir /usr/share/bash-completion /usr/share/doc
 echo after | dd of=/dev/sdc bs=512 count=1 conv=sync,fsync status=none
 """
 
@@ -63,7 +64,7 @@ def lab(image: str, starts: Starts, tmp_path_factory: pytest.TempPathFactory) ->
 def test_up_makes_the_lab_that_status_shows(lab: Driver) -> None:
     document = lab.json("status")
     assert (document["lab"], document["mode"], document["state"]) == (NAME, "container", "up")
-    assert document["family"] in {"centos", "debian"}
+    assert document["family"] in (auto_families() if FAMILY == "auto" else [FAMILY])
     assert [(node["name"], node["state"]) for node in document["nodes"]] == [(name, "on") for name in ALL]
     assert document["nodes"][0]["addresses"]["internal"] == "192.168.90.110"
     assert all(all(node["addresses_set"].values()) for node in document["nodes"])
@@ -82,6 +83,9 @@ def test_validate_passes(lab: Driver) -> None:
     assert [check for check in document["checks"] if check["status"] == "failed"] == []
     assert document["failed"] == 0
     assert document["passed"] > 70
+    really_tried = ("login.key", "login.password", "login.pcsd", "storage.data", "storage.stranger")
+    for name in really_tried:
+        assert {check["status"] for check in document["checks"] if check["id"] == name} == {"passed"}, name
     assert document["passed"] + document["skipped"] == len(document["checks"])
     assert all(set(check) == {"id", "node", "status", "message", "hint"} for check in document["checks"])
 
@@ -112,7 +116,7 @@ def test_two_labs_have_the_same_addresses(lab: Driver) -> None:
         known = json.loads(labctl("ls", "--json").stdout)["labs"]
         assert len({tuple(each["ports"]) for each in known if each["lab"] in {lab.name, twin.name}}) == 2
         assert marked(mark), "the mark does not reach the lab's processes"
-        assert loops_of(twin) or twin.json("status")["storage"]["driver"] == "lio"
+        assert bool(loops_of(twin)) == (twin.json("status")["storage"]["driver"] == "userspace")
         down_leaves_nothing(twin, mark, namespaces_in(twin))
         assert_as_before(before, twin.name, but=OF_ALL_LABS)
     finally:
@@ -176,14 +180,14 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     """Files with their owners, rights and links, what was removed, the cluster's configuration, the disks."""
     lab.on("node2", "sh", "-ec", """
         echo before >/root/kept; chmod 600 /root/kept; chown 1:2 /root/kept; ln /root/kept /root/twin
-        mkdir -p /usr/share/empty/made; rm -r /usr/share/bug
+        mkdir -p /usr/share/empty/made; rm -r /usr/share/bash-completion
         echo before | dd of=/dev/sdc bs=512 count=1 conv=sync,fsync status=none
     """)  # fmt: skip
     query = ("cibadmin", "--query", "--xpath", "//resources")
     resources = lab.on("node3", *query).stdout
     lab.snapshot("create", "base")
     lab.on("node2", "sh", "-ec", CHANGE)
-    lab.on("node1", "pcs", "resource", "delete", "fence-node4")
+    lab.on("node1", "pcs", "stonith", "delete", "fence-node4")
     lab.on("node1", "pcs", "property", "set", "maintenance-mode=true")
     lab.snapshot("restore", "base")
     lab.await_online(*ALL)
@@ -193,7 +197,7 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     seen = lab.on("node2", "stat", "-c", "%a %u %g %h", "/root/kept").stdout.split()
     assert seen == ["600", "1", "2", "2"]
     assert lab.on("node2", "cat", "/root/twin").stdout == "before\n"
-    gone = lab.on("node2", "sh", "-c", "ls -d /root/made-since /usr/share/bug", check=False)
+    gone = lab.on("node2", "sh", "-c", "ls -d /root/made-since /usr/share/bash-completion", check=False)
     assert gone.stdout == ""
     lab.on("node2", "test", "-d", "/usr/share/empty/made")
     assert len(lab.on("node2", "ls", "/usr/share/doc").stdout.split()) > 10

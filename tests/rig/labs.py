@@ -12,7 +12,12 @@ from typing import IO
 
 import pytest
 
-from labctl.errors import TimedOut
+from labctl.acceptance.selection import select
+from labctl.errors import LabError, TimedOut
+from labctl.image.build import node_tag
+from labctl.lab.options import Options
+from labctl.lab.progress import Progress
+from labctl.lab.request import Request
 from labctl.places import state_root
 from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, Driver, labctl
@@ -44,6 +49,7 @@ def sweep() -> None:
 def _lock() -> IO[str] | None:
     """Lock the names of the tests' labs; None while another run has them, or has just removed the file."""
     path = state_root() / LOCK
+    path.parent.mkdir(parents=True, exist_ok=True)
     file = path.open("w")
     with suppress(BlockingIOError, FileNotFoundError):
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -68,12 +74,14 @@ def no_other_run(patience: float) -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def image() -> Iterator[str]:
-    """The node image's tag. Where labctl cannot build it, its own words are the failure."""
-    built = labctl("build", "--family", FAMILY, "--json", timeout=3600, check=False)
-    if not built.ok:
-        pytest.fail(f"labctl build: exit code {built.rc}\n{built.stderr[-4000:]}", pytrace=False)
+    """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
     with no_other_run(patience=7200):
-        yield str(json.loads(built.stdout)["image"])
+        lab = Options(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
+        try:
+            family = select(lab, Request(lab.name), Progress(print)).family
+        except LabError as error:
+            pytest.fail(str(error)[-4000:], pytrace=False)
+        yield node_tag(family)
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:

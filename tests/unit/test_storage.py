@@ -63,7 +63,7 @@ def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(la
 @pytest.mark.parametrize(
     ("lio", "userspace", "driver"),
     [
-        ("", "", "lio"),
+        ("", "", "userspace"),
         ("", "no fuse", "lio"),
         ("no modules", "", "userspace"),
         ("no modules", "no fuse", "none"),
@@ -72,7 +72,7 @@ def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(la
 def test_auto_takes_the_first_that_can_run_and_says_why(lio: str, userspace: str, driver: str) -> None:
     found = choose("auto", lio=lio, userspace=userspace)
     assert found.driver == driver
-    assert lio in found.reason
+    assert userspace in found.reason
 
 
 @pytest.mark.parametrize("wanted", ["lio", "userspace", "none"])
@@ -97,26 +97,26 @@ def test_a_driver_that_cannot_run_is_refused_and_another_named(
     assert (lio if wanted == "lio" else userspace) in caught.value.message
 
 
-def test_userspace_needs_its_devices_and_a_family_with_an_initiator(tmp_path: Path) -> None:
-    assert "--family debian" in userspace_lacks(family_has_initiator=False)
-    assert "fuse" in userspace_lacks(family_has_initiator=True, dev=tmp_path)
+def test_userspace_needs_its_devices(tmp_path: Path) -> None:
+    assert "fuse" in userspace_lacks(dev=tmp_path)
     (tmp_path / "fuse").touch()
-    assert "loop-control" in userspace_lacks(family_has_initiator=True, dev=tmp_path)
+    assert "loop-control" in userspace_lacks(dev=tmp_path)
     (tmp_path / "loop-control").touch()
-    assert userspace_lacks(family_has_initiator=True, dev=tmp_path) == ""
+    assert userspace_lacks(dev=tmp_path) == ""
 
 
 @pytest.mark.parametrize(
     ("iscsiadm", "modules", "fix"),
     [
         (False, True, "install it && labctl down --lab spike && labctl up --lab spike"),
-        (False, False, "labctl down --lab spike && labctl up --lab spike --family debian"),
+        (False, False, "modprobe -a fuse loop && labctl down --lab spike && labctl up --lab spike"),
     ],
 )
 def test_a_lab_without_disks_is_told_how_to_get_some(
     lab: Lab, monkeypatch: pytest.MonkeyPatch, iscsiadm: bool, modules: bool, fix: str
 ) -> None:
-    """A laptop without the kernel initiator's programs, and nodes that have none in user space."""
+    """A laptop without the kernel initiator's programs, and without FUSE."""
+    monkeypatch.setattr(storage, "userspace_lacks", lambda: "no fuse")
     there = dict.fromkeys(lio_host.MODULES, modules)
     host = lio_host.HostFacts(True, True, there, iscsiadm=iscsiadm, iscsid=iscsiadm, install="install it")
     monkeypatch.setattr(lio_host, "inspect", lambda *_, **__: host)

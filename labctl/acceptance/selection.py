@@ -1,0 +1,220 @@
+"""Selects the family and the storage driver of a new lab: the first candidate that passes acceptance."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from labctl.acceptance import temporary_lab, verdicts
+from labctl.acceptance.verdicts import Combination, Verdict
+from labctl.description.model import Lab
+from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
+from labctl.image.build import BuiltImage, find_image
+from labctl.image.family import AUTO, auto_families
+from labctl.image.store import ImageStore
+from labctl.lab import storage
+from labctl.lab.options import Options, settled
+from labctl.lab.progress import Progress
+from labctl.lab.request import Request, mode_of
+from labctl.lab.settle import node_image
+from labctl.places import image_store
+from labctl.text import Joined, Text
+
+VARIABLE = "LABCTL_ACCEPTANCE"
+IMAGE = "image"  # stands for a check if the image could not be pulled or built
+# Another storage driver cannot repair these checks.
+DRIVER_INDEPENDENT = (IMAGE, "login.", "pcs.", "names.", "daemons")
+OVERLOAD = 3.0  # load average per CPU
+
+
+@dataclass(frozen=True)
+class Rejection:
+    """A candidate that failed in this call. logs: a directory, "" if the error names its own."""
+
+    family: str
+    driver: str
+    check: str
+    error: LabError
+    logs: str = ""
+
+    @property
+    def of_family(self) -> bool:
+        return self.check.startswith(DRIVER_INDEPENDENT)
+
+    @property
+    def line(self) -> str:
+        words = {"family": self.family, "driver": self.driver, "reason": self.error.message}
+        if self.check == IMAGE:
+            return Text("No image of {family}: {reason}", **words)
+        return Text(
+            "{family} with storage {driver} failed the acceptance test at {check}: {reason} (logs: {logs})",
+            **words,
+            check=self.check,
+            logs=self.logs,
+        )
+
+
+def select(lab: Lab, request: Request, progress: Progress) -> Lab:
+    """The lab with a family and a driver that work on this host. Raises LabError if no candidate does."""
+    if lab.name == temporary_lab.NAME:
+        raise UsageError(
+            Text("The name {name} is reserved for the acceptance test.", name=lab.name),
+            fix="labctl up --lab my-lab",
+        )
+    selection = Selection(lab, request, progress)
+    chosen = selection.candidates()[0] if request.dry_run else selection.first_accepted(test=_enabled())
+    return settled(lab, chosen.family, chosen.driver)
+
+
+def preferred_family(family: str | None) -> str:
+    """For `auto`, the family whose stored image `up` would try first; `auto` if there is no such image."""
+    if family and family != AUTO:
+        return family
+    lab = Options().describe(temporary_lab.NAME)
+    first = Selection(lab, Request(lab.name), Progress(lambda _: None)).candidates()[0]
+    return first.family if first.image else AUTO
+
+
+def is_transient(check: str, error: LabError, load: float) -> bool:
+    """Whether a failure may have a passing cause, and must not be cached. load: average per CPU."""
+    if not isinstance(error, ActionFailed):  # memory, disk space, a lock
+        return True
+    if check.startswith(IMAGE) and not isinstance(error, TimedOut):
+        return False
+    return load > OVERLOAD  # any other check can fail because something in a node timed out
+
+
+class Selection:
+    """One search through the candidates. retest: ignore cached verdicts, and keep the order of `auto`."""
+
+    def __init__(self, lab: Lab, request: Request, progress: Progress, *, retest: bool = False) -> None:
+        self._lab, self._request, self._progress, self._retest = lab, request, progress, retest
+        self._store = ImageStore(image_store())
+        self._images: dict[str, BuiltImage | None] = {}
+        self._drivers = storage.candidates(lab)
+        self.rejections: list[Rejection] = []
+
+    def candidates(self) -> list[Combination]:
+        """In the order of trial; `image` is "" if the store has none.
+
+        Images in the store come first, because they need no network. Known failures come last.
+        """
+        families, vm_image = auto_families() if self._lab.family == AUTO else [self._lab.family], ""
+        if self._request.vm_image and not self._request.dry_run:
+            from labctl.image.prepare import prepared
+
+            with self._progress.during(Text("machines")):
+                say = self._progress.say
+                base = prepared(self._request.vm_image, self._lab.family, store=self._store, say=say)
+            families, vm_image = [base.family], base.id
+        self._images = {family: find_image(family, store=self._store) for family in families}
+        found = [
+            Combination(
+                family=family,
+                image=image.id if image else "",
+                driver=driver,
+                mode=mode_of(self._lab),
+                vm_image=vm_image,
+                libvirt_uri=self._request.libvirt_uri or "",
+            )
+            for family, image in self._images.items()
+            for driver in self._drivers
+        ]
+        return found if self._retest else sorted(found, key=lambda one: (_failed(one), not one.image))
+
+    def first_accepted(self, *, test: bool = True) -> Combination:
+        """Obtain images and test them until one passes. Raises LabError if none does."""
+        waiting = self.candidates()
+        while waiting:
+            result = self._try(waiting.pop(0), test=test)
+            if isinstance(result, Combination):
+                self._mention_known_failures(waiting, result)
+                return result
+            self.rejections.append(result)
+            waiting = [one for one in waiting if not (result.of_family and one.family == result.family)]
+            if waiting:
+                self._progress.say(result.line)
+                self._progress.notes.append(result.line)
+        raise _none_accepted(self.rejections)
+
+    def _try(self, candidate: Combination, *, test: bool) -> Combination | Rejection:
+        try:
+            image = self._images[candidate.family] or node_image(
+                candidate.family, self._store, self._progress
+            )
+        except (ActionFailed, HostLacks) as error:
+            return Rejection(candidate.family, candidate.driver, IMAGE, error)
+        candidate = candidate.model_copy(update={"image": image.id})
+        if not test or self._passed(candidate):
+            return candidate
+        with self._progress.during(Text("acceptance")), temporary_lab.reserved(self._progress.say):
+            # Another labctl may have tested it while this one waited.
+            return candidate if self._passed(candidate) else self._test(candidate)
+
+    def _passed(self, candidate: Combination) -> bool:
+        verdict = verdicts.load(candidate)
+        return not self._retest and verdict is not None and verdict.passed
+
+    def _test(self, candidate: Combination) -> Combination | Rejection:
+        from labctl.acceptance.steps import AcceptanceTest  # imports the course, which is slow
+
+        words = {"family": candidate.family, "driver": candidate.driver}
+        self._progress.say(Text("testing {family} with storage {driver} once on this host", **words))
+        failure = AcceptanceTest(candidate, self._request, self._progress.say).run()
+        if failure is None:
+            verdicts.save(Verdict(combination=candidate, passed=True))
+            return candidate
+        check, error = failure.check, failure.error
+        rejection = Rejection(candidate.family, candidate.driver, check, error, str(candidate.logs))
+        transient = is_transient(check, error, os.getloadavg()[0] / (os.cpu_count() or 1))
+        temporary_lab.save_logs(candidate.logs, str(error))
+        if not transient:
+            for driver in self._drivers if rejection.of_family else [candidate.driver]:
+                failed = candidate.model_copy(update={"driver": driver})
+                verdicts.save(Verdict(combination=failed, passed=False, check=check, reason=error.message))
+        return rejection
+
+    def _mention_known_failures(self, untried: Sequence[Combination], chosen: Combination) -> None:
+        families = dict.fromkeys(
+            one.family for one in untried if one.family != chosen.family and _failed(one)
+        )
+        self._progress.notes.extend(
+            Text(
+                "Skipped {family}, which failed the acceptance test on this host. Test it again: {command}",
+                family=family,
+                command=f"labctl doctor --accept --family {family}",
+            )
+            for family in families
+        )
+
+
+def _failed(candidate: Combination) -> bool:
+    verdict = verdicts.load(candidate)
+    return verdict is not None and not verdict.passed
+
+
+def _enabled() -> bool:
+    value = os.environ.get(VARIABLE, "")
+    if value.lower() not in ("", "skip"):
+        raise UsageError(
+            Text("{variable} must be skip or empty, not {value!r}.", variable=VARIABLE, value=value),
+            fix=f"unset {VARIABLE}",
+        )
+    return not value
+
+
+def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
+    """The error of the first candidate that had an image, else of the last, with a line for each other."""
+    main = next((one for one in rejections if one.check != IMAGE), rejections[-1])
+    error = main.error
+    others = [one.line for one in rejections if one is not main]
+    error.details = Joined("\n", filter(None, [error.details, *others]))
+    if main.check == IMAGE or not isinstance(error, ActionFailed):
+        return error
+    # Its own fix refers to the temporary lab, which is gone.
+    fix = Text(
+        "labctl doctor --report report.json writes a bug report; {variable}=skip starts the lab untested",
+        variable=VARIABLE,
+    )
+    return ActionFailed(main.line, details=error.details, fix=fix)

@@ -1,0 +1,161 @@
+"""The acceptance test itself: what a user does with a lab, done once in a temporary lab of two nodes."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.acceptance.temporary_lab import NAME
+from labctl.acceptance.verdicts import Combination
+from labctl.bubble import start as bubble
+from labctl.checks.result import Status
+from labctl.course.contents import named_by_exercises
+from labctl.errors import ActionFailed, Busy, HostLacks, LabError
+from labctl.image import contents
+from labctl.image.family import load_family
+from labctl.lab import resolved
+from labctl.lab.engine import engine_of
+from labctl.lab.logins import LOGINS
+from labctl.lab.options import Options
+from labctl.lab.progress import Progress
+from labctl.lab.request import MIXED, Request
+from labctl.lab.snapshots import capture
+from labctl.lab.snapshots.restore import restore
+from labctl.lab.up import bring_up
+from labctl.lab.validate import validate_lab
+from labctl.places import lab_places
+from labctl.storage.base import NONE
+from labctl.storage.saveconfig import stable_path
+from labctl.text import Joined, Say, Text
+
+CONTENTS = "image.contents"
+# These describe the host at the moment, and no other image or driver would change them.
+IGNORED_CHECKS = frozenset({"disk.room", "network.outside", "time.agree", "time.source"})
+COMMAND_SECONDS = 60.0
+SNAPSHOT = "acceptance"
+MARKER = "/root/after-snapshot"
+FIRST, SECOND = "node1", "node2"
+BLOCK = ("bs=4096", "count=1", "status=none")
+
+
+@dataclass(frozen=True)
+class Failure:
+    """check: the id of a step, or of a check of `validate`."""
+
+    check: str
+    error: LabError
+
+
+class AcceptanceTest:
+    """The caller must have reserved the temporary lab. request: the user's, for its VM options."""
+
+    def __init__(self, combination: Combination, request: Request, say: Say) -> None:
+        self._combination = combination
+        self._request = request
+        self._say = say
+        self._places = lab_places(NAME)
+        self._pattern = secrets.token_hex(16)
+        self._has_disk = combination.driver != NONE
+
+    def run(self) -> Failure | None:
+        """The first failure, None if every step passes."""
+        steps: Sequence[tuple[str, str, Callable[[], Failure | None]]] = (
+            ("boot", Text("starting a temporary lab of two nodes"), self._boot),
+            (CONTENTS, Text("checking the image's units, paths, programs and agents"), self._contents),
+            ("validate", Text("validating the lab and logging in"), self._validate),
+            ("storage.shared", Text("writing on one node and reading on the other"), self._share_disk),
+            ("snapshot.create", Text("creating a snapshot"), self._snapshot),
+            ("fencing.real", Text("fencing a node"), self._fence),
+            ("snapshot.restore", Text("restoring the snapshot"), self._restore),
+        )
+        for check, description, step in steps:
+            if check == "storage.shared" and not self._has_disk:
+                continue
+            self._say(description)
+            try:
+                if failure := step():
+                    return failure
+            except (ActionFailed, HostLacks, Busy) as error:
+                return Failure(check, error)
+        return None
+
+    def _boot(self) -> None:
+        wanted, here = self._combination, Path(__file__).parent
+        mixed = wanted.mode == MIXED
+        options = Options(
+            scenario="two-node",
+            overrides=(here / "lab.yaml", *([here / "mixed.yaml"] if mixed else [])),
+            family=wanted.family,
+            storage=wanted.driver,
+            mode=None if mixed else wanted.mode,
+        )
+        user = self._request
+        request = Request(NAME, options, vm_image=user.vm_image, libvirt_uri=user.libvirt_uri, label=False)
+        bring_up(request, self._progress())
+
+    def _contents(self) -> None:
+        family, machines = self._combination.family, self._combination.mode != "container"
+        wanted = contents.promised(load_family(family), named_by_exercises(family, machines=machines))
+        if missing := self._run(SECOND, "sh", "-c", contents.question(wanted)).splitlines():
+            raise ActionFailed(Text("The image lacks: {missing}.", missing=", ".join(missing)))
+
+    def _validate(self) -> Failure | None:
+        running = bubble.find(self._places)
+        if running is None:
+            raise ActionFailed(Text("Lab {lab} is not running.", lab=NAME))
+        wrong = [
+            result
+            for result in validate_lab(self._places, running)
+            if (result.failed and result.id not in IGNORED_CHECKS)
+            or (result.id in LOGINS and result.status is Status.SKIPPED)
+        ]
+        if not wrong:
+            return None
+        lines = [Joined(" ", filter(None, [one.id, one.node, one.message])) for one in wrong]
+        return Failure(wrong[0].id, ActionFailed(wrong[0].message, details=Joined("\n", lines)))
+
+    def _share_disk(self) -> None:
+        self._write(self._pattern)
+        if self._read() != self._pattern:
+            raise ActionFailed(Text("Data written to the shared disk did not reach the other node."))
+
+    def _snapshot(self) -> None:
+        capture.create(self._places, SNAPSHOT, say=self._progress().say)
+        self._run(FIRST, "touch", MARKER)
+        if self._has_disk:
+            self._write("changed")
+
+    def _fence(self) -> None:
+        victim = resolved.known(self._places).lab.node(SECOND)
+        with closing(engine_of(self._places)) as engine:
+            timeout = f"--timeout={COMMAND_SECONDS / 2 * engine.pace:.0f}"
+            self._run(FIRST, "stonith_admin", timeout, "--fence", victim.hostname)
+            if engine.is_on(SECOND):
+                raise ActionFailed(Text("Fencing reported success, but the node is still running."))
+
+    def _restore(self) -> None:
+        restore(self._places, SNAPSHOT, self._progress(), pcsd=False, fencing=False)
+        marker = self._run(FIRST, "find", "/root", "-path", MARKER)
+        if marker or (self._has_disk and self._read() != self._pattern):
+            raise ActionFailed(Text("The restored lab differs from its snapshot."))
+
+    def _progress(self) -> Progress:
+        """Steps in containers take seconds. Virtual machines take minutes, and report their details."""
+        return Progress(self._say if self._combination.mode != "container" else lambda _: None)
+
+    def _disk(self) -> str:
+        lab = resolved.known(self._places).lab
+        return stable_path(lab, lab.storage.disks[0].name)
+
+    def _write(self, text: str) -> None:
+        self._run(FIRST, "dd", f"of={self._disk()}", "conv=sync,fsync,nocreat", *BLOCK, stdin=text)
+
+    def _read(self) -> str:
+        return self._run(SECOND, "dd", f"if={self._disk()}", "iflag=direct", *BLOCK).rstrip("\0")
+
+    def _run(self, node: str, *argv: str, stdin: str | None = None) -> str:
+        with closing(engine_of(self._places)) as engine:  # a restore ends the connection
+            return engine.node(node).run(argv, timeout=COMMAND_SECONDS, stdin=stdin).stdout

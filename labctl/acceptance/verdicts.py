@@ -1,0 +1,75 @@
+"""The cache of acceptance results: one JSON file for each tested combination."""
+
+from __future__ import annotations
+
+import hashlib
+import platform
+from pathlib import Path
+from typing import Literal
+
+from pydantic import Field
+
+import labctl
+from labctl import files
+from labctl.description.sections import Frozen
+from labctl.places import state_root
+
+
+def directory() -> Path:
+    return state_root() / "acceptance"
+
+
+class Combination(Frozen):
+    """Everything that a verdict depends on.
+
+    image: id of the node image.  vm_image: id of the prepared cloud image, if any.
+    """
+
+    family: str
+    image: str
+    driver: str
+    mode: str
+    vm_image: str = ""
+    libvirt_uri: str = ""
+    kernel: str = Field(default_factory=platform.release)
+    version: str = labctl.__version__
+
+    @property
+    def file(self) -> Path:
+        return directory() / f"{hashlib.sha256(self.model_dump_json().encode()).hexdigest()[:16]}.json"
+
+    @property
+    def logs(self) -> Path:
+        """The logs of the latest failure. They replace those of an older image or kernel."""
+        return directory() / "logs" / f"{self.family}-{self.driver}-{self.mode}"
+
+
+class Verdict(Frozen):
+    """check, reason: the id and the message of the first failed check."""
+
+    format: Literal[1] = 1
+    combination: Combination
+    passed: bool
+    check: str = ""
+    reason: str = ""
+
+
+def load(combination: Combination) -> Verdict | None:
+    """The cached verdict; None if there is none, or if it is damaged or of another format."""
+    return _read(combination.file)
+
+
+def load_all() -> list[Verdict]:
+    return [verdict for path in sorted(directory().glob("*.json")) if (verdict := _read(path))]
+
+
+def save(verdict: Verdict) -> None:
+    directory().mkdir(parents=True, exist_ok=True)
+    files.write(verdict.combination.file, verdict.model_dump_json(indent=1) + "\n")
+
+
+def _read(path: Path) -> Verdict | None:
+    try:
+        return Verdict.model_validate_json(path.read_bytes())
+    except (OSError, ValueError):
+        return None

@@ -1,0 +1,146 @@
+"""The acceptance test rejects really broken images, `auto` falls back, and nothing is left behind.
+
+The families here extend the tests' own by one fault each. They live in a copy of the image store.
+"""
+
+import json
+import shutil
+import signal
+import socket
+
+import pytest
+
+from labctl.acceptance import verdicts
+from labctl.acceptance.temporary_lab import NAME
+from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED
+from labctl.image.store import ImageStore
+from labctl.lab.down import labs
+from labctl.places import image_store, state_root
+from labctl.run import run
+from labctl.wait import wait_until
+from tests.rig.driver import PATIENCE, Driver, labctl, refused
+from tests.rig.host_snapshot import of_the_lab
+
+SECONDS = 1200
+NO_AGENT = "rm /usr/lib/ocf/resource.d/heartbeat/IPaddr2"
+NO_LOGIN = "sed -i '1i account requisite pam_deny.so' /etc/pam.d/sshd"
+NO_BOOT = "ln -sf /bin/false /sbin/init"
+# An agent that reports success and leaves the node running.
+NO_FENCING = """
+mv /usr/sbin/fence_ipmilan /usr/sbin/real_ipmilan
+printf '#!/bin/sh\\nsed s/^action=off/action=monitor/ | /usr/sbin/real_ipmilan "$@"\\n' >/usr/sbin/fence_ipmilan
+chmod 755 /usr/sbin/fence_ipmilan
+"""
+
+
+@pytest.fixture
+def family(image, tmp_path, monkeypatch):
+    """Adds a family, ahead of the built-in ones. The store has their layers, but no node image."""
+    source, state = ImageStore(image_store()).graph_root, state_root() / "t-accept"
+    shutil.rmtree(state, ignore_errors=True)
+    monkeypatch.setenv("LABCTL_STATE", str(state))
+    monkeypatch.setenv("LABCTL_FAMILY_PATH", str(tmp_path), prepend=":")
+    monkeypatch.delenv("LABCTL_ACCEPTANCE", raising=False)
+    store = ImageStore(image_store())
+    store.graph_root.mkdir(parents=True)
+    run(["cp", "-al", source / "overlay", store.graph_root], timeout=PATIENCE)
+    run(["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=PATIENCE)
+    for tag in store.names("localhost/labctl/node"):
+        store.podman("untag", tag, tag, timeout=60)
+    ranks = iter(range(-99, 0))
+
+    def add(name, finish="", **more):
+        (tmp_path / name).mkdir()
+        keys = {"name": name, "extends": image.rpartition(":")[2], "auto": next(ranks), **more}
+        (tmp_path / name / "family.yaml").write_text(json.dumps(keys))
+        (tmp_path / name / "finish.sh").write_text(finish + "\n")
+
+    yield add
+    labctl("down", "--all", "--wait", "60")
+    shutil.rmtree(state)
+
+
+def up(name, *words):
+    return json.loads(Driver(name)("up", "--nodes", "2", "--json", *words, timeout=SECONDS).stdout)
+
+
+def stages(outcome):
+    return {stage["name"] for stage in outcome["stages"]}
+
+
+def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        family("no-pull", base=f"127.0.0.1:{closed.getsockname()[1]}/base:1", base_from_packages=None)
+        family("no-build", "exit 1")
+        family("no-agent", NO_AGENT)
+        family("works")
+        first = up("t-first")
+    lab = Driver("t-first")
+    assert lab.json("status")["family"] == "works"
+    assert lab.json("validate")["failed"] == 0
+    for name, note in zip(("no-pull", "no-build", "no-agent"), first["notes"], strict=True):
+        assert name in note
+        assert "\n" not in note
+    assert "acceptance" in stages(first)
+    assert labs() == ["t-first"]
+    cached = {(one.combination.family, one.passed, one.check) for one in verdicts.load_all()}
+    assert cached == {("no-agent", False, "image.contents"), ("works", True, "")}
+    assert json.loads(labctl("build", "--json").stdout)["family"] == "works"
+
+    labctl("doctor", "--report", str(tmp_path / "report.json"))
+    report = json.loads((tmp_path / "report.json").read_text())
+    assert "IPaddr2" in report["acceptance_logs"]["no-agent-userspace-container/error.log"][0]
+    assert any("pacemaker" in line for line in report["acceptance_logs"]["no-agent-userspace-container/node1.log"])
+    assert any(report["build_logs"].values())
+
+    lab.down()
+    assert "acceptance" not in stages(up("t-second"))
+    assert Driver("t-second").json("status")["family"] == "works"
+
+
+@pytest.mark.parametrize(
+    ("check", "fault"), [("boot", NO_BOOT), ("login.key", NO_LOGIN), ("fencing.real", NO_FENCING)], ids=lambda v: v[:12]
+)
+def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
+    family("broken", fault)
+    family("works")
+    result = Driver("t-broken")("up", "--family", "broken", "--storage", "userspace", timeout=SECONDS, check=False)
+    refused(result, FAILED, f" {check}:", fix="doctor --report")
+    assert labs() == []
+    assert not any(of_the_lab(NAME).values())
+    assert not any(one.passed for one in verdicts.load_all())
+
+
+def test_an_existing_lab_is_neither_tested_nor_replaced(family):
+    family("no-agent", NO_AGENT)
+    family("works")
+    lab = Driver("t-kept")
+    lab("up", "--nodes", "2", timeout=SECONDS, env={"LABCTL_ACCEPTANCE": "skip"})
+    started = lab.started("node2")
+    assert labctl("doctor", "--accept", "--family", "no-agent", check=False).rc == HOST_LACKS
+    again = up("t-kept")
+    assert "acceptance" not in stages(again)
+    assert (again["changed"], lab.started("node2")) == (False, started)
+    assert lab.json("status")["family"] == "no-agent"
+    lab.down()
+
+
+@pytest.mark.parametrize(("sent", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)])
+def test_an_interrupted_fallback_leaves_no_lab_and_no_verdict(family, tmp_path, sent, code):
+    family("no-build", "exit 1")
+    family("works")
+    lab = Driver("t-cut")
+    lab.log = tmp_path
+    begun = lab.begin("up")
+    begun.await_file(state_root() / "labs" / NAME / "disks" / "sdb.img")
+    begun.signal(sent)
+    assert begun.end() == code, begun.said
+    wait_until(
+        "the temporary lab to be removed",
+        lambda: not labs() and not any(of_the_lab(NAME).values()),
+        timeout=PATIENCE,
+        every=1,
+        last_seen=lambda: str(of_the_lab(NAME)),
+    )
+    assert verdicts.load_all() == []

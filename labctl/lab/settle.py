@@ -8,7 +8,7 @@ import labctl
 from labctl.description.model import Lab
 from labctl.engine.site import Site
 from labctl.engine.sites import new_site, site_of
-from labctl.image.build import BuiltImage, build, find_image
+from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.own import Wanted, own_image
 from labctl.image.store import ImageStore
 from labctl.lab import machines, storage
@@ -62,6 +62,11 @@ def selected(asked: ResolvedLab, request: Request, site: Site, progress: Progres
     return asked.model_copy(update={"lab": request.select(asked.lab, request, progress)})
 
 
+def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
+    """The image of an existing lab. It keeps that: a newer one would need a build and is untested."""
+    return stored_image(asked.image, asked.lab.family, store=store) if asked.image else None
+
+
 def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage:
     """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
     with progress.during(Text("image")):
@@ -89,7 +94,7 @@ def settle(
 
                 base = prepared(request.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base.family, lab.storage.driver)
-    image = node_image(lab.family, store, progress)
+    image = kept_image(asked, store) or node_image(lab.family, store, progress)
     with progress.during(Text("image")):
         lab = with_own_images(lab, image, store, progress)
     lab = storage.resolved(settled(lab, image.family, lab.storage.driver))

@@ -30,7 +30,7 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import carry_out
-from labctl.lab.settle import selected, settle, site_for, with_own_images
+from labctl.lab.settle import kept_image, selected, settle, site_for, with_own_images
 from labctl.lab.snapshots import capture, swap
 from labctl.places import LabPlaces, image_store, lab_places
 from labctl.storage.base import NONE
@@ -141,7 +141,7 @@ def _planned(
         from labctl.image.cloud_file import inspect
 
         inspect(request.vm_image)
-    image = find_image(asked.lab.family, store=store)
+    image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
     family = image.family if image else asked.lab.family
     lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
     lab = with_own_images(lab, image, store, progress, make=False) if image else lab

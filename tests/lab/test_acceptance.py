@@ -27,8 +27,8 @@ NO_LOGIN = "sed -i '1i account requisite pam_deny.so' /etc/pam.d/sshd"
 NO_BOOT = "ln -sf /bin/false /sbin/init"
 # An agent that reports success and leaves the node running.
 NO_FENCING = """
-mv /usr/sbin/fence_ipmilan /usr/sbin/real_ipmilan
-printf '#!/bin/sh\\nsed s/^action=off/action=monitor/ | /usr/sbin/real_ipmilan "$@"\\n' >/usr/sbin/fence_ipmilan
+cd /usr/sbin; mv fence_ipmilan real_ipmilan
+printf '#!/bin/sh\\nsed s/^action=off/action=monitor/ | /usr/sbin/real_ipmilan "$@"\\n' >fence_ipmilan
 chmod 755 /usr/sbin/fence_ipmilan
 """
 
@@ -44,7 +44,9 @@ def family(image, tmp_path, monkeypatch):
     store = ImageStore(image_store())
     store.graph_root.mkdir(parents=True)
     run(["cp", "-al", source / "overlay", store.graph_root], timeout=PATIENCE)
-    run(["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=PATIENCE)
+    run(
+        ["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=PATIENCE
+    )
     for tag in store.names("localhost/labctl/node"):
         store.podman("untag", tag, tag, timeout=60)
     ranks = iter(range(-99, 0))
@@ -91,7 +93,9 @@ def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
     labctl("doctor", "--report", str(tmp_path / "report.json"))
     report = json.loads((tmp_path / "report.json").read_text())
     assert "IPaddr2" in report["acceptance_logs"]["no-agent-userspace-container/error.log"][0]
-    assert any("pacemaker" in line for line in report["acceptance_logs"]["no-agent-userspace-container/node1.log"])
+    assert any(
+        "pacemaker" in line for line in report["acceptance_logs"]["no-agent-userspace-container/node1.log"]
+    )
     assert any(report["build_logs"].values())
 
     lab.down()
@@ -100,12 +104,16 @@ def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("check", "fault"), [("boot", NO_BOOT), ("login.key", NO_LOGIN), ("fencing.real", NO_FENCING)], ids=lambda v: v[:12]
+    ("check", "fault"),
+    [("boot", NO_BOOT), ("login.key", NO_LOGIN), ("fencing.real", NO_FENCING)],
+    ids=lambda v: v[:12],
 )
 def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
     family("broken", fault)
     family("works")
-    result = Driver("t-broken")("up", "--family", "broken", "--storage", "userspace", timeout=SECONDS, check=False)
+    result = Driver("t-broken")(
+        "up", "--family", "broken", "--storage", "userspace", timeout=SECONDS, check=False
+    )
     refused(result, FAILED, f" {check}:", fix="doctor --report")
     assert labs() == []
     assert not any(of_the_lab(NAME).values())

@@ -76,7 +76,12 @@ def test_a_report_has_the_logs_without_their_secrets(places, monkeypatch):
     keys = secrets.load_or_make(places.secrets, "x")
     known = ["from-the-file", "from-the-shell", "bmc-word", "chap-word-1234", keys.pcs_token]
     known.append(keys.ssh_private.splitlines()[2])
-    others = ['r00t"한글', json.dumps('r00t"한글'), "https://kim:url@word@mirror.example/", "Password: old-word"]
+    others = [
+        'r00t"한글',
+        json.dumps('r00t"한글'),
+        "https://kim:url@word@mirror.example/",
+        "Password: old-word",
+    ]
     lines = ["x" * LOG_BYTES, *known, *others, "node2 of centos is off"]
     (places.logs / "labd.log").write_text("\n".join(lines))
     report = bug_report([])

@@ -16,6 +16,7 @@ from labctl.course.kinds import (
     CibCheck,
     CommandCheck,
     LoginCheck,
+    PasswordCheck,
     PortCheck,
     RestoredCheck,
     SchedulerCheck,
@@ -25,6 +26,7 @@ from labctl.course.outcome import problems
 from labctl.course.place import Place
 from labctl.engine.base import TIMEOUT_CODES
 from labctl.errors import LabError
+from labctl.guest import scripts
 from labctl.run import Result
 from labctl.text import Text
 
@@ -60,6 +62,8 @@ def ask(place: Place, scene: Scene, check: Asked) -> list[CheckResult]:
         return [result(scene, check, None, _restored(place, scene, check))]
     if isinstance(check, CommandCheck):
         return _each(scene, check, lambda name: _command(place, scene, check, name))
+    if isinstance(check, PasswordCheck):
+        return _each(scene, check, lambda name: _password(place, check, name))
     if why := silent(scene, check.source):
         return [result(scene, check, check.source, [why])]
     if isinstance(check, LoginCheck):
@@ -139,6 +143,18 @@ def _found(check: CommandCheck, what: str, right: str, said: str, rc: int | None
         words = {"right": right, "found": text or Text("nothing")}
         return Text("{what} should say {right} and says: {found}", what=what, **words)
     return Text("{what} says: {found}", what=what, found=text or Text("nothing"))
+
+
+def _password(place: Place, check: PasswordCheck, node: str) -> list[str]:
+    user, password = (place.fill(text, shell=False) for text in (check.user, check.password))
+    argv = ["python3", "-IS", "-c", scripts.source("has_password.py"), user]
+    try:
+        verdict = place.node(node).run(argv, stdin=password, timeout=ASK_SECONDS).stdout.strip()
+    except LabError as error:
+        return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
+    if verdict == "no-user":
+        return [Text("user {user} does not exist", user=user)]
+    return [] if verdict == "match" else [Text("{user} has another password, or none", user=user)]
 
 
 def _login(place: Place, scene: Scene, check: LoginCheck, name: str) -> list[str]:

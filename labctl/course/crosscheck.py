@@ -16,6 +16,7 @@ from labctl.course.kinds import (
     ClusterCheck,
     CommandCheck,
     LinksCheck,
+    PasswordCheck,
     Proof,
     SchedulerCheck,
     UnitCheck,
@@ -174,6 +175,9 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
             text = getattr(check, key, None)
             if isinstance(check, Proof | CibCheck | ClusterCheck | CommandCheck) and isinstance(text, str):
                 yield ("checks", number, key), text
+        if isinstance(check, PasswordCheck):
+            yield ("checks", number, "user"), check.user
+            yield ("checks", number, "password"), check.password
         yield ("checks", number, "look"), check.look
     for where, words in _texts(exercise):
         yield where, words.en

@@ -212,6 +212,14 @@ class LoginCheck(BaseCheck):
     user: str = "root"
 
 
+class PasswordCheck(BaseCheck):
+    """A local user has this password, and it is not locked."""
+
+    type: Literal["password"]
+    user: Words
+    password: Words
+
+
 class PortCheck(BaseCheck):
     """A port answers another node, or does not. It gets a listener for that moment."""
 
@@ -271,5 +279,5 @@ FromFacts = (
     | QuorumCheck
     | LinksCheck
 )
-Asked = CibCheck | SchedulerCheck | CommandCheck | LoginCheck | PortCheck | RestoredCheck
+Asked = CibCheck | SchedulerCheck | CommandCheck | LoginCheck | PasswordCheck | PortCheck | RestoredCheck
 Check = Annotated[FromFacts | Asked | Proof, Field(discriminator="type")]

@@ -124,15 +124,11 @@ checks:
       ko: node4의 root 사용자가 키로 구성원들에 로그인할 수 있습니다
     look: labctl exec node4 -- ssh -v -o BatchMode=yes -o StrictHostKeyChecking=accept-new root@{node} true
   - id: password
-    type: command
+    type: password
     task: 3
     on: [node1, node2, node3]
-    run: >-
-      python3 -W ignore -c 'import crypt, spwd, sys; h = spwd.getspnam("hacluster").sp_pwdp;
-      sys.exit(0 if crypt.crypt(sys.argv[1], h) == h else 1)' {password.hacluster}
-    found:
-      en: hacluster has another password, or none
-      ko: hacluster의 암호가 다르거나 없습니다
+    user: hacluster
+    password: "{password.hacluster}"
     point:
       en: hacluster has the password given in the task
       ko: hacluster의 암호가 할 일에 적힌 것과 같습니다

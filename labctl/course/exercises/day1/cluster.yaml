@@ -123,14 +123,10 @@ solution:
       ko: 이 명령을 실행하지 않으면 다음 부팅 때 클러스터가 시작되지 않습니다.
 checks:
   - id: password
-    type: command
+    type: password
     task: 1
-    run: >-
-      python3 -W ignore -c 'import crypt, spwd, sys; h = spwd.getspnam("hacluster").sp_pwdp;
-      sys.exit(0 if crypt.crypt(sys.argv[1], h) == h else 1)' {password.hacluster}
-    found:
-      en: hacluster has another password, or none
-      ko: hacluster의 암호가 다르거나 없습니다
+    user: hacluster
+    password: "{password.hacluster}"
     point:
       en: hacluster has the password given in the task
       ko: hacluster의 암호가 할 일에 적힌 것과 같습니다

@@ -115,15 +115,11 @@ checks:
       ko: rouser에게 로그인 셸이 없습니다
     look: labctl exec node4 -- getent passwd rouser
   - id: password
-    type: command
+    type: password
     task: 3
     on: node4
-    run: >-
-      python3 -W ignore -c 'import crypt, spwd, sys; h = spwd.getspnam("cluster-monitor").sp_pwdp;
-      sys.exit(0 if crypt.crypt(sys.argv[1], h) == h else 1)' readworld
-    found:
-      en: cluster-monitor is missing, or has another password
-      ko: cluster-monitor가 없거나 암호가 다릅니다
+    user: cluster-monitor
+    password: readworld
     point:
       en: cluster-monitor has the password readworld
       ko: cluster-monitor의 암호가 readworld입니다

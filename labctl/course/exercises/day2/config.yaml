@@ -81,7 +81,8 @@ prepare:
       } | cibadmin --modify --allow-create --xml-pipe
       written db-prefers-node2
       crm_attribute --type rsc_defaults --name resource-stickiness --update 100
-      written resource-stickiness
+      # With its value: on EL, a new CIB already has a stickiness of 1.
+      written 'resource-stickiness" value="100"'
     settle: true
   - on: node1
     run: |

@@ -206,7 +206,7 @@ checks:
       # The resource, with the group or clone that it may be in.
       prepared=$(cibadmin --query --xpath '//resources/*[descendant-or-self::primitive[.//nvpair[@value="{vip.web}"]]]' |
         sed -nE 's/^ *<(clone|group|primitive) [^>]*\bid="([^"]*)".*/\2/p')
-      pcs resource enable $prepared --wait={pace.operation}
+      pcs resource enable $prepared && crm_resource --wait --timeout={pace.operation}
     undo: |
       if [ "$(uname -n)" = {node1.hostname} ]; then
         pcs cluster start --all --wait={pace.start}
@@ -214,7 +214,7 @@ checks:
       fi
       prepared=$(cibadmin --query --xpath '//resources/*[descendant-or-self::primitive[.//nvpair[@value="{vip.web}"]]]' |
         sed -nE 's/^ *<(clone|group|primitive) [^>]*\bid="([^"]*)".*/\2/p')
-      pcs resource disable $prepared --wait={pace.operation}
+      pcs resource disable $prepared && crm_resource --wait --timeout={pace.operation}
     timeout: 300
     checks: [served]
     found:

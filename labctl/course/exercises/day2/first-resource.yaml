@@ -62,7 +62,8 @@ solution:
   - on: node1
     run: |
       pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal} \
-        op monitor interval=10s --wait={pace.operation}
+        op monitor interval=10s
+      crm_resource --wait --timeout={pace.operation}
     unless: crm_resource --resource vip --query-xml
     why:
       en: >-

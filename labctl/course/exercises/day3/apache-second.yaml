@@ -49,11 +49,11 @@ hints:
       {path.web_conf}를 Include하고, 그 줄의 앞과 뒤에 모두 PidFile을 지정하고, 마지막에
       {vip.web_exercise} 주소의 VirtualHost를 적습니다.
   - en: >-
-      Keep the two servers on different nodes: `pcs constraint colocation add ha_apache with ha_httpd -INFINITY`.
+      Keep the two servers on different nodes: `pcs constraint colocation add ha_apache with ha_httpd score=-INFINITY`.
       The constraint must exist before the second server starts, so prepare everything in a file: `pcs cluster cib
       FILE`, `pcs -f FILE …`, `pcs cluster cib-push FILE`.
     ko: >-
-      `pcs constraint colocation add ha_apache with ha_httpd -INFINITY` 명령으로 두 서버를 서로 다른 노드에
+      `pcs constraint colocation add ha_apache with ha_httpd score=-INFINITY` 명령으로 두 서버를 서로 다른 노드에
       두세요. 두 번째 서버가 시작되기 전에 이 제약 조건이 있어야 하므로 모두 파일에서 준비합니다. `pcs cluster cib
       파일`, `pcs -f 파일 …`, `pcs cluster cib-push 파일` 명령을 차례로 씁니다.
   - en: >-
@@ -156,13 +156,14 @@ solution:
     run: |
       pcs cluster cib second.xml
       cp second.xml second-orig.xml
-      pcs -f second.xml resource create apache_fs ocf:heartbeat:Filesystem \
-        device={disk.sdc} directory=/srv/apache fstype=xfs --group ha_apache
-      pcs -f second.xml resource create apache_vip ocf:heartbeat:IPaddr2 \
-        ip={vip.web_exercise} cidr_netmask={prefix.internal} --group ha_apache
-      pcs -f second.xml resource create apache_site ocf:heartbeat:apache \
-        configfile=/etc/apache-site.conf statusurl={value.web_status_url} --group ha_apache
-      pcs -f second.xml constraint colocation add ha_apache with ha_httpd -INFINITY
+      pcs -f second.xml resource create apache_fs ocf:heartbeat:Filesystem device={disk.sdc} \
+        directory=/srv/apache fstype=xfs
+      pcs -f second.xml resource create apache_vip ocf:heartbeat:IPaddr2 ip={vip.web_exercise} \
+        cidr_netmask={prefix.internal}
+      pcs -f second.xml resource create apache_site ocf:heartbeat:apache configfile=/etc/apache-site.conf \
+        statusurl={value.web_status_url}
+      pcs -f second.xml resource group add ha_apache apache_fs apache_vip apache_site
+      pcs -f second.xml constraint colocation add ha_apache with ha_httpd score=-INFINITY
       pcs cluster cib-push second.xml diff-against=second-orig.xml --wait={pace.operation}
       rm second.xml second-orig.xml
     unless: crm_resource --resource apache_site --query-xml

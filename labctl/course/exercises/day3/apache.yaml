@@ -49,11 +49,12 @@ hints:
       상태 페이지는 {path.web_dropins}에 server-status.conf 파일을 만들어 설정합니다. Location
       /server-status 안에 SetHandler server-status와 Require local을 적으세요.
   - en: >-
-      `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --group ha_httpd`. Then
-      create IPaddr2 and apache in the same group.
+      `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled`. Create IPaddr2
+      and apache in the same way. Then `pcs resource group add ha_httpd NAME…` and `pcs resource enable NAME…`.
     ko: >-
       `pcs resource create 이름 ocf:heartbeat:Filesystem device=… directory=…
-      fstype=xfs --group ha_httpd` 명령을 실행하고, IPaddr2와 apache를 같은 그룹에 만드세요.
+      fstype=xfs --disabled` 명령을 실행하고, IPaddr2와 apache도 같은 방법으로 만드세요. 그다음 `pcs resource group
+      add ha_httpd 이름…` 명령과 `pcs resource enable 이름…` 명령을 실행합니다.
   - en: The resource with the agent apache needs configfile={path.web_conf} and statusurl={value.web_status_url}.
     ko: apache 에이전트의 리소스에는 configfile={path.web_conf}와 statusurl={value.web_status_url}을 지정하세요.
   - en: >-
@@ -110,14 +111,18 @@ solution:
       ko: 에이전트가 이 페이지로 서버 상태를 확인합니다. 서버는 클러스터만 시작하며, 부팅 시 systemd가 시작하지 않습니다.
   - on: node1
     run: |
-      pcs resource create httpd_fs ocf:heartbeat:Filesystem \
-        device={disk.sdb} directory={path.web_root} fstype=xfs --group ha_httpd
+      pcs resource create httpd_fs ocf:heartbeat:Filesystem device={disk.sdb} directory={path.web_root} \
+        fstype=xfs --disabled
+      pcs resource group add ha_httpd httpd_fs
     unless: crm_resource --resource httpd_fs --query-xml
     why:
       en: Creates the storage resource first. This also creates the group ha_httpd.
       ko: 먼저 스토리지 리소스를 만듭니다. 이때 ha_httpd 그룹도 만들어집니다.
   - on: node1
-    run: pcs resource create httpd_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} --group ha_httpd
+    run: |
+      pcs resource create httpd_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} \
+        --disabled
+      pcs resource group add ha_httpd httpd_vip
     unless: crm_resource --resource httpd_vip --query-xml
     why:
       en: Then the address. It is the only one that clients know, and it moves with the group.
@@ -125,11 +130,19 @@ solution:
   - on: node1
     run: |
       pcs resource create website ocf:heartbeat:apache configfile={path.web_conf} \
-        statusurl={value.web_status_url} --group ha_httpd --wait={pace.operation}
+        statusurl={value.web_status_url} --disabled
+      pcs resource group add ha_httpd website
     unless: crm_resource --resource website --query-xml
     why:
       en: The web server comes last, after its page and its address.
       ko: 마지막은 웹 서버입니다. 페이지와 주소가 준비된 뒤에 시작됩니다.
+  - on: node1
+    run: |
+      pcs resource enable httpd_fs httpd_vip website
+      crm_resource --wait --timeout={pace.operation}
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node4
     run: curl -s --retry 9 --retry-all-errors --retry-delay 1 http://{vip.web}/
     why:

@@ -64,11 +64,13 @@ hints:
       handlers { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target
       "/usr/lib/drbd/crm-unfence-peer.sh"; }로 정합니다.
   - en: >-
-      `pcs resource create drbd_r0 ocf:linbit:drbd drbd_resource=r0 … promotable promoted-max=1 clone-max=2
+      The agent works only in a clone, so prepare both in a file and push it: `pcs -f FILE resource create drbd_r0
+      ocf:linbit:drbd drbd_resource=r0 …` and `pcs -f FILE resource promotable drbd_r0 meta promoted-max=1 clone-max=2
       notify=true`. Then create drbd_fs, with a colocation with the Promoted role of drbd_r0-clone, and an order
       after its promote.
     ko: >-
-      `pcs resource create drbd_r0 ocf:linbit:drbd drbd_resource=r0 … promotable
+      이 에이전트는 클론에서만 동작하므로 파일에서 준비해 한 번에 적용합니다. `pcs -f 파일 resource create drbd_r0
+      ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta
       promoted-max=1 clone-max=2 notify=true` 명령으로 만듭니다. 그다음 drbd_fs를 만들고,
       drbd_r0-clone의 Promoted 역할과 공동 배치(colocation)하고, promote 다음 순서로 지정하세요.
   - en: >-
@@ -157,10 +159,13 @@ solution:
       en: Allows as much time for an operation as the machines of this lab may need.
       ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
   - on: node1
-    run: >-
-      pcs resource create drbd_r0 ocf:linbit:drbd drbd_resource=r0
-      op monitor interval=29s role=Promoted monitor interval=31s role=Unpromoted --no-default-ops --disabled
-      promotable promoted-max=1 promoted-node-max=1 clone-max=2 clone-node-max=1 notify=true
+    run: |
+      pcs cluster cib /root/drbd.xml
+      pcs -f /root/drbd.xml resource create drbd_r0 ocf:linbit:drbd drbd_resource=r0 \
+        op monitor interval=29s role=Promoted monitor interval=31s role=Unpromoted --no-default-ops --disabled
+      pcs -f /root/drbd.xml resource promotable drbd_r0 \
+        meta promoted-max=1 promoted-node-max=1 clone-max=2 clone-node-max=1 notify=true
+      pcs cluster cib-push /root/drbd.xml --config
     unless: crm_resource --resource drbd_r0 --query-xml
     timeout: 180
     why:
@@ -187,7 +192,7 @@ solution:
       en: Creates the file system resource disabled, because it must not start before the constraints exist.
       ko: 제약 조건이 생기기 전에 시작되면 안 되므로, 파일 시스템 리소스를 disabled로 만듭니다.
   - on: node1
-    run: pcs constraint colocation add drbd_fs with Promoted drbd_r0-clone INFINITY id=drbd-fs-here
+    run: pcs constraint colocation add drbd_fs with Promoted drbd_r0-clone id=drbd-fs-here
     unless: "cibadmin --query --xpath \"//rsc_colocation[@id='drbd-fs-here']\""
     timeout: 180
     why:

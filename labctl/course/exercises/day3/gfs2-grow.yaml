@@ -64,15 +64,20 @@ prepare:
       pcs resource op defaults update timeout={pace.operation}s
   - on: node4
     run: |
-      pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence --no-default-ops --group locking
+      pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence --no-default-ops \
+        --disabled
+      pcs resource group add locking dlm
     timeout: 180
   - on: node4
     run: |
-      pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence --no-default-ops --group locking
+      pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence \
+        --no-default-ops --disabled
+      pcs resource group add locking lvmlockd
+      pcs resource enable dlm lvmlockd
     timeout: 180
   - on: node4
     run: |
-      pcs resource clone locking interleave=true
+      pcs resource clone locking meta interleave=true
     timeout: 180
   - on: node4
     run: |
@@ -88,11 +93,13 @@ prepare:
     timeout: 300
   - on: node4
     run: |
-      pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2 vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops --disabled --group shared_vg
+      pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2 \
+        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops --disabled
+      pcs resource group add shared_vg shared_lv
     timeout: 180
   - on: node4
     run: |
-      pcs resource clone shared_vg interleave=true
+      pcs resource clone shared_vg meta interleave=true
     timeout: 180
   - on: node4
     run: |
@@ -102,7 +109,8 @@ prepare:
       pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
   - on: node4
     run: |
-      pcs constraint location add not-yet shared_vg-clone {node4.hostname} -INFINITY
+      cibadmin --create --scope constraints --xml-text \
+        "<rsc_location id='not-yet' rsc='shared_vg-clone' node='{node4.hostname}' score='-INFINITY'/>"
   - on: node4
     run: |
       pcs resource enable shared_lv && crm_resource --wait
@@ -113,7 +121,10 @@ prepare:
     timeout: 300
   - on: node4
     run: |
-      pcs resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2 directory=/gfs2-share fstype=gfs2 options=noatime op monitor interval=30s on-fail=fence --no-default-ops --group shared_vg
+      pcs resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2 directory=/gfs2-share \
+        fstype=gfs2 options=noatime op monitor interval=30s on-fail=fence --no-default-ops --disabled
+      pcs resource group add shared_vg shared_fs
+      pcs resource enable shared_fs
     timeout: 180
   - on: node4
     run: |

@@ -110,9 +110,10 @@ solution:
         이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다. `pcs resource op defaults update timeout=…`
         명령과 같습니다.
   - on: node4
-    run: >-
-      pcs -f /root/gfs2.xml resource create dlm ocf:pacemaker:controld
-      op monitor interval=30s on-fail=fence --no-default-ops --group locking
+    run: |
+      pcs -f /root/gfs2.xml resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence \
+        --no-default-ops
+      pcs -f /root/gfs2.xml resource group add locking dlm
     unless: grep -q '<primitive .*id="dlm"' /root/gfs2.xml
     timeout: 180
     why:
@@ -121,9 +122,10 @@ solution:
         reliable, so the node is fenced.
       ko: DLM의 데몬인 dlm_controld를 실행합니다. 이 데몬이 실패한 노드의 잠금은 믿을 수 없으므로 그 노드는 펜싱됩니다.
   - on: node4
-    run: >-
-      pcs -f /root/gfs2.xml resource create lvmlockd ocf:heartbeat:lvmlockd
-      op monitor interval=30s on-fail=fence --no-default-ops --group locking
+    run: |
+      pcs -f /root/gfs2.xml resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s \
+        on-fail=fence --no-default-ops
+      pcs -f /root/gfs2.xml resource group add locking lvmlockd
     unless: grep -q '<primitive .*id="lvmlockd"' /root/gfs2.xml
     timeout: 180
     why:
@@ -132,7 +134,7 @@ solution:
         same node.
       ko: LVM의 잠금을 요청하는 lvmlockd를 실행합니다. 같은 그룹이므로 DLM 다음에 같은 노드에서 시작합니다.
   - on: node4
-    run: pcs -f /root/gfs2.xml resource clone locking interleave=true
+    run: pcs -f /root/gfs2.xml resource clone locking meta interleave=true
     unless: grep -q '<clone .*id="locking-clone"' /root/gfs2.xml
     timeout: 180
     why:
@@ -199,20 +201,20 @@ solution:
       en: Saves the current configuration again, for the next changes.
       ko: 다음 변경을 위해 현재 설정을 다시 저장합니다.
   - on: node4
-    run: >-
-      pcs -f /root/gfs2.xml resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2
-      vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops
-      --group shared_vg
+    run: |
+      pcs -f /root/gfs2.xml resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2 \
+        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops
+      pcs -f /root/gfs2.xml resource group add shared_vg shared_lv
     unless: grep -q '<primitive .*id="shared_lv"' /root/gfs2.xml
     timeout: 180
     why:
       en: Activates the volume with a shared lock. This also starts the locking of the volume group on each node.
       ko: 공유 잠금으로 볼륨을 활성화합니다. 각 노드에서 볼륨 그룹의 잠금도 시작합니다.
   - on: node4
-    run: >-
-      pcs -f /root/gfs2.xml resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2
-      directory=/gfs2-share fstype=gfs2 options=noatime
-      op monitor interval=30s on-fail=fence --no-default-ops --group shared_vg
+    run: |
+      pcs -f /root/gfs2.xml resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2 \
+        directory=/gfs2-share fstype=gfs2 options=noatime op monitor interval=30s on-fail=fence --no-default-ops
+      pcs -f /root/gfs2.xml resource group add shared_vg shared_fs
     unless: grep -q '<primitive .*id="shared_fs"' /root/gfs2.xml
     timeout: 180
     why:
@@ -223,7 +225,7 @@ solution:
         그다음 파일 시스템을 마운트합니다. 마운트를 잃은 노드는 펜싱되며, 그래야 다른 노드가 그 저널을 재생할 수
         있습니다.
   - on: node4
-    run: pcs -f /root/gfs2.xml resource clone shared_vg interleave=true
+    run: pcs -f /root/gfs2.xml resource clone shared_vg meta interleave=true
     unless: grep -q '<clone .*id="shared_vg-clone"' /root/gfs2.xml
     timeout: 180
     why:

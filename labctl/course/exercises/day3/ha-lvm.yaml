@@ -119,23 +119,31 @@ solution:
       en: Allows as much time for an operation as the machines of this lab may need.
       ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
   - on: node1
-    run: >-
-      pcs resource create lvm_ha_iscsi ocf:heartbeat:LVM-activate vgname=vg_ha_lvm
-      vg_access_mode=system_id op monitor interval=30s --no-default-ops --group ha_lvm_group
+    run: |
+      pcs resource create lvm_ha_iscsi ocf:heartbeat:LVM-activate vgname=vg_ha_lvm vg_access_mode=system_id op \
+        monitor interval=30s --no-default-ops --disabled
+      pcs resource group add ha_lvm_group lvm_ha_iscsi
     unless: crm_resource --resource lvm_ha_iscsi --query-xml
     timeout: 180
     why:
       en: Makes its node the owner of the volume group and activates it.
       ko: 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다.
   - on: node1
-    run: >-
-      pcs resource create lvm_ha_mount ocf:heartbeat:Filesystem device=/dev/vg_ha_lvm/lv_ha_lvm
-      directory=/home/lvm_directory fstype=xfs op monitor interval=20s --no-default-ops --group ha_lvm_group
+    run: |
+      pcs resource create lvm_ha_mount ocf:heartbeat:Filesystem device=/dev/vg_ha_lvm/lv_ha_lvm \
+        directory=/home/lvm_directory fstype=xfs op monitor interval=20s --no-default-ops --disabled
+      pcs resource group add ha_lvm_group lvm_ha_mount
     unless: crm_resource --resource lvm_ha_mount --query-xml
     timeout: 180
     why:
       en: Second in the group, so the file system is mounted after the activation, on the same node.
       ko: 그룹의 두 번째이므로 활성화 다음에 같은 노드에서 마운트됩니다.
+  - on: node1
+    run: pcs resource enable lvm_ha_iscsi lvm_ha_mount
+    timeout: 180
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node3
     run: vgcreate --setautoactivation n ha_lvm_vg_sdc {disk.sdc}
     unless: vgs --foreign ha_lvm_vg_sdc
@@ -165,23 +173,31 @@ solution:
       en: From now on, the cluster decides where it is active.
       ko: 이제부터는 어디에서 활성화할지 클러스터가 정합니다.
   - on: node3
-    run: >-
-      pcs resource create ha_lvm_sdc_vg ocf:heartbeat:LVM-activate vgname=ha_lvm_vg_sdc
-      vg_access_mode=system_id op monitor interval=30s --no-default-ops --group ha_lvm_sdc
+    run: |
+      pcs resource create ha_lvm_sdc_vg ocf:heartbeat:LVM-activate vgname=ha_lvm_vg_sdc \
+        vg_access_mode=system_id op monitor interval=30s --no-default-ops --disabled
+      pcs resource group add ha_lvm_sdc ha_lvm_sdc_vg
     unless: crm_resource --resource ha_lvm_sdc_vg --query-xml
     timeout: 180
     why:
       en: Creates a second group, independent of the first.
       ko: 첫 번째와 독립된 두 번째 그룹을 만듭니다.
   - on: node3
-    run: >-
-      pcs resource create ha_lvm_sdc_mount ocf:heartbeat:Filesystem device=/dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc
-      directory=/home/lvm_sdc fstype=xfs op monitor interval=20s --no-default-ops --group ha_lvm_sdc
+    run: |
+      pcs resource create ha_lvm_sdc_mount ocf:heartbeat:Filesystem device=/dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc \
+        directory=/home/lvm_sdc fstype=xfs op monitor interval=20s --no-default-ops --disabled
+      pcs resource group add ha_lvm_sdc ha_lvm_sdc_mount
     unless: crm_resource --resource ha_lvm_sdc_mount --query-xml
     timeout: 180
     why:
       en: Adds its file system.
       ko: 파일 시스템을 추가합니다.
+  - on: node3
+    run: pcs resource enable ha_lvm_sdc_vg ha_lvm_sdc_mount
+    timeout: 180
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node3
     run: pcs constraint location ha_lvm_sdc prefers {node3.hostname}=100
     unless: "cibadmin --query --xpath \"//rsc_location[@rsc='ha_lvm_sdc'][@score='100']\""

@@ -85,7 +85,10 @@ solution:
       en: Allows as much time for an operation as the machines of this lab may need.
       ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
   - on: node4
-    run: pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence --no-default-ops --group locking
+    run: |
+      pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence --no-default-ops \
+        --disabled
+      pcs resource group add locking dlm
     unless: crm_resource --resource dlm --query-xml
     timeout: 180
     why:
@@ -94,7 +97,10 @@ solution:
         reliable, so the node is fenced.
       ko: DLM의 데몬인 dlm_controld를 실행합니다. 이 데몬이 실패한 노드의 잠금은 믿을 수 없으므로 그 노드는 펜싱됩니다.
   - on: node4
-    run: pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence --no-default-ops --group locking
+    run: |
+      pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence \
+        --no-default-ops --disabled
+      pcs resource group add locking lvmlockd
     unless: crm_resource --resource lvmlockd --query-xml
     timeout: 180
     why:
@@ -103,7 +109,13 @@ solution:
         same node.
       ko: LVM의 잠금을 요청하는 lvmlockd를 실행합니다. 같은 그룹이므로 DLM 다음에 같은 노드에서 시작합니다.
   - on: node4
-    run: pcs resource clone locking interleave=true
+    run: pcs resource enable dlm lvmlockd
+    timeout: 180
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
+  - on: node4
+    run: pcs resource clone locking meta interleave=true
     unless: crm_resource --resource locking-clone --query-xml
     timeout: 180
     why:
@@ -132,10 +144,10 @@ solution:
         nodes could not use it.
       ko: 활성화하지 않고 볼륨을 만듭니다. 활성화하면 이 노드에서만 쓸 수 있게 됩니다.
   - on: node4
-    run: >-
-      pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_shared lvname=lv_shared
-      vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops
-      --disabled --group shared_vg
+    run: |
+      pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_shared lvname=lv_shared \
+        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops --disabled
+      pcs resource group add shared_vg shared_lv
     unless: crm_resource --resource shared_lv --query-xml
     timeout: 180
     why:
@@ -146,7 +158,7 @@ solution:
         볼륨을 활성화하고, 각 노드에서 볼륨 그룹의 잠금도 시작합니다. 클론으로 만들고 제약 조건을 추가할 때까지
         disabled로 둡니다.
   - on: node4
-    run: pcs resource clone shared_vg interleave=true
+    run: pcs resource clone shared_vg meta interleave=true
     unless: crm_resource --resource shared_vg-clone --query-xml
     timeout: 180
     why:

@@ -93,11 +93,12 @@ solution:
       ko: 공유 디스크에 서버 사용자가 소유한 빈 데이터베이스를 만듭니다.
   - on: node1
     run: |
-      pcs resource create mariadb_fs ocf:heartbeat:Filesystem \
-        device={disk.sdb} directory={path.mariadb_data} fstype=xfs --group mariadb
-      pcs resource create mariadb_vip ocf:heartbeat:IPaddr2 \
-        ip={vip.mariadb} cidr_netmask={prefix.internal} --group mariadb
-      pcs resource create mariadb_server systemd:mariadb --group mariadb --wait={pace.operation}
+      pcs resource create mariadb_fs ocf:heartbeat:Filesystem device={disk.sdb} directory={path.mariadb_data} \
+        fstype=xfs --disabled
+      pcs resource create mariadb_vip ocf:heartbeat:IPaddr2 ip={vip.mariadb} cidr_netmask={prefix.internal} \
+        --disabled
+      pcs resource create mariadb_server systemd:mariadb --disabled
+      pcs resource group add mariadb mariadb_fs mariadb_vip mariadb_server
     unless: crm_resource --resource mariadb_server --query-xml
     why:
       en: >-
@@ -106,6 +107,13 @@ solution:
       ko: >-
         그룹은 데이터, 주소, 서버를 이 순서로 한 노드에서 시작합니다. 슬라이드처럼 순서와 공동 배치(colocation)
         제약 조건을 따로 추가할 필요는 없습니다.
+  - on: node1
+    run: |
+      pcs resource enable mariadb_fs mariadb_vip mariadb_server
+      crm_resource --wait --timeout={pace.operation}
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: [node1, node2, node3]
     run: |
       mariadb <<'END'

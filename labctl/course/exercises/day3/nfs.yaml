@@ -145,9 +145,10 @@ solution:
       en: Allows as much time for an operation as the machines of this lab may need.
       ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_lvm ocf:heartbeat:LVM-activate vgname=vg_nfs vg_access_mode=system_id
-      op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_lvm ocf:heartbeat:LVM-activate vgname=vg_nfs vg_access_mode=system_id op monitor \
+        interval=30s --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_lvm
     unless: crm_resource --resource nfs_lvm --query-xml
     timeout: 180
     why:
@@ -161,18 +162,20 @@ solution:
         forever.
       ko: node4는 클라이언트입니다. 서버까지 실행하면 자신의 export를 마운트하게 되어 영원히 멈출 수 있습니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_share_iscsi ocf:heartbeat:Filesystem device=/dev/vg_nfs/lv_nfs
-      directory=/nfs-share fstype=xfs op monitor interval=20s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_share_iscsi ocf:heartbeat:Filesystem device=/dev/vg_nfs/lv_nfs \
+        directory=/nfs-share fstype=xfs op monitor interval=20s --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_share_iscsi
     unless: crm_resource --resource nfs_share_iscsi --query-xml
     timeout: 180
     why:
       en: Then the file system on it.
       ko: 그다음 파일 시스템입니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_daemon ocf:heartbeat:nfsserver nfs_shared_infodir=/nfs-share/nfs_iscsi
-      nfs_no_notify=true op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_daemon ocf:heartbeat:nfsserver nfs_shared_infodir=/nfs-share/nfs_iscsi \
+        nfs_no_notify=true op monitor interval=30s --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_daemon
     unless: crm_resource --resource nfs_daemon --query-xml
     timeout: 180
     why:
@@ -183,43 +186,53 @@ solution:
         상태(/var/lib/nfs)를 공유 디스크에 둔 서버입니다. 클라이언트에 알리는 일은 서비스 주소를 쓰는 nfsnotify가
         대신합니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_root ocf:heartbeat:exportfs clientspec={subnet.internal}
-      options=rw,sync,no_root_squash directory=/nfs-share/nfs_root fsid=0
-      op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_root ocf:heartbeat:exportfs clientspec={subnet.internal} \
+        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root fsid=0 op monitor interval=30s \
+        --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_root
     unless: crm_resource --resource nfs_root --query-xml
     timeout: 180
     why:
       en: The export with fsid 0 is the root directory of NFS version 4.
       ko: fsid가 0인 export는 NFS 버전 4의 루트 디렉터리입니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_share02 ocf:heartbeat:exportfs clientspec={subnet.internal}
-      options=rw,sync,no_root_squash directory=/nfs-share/nfs_root/nfs_share02 fsid=1
-      op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_share02 ocf:heartbeat:exportfs clientspec={subnet.internal} \
+        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root/nfs_share02 fsid=1 op monitor interval=30s \
+        --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_share02
     unless: crm_resource --resource nfs_share02 --query-xml
     timeout: 180
     why:
       en: The directory that clients mount. They identify it by its fsid, which is the same on every node.
       ko: 클라이언트가 마운트할 디렉터리입니다. 클라이언트는 모든 노드에서 같은 fsid로 이것을 식별합니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal}
-      nic={interface.internal} op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal} \
+        nic={interface.internal} op monitor interval=30s --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_vip
     unless: crm_resource --resource nfs_vip --query-xml
     timeout: 180
     why:
       en: The address starts only after everything that clients need is ready.
       ko: 클라이언트에 필요한 것이 모두 준비된 다음에 주소가 시작됩니다.
   - on: node2
-    run: >-
-      pcs resource create nfs_notify ocf:heartbeat:nfsnotify source_host={vip.nfs}
-      op monitor interval=30s --no-default-ops --group nfs_iscsi_group
+    run: |
+      pcs resource create nfs_notify ocf:heartbeat:nfsnotify source_host={vip.nfs} op monitor interval=30s \
+        --no-default-ops --disabled
+      pcs resource group add nfs_iscsi_group nfs_notify
     unless: crm_resource --resource nfs_notify --query-xml
     timeout: 180
     why:
       en: Tells clients of NFS version 3 to request their locks again.
       ko: 버전 3 클라이언트에게 잠금을 다시 얻으라고 알립니다.
+  - on: node2
+    run: pcs resource enable nfs_lvm nfs_share_iscsi nfs_daemon nfs_root nfs_share02 nfs_vip nfs_notify
+    timeout: 180
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node2
     run: crm_resource --wait
     timeout: 600

@@ -112,18 +112,26 @@ solution:
         없는 상태에서 사용자와 데이터베이스를 만듭니다.
   - on: node1
     run: |
-      pcs resource create pgsql_fs ocf:heartbeat:Filesystem \
-        device={disk.sdb} directory={path.postgresql_data} fstype=xfs --group postgresql
-      pcs resource create pgsql_vip ocf:heartbeat:IPaddr2 \
-        ip={vip.mariadb} cidr_netmask={prefix.internal} --group postgresql
+      pcs resource create pgsql_fs ocf:heartbeat:Filesystem device={disk.sdb} directory={path.postgresql_data} \
+        fstype=xfs --disabled
+      pcs resource create pgsql_vip ocf:heartbeat:IPaddr2 ip={vip.mariadb} cidr_netmask={prefix.internal} \
+        --disabled
       pcs resource create pgsql_server ocf:heartbeat:pgsql pgctl={path.postgresql_bin}/pg_ctl \
-        psql={path.postgresql_bin}/psql pgdata={path.postgresql_data} --group postgresql --wait={pace.operation}
+        psql={path.postgresql_bin}/psql pgdata={path.postgresql_data} --disabled
+      pcs resource group add postgresql pgsql_fs pgsql_vip pgsql_server
     unless: crm_resource --resource pgsql_server --query-xml
     why:
       en: >-
         Data, address and server start in this order, on one node. The agent starts the server with pg_ctl and
         checks it with psql.
       ko: 데이터, 주소, 서버의 순서로 한 노드에서 시작합니다. 에이전트는 pg_ctl로 서버를 시작하고 psql로 확인합니다.
+  - on: node1
+    run: |
+      pcs resource enable pgsql_fs pgsql_vip pgsql_server
+      crm_resource --wait --timeout={pace.operation}
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node4
     run: |
       psql postgresql://course:course@{vip.mariadb}/course \

@@ -81,8 +81,10 @@ solution:
   - on: node1
     run: |
       unit={unit.tomcat}
-      pcs resource create tomcat_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} --group app
-      pcs resource create tomcat systemd:${unit%.service} op monitor interval=10s --group app --wait={pace.operation}
+      pcs resource create tomcat_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} \
+        --disabled
+      pcs resource create tomcat systemd:${unit%.service} op monitor interval=10s --disabled
+      pcs resource group add app tomcat_vip tomcat
     unless: crm_resource --resource tomcat --query-xml
     why:
       en: >-
@@ -91,6 +93,13 @@ solution:
       ko: >-
         주소와 서버를 한 노드에서 실행합니다. 프로세스가 끝나면 systemd가 알려 줍니다. ocf:heartbeat:tomcat 에이전트는
         URL도 확인하지만 Java와 Tomcat의 경로를 지정해야 합니다.
+  - on: node1
+    run: |
+      pcs resource enable tomcat_vip tomcat
+      crm_resource --wait --timeout={pace.operation}
+    why:
+      en: The resources were created disabled, so that none could start on another node before it was in the group.
+      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node4
     timeout: 240
     run: curl -sS --fail --retry 99 --retry-connrefused --retry-delay 1 http://{vip.web}:8080/course/

@@ -14,7 +14,7 @@ from labctl.probe.facts import INFINITY, ClusterNode, ClusterView, Configuration
 from labctl.text import Joined, Text
 
 # An agent's answers that bar a resource from every node (Pacemaker Explained, "How OCF return codes are
-# interpreted": fatal errors).
+# interpreted": fatal errors). Pacemaker 3 capitalises them.
 FATAL = frozenset({"not configured"})
 # Which reason's remedy is named first: what somebody did, before what went wrong by itself.
 ORDER = (
@@ -54,7 +54,7 @@ def anywhere(view: ClusterView, told: Configuration, resource: Resource) -> Iter
     if resource.blocked:
         yield Reason("blocked", _blocked(view, name), cleanup)
     for failure in view.failures:
-        if failure.resource == name and failure.status in FATAL:
+        if failure.resource == name and failure.status.lower() in FATAL:
             yield Reason("failed", _failed(view, name, failure.node), cleanup)
             break
     wanted = [ticket for own in names_of(resource) for ticket in told.tickets.get(own, ())]

@@ -16,6 +16,7 @@ REASONS = {
     "peer is unexpectedly down": Text("it went down without leaving the cluster"),
     "cluster does not have quorum": Text("the cluster has no quorum"),
     "termination was requested": Text("somebody asked for it"),
+    "fencing was requested": Text("somebody asked for it"),  # Pacemaker 3
 }
 BY_RESOURCE = (Text("{resource} failed there"), Text("{resource} is thought to be active there"))
 

@@ -204,3 +204,21 @@ def test_a_node_that_is_off_or_in_standby_is_explained(lab) -> None:
     table = edited(view(nodes=resting))
     answer = of_node(lab, table, lab.node("node2"), validate(lab, table), ())
     assert any(f"unstandby {N2}" in hint for _, hint in answer.lines)
+
+
+@pytest.mark.parametrize(
+    ("result", "kinds"),
+    [
+        *((healthy, []) for healthy in ("ok", "OK", "promoted", "Promoted", "Cancelled")),
+        *((bad, ["failed"]) for bad in ("Not running", "promoted (failed)", "Failed in promoted role")),
+    ],
+)
+def test_monitor_results_of_pacemaker_2_and_3(result, kinds) -> None:
+    line = f"1.5 {N1} pacemaker-controld[7]:  notice: Result of monitor operation for db on {N1}: {result}"
+    assert [event.kind for event in history({N1: [line]}, NAMES)] == kinds
+
+
+def test_a_fatal_error_is_explained_alike_on_pacemaker_3(lab, faulty) -> None:
+    xml = (FOLDER / "many-faults.crm_mon.xml").read_text().replace("not configured", "Not configured")
+    newer = {name: replace(own, cluster=parse_crm_mon(xml)) for name, own in faulty.items()}
+    assert of_resource(lab, newer, "badvip", ()) == of_resource(lab, faulty, "badvip", ())

@@ -94,11 +94,12 @@ def read(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:
 def _of_pacemaker(at: float, words: str) -> Iterator[Event]:
     if done := RESULT.match(words):
         task, resource, node, result = done.groups()
-        if result.lower() == "ok":
+        status = result.lower()  # Pacemaker 3 capitalises it
+        if status == "ok":
             if task in DONE:
                 yield Event(at, DONE[task], resource, node)
         # A probe finds out whether something runs; a promoted instance says so at each monitor.
-        elif task != "probe" and result not in ("promoted", "master", "Cancelled"):
+        elif task != "probe" and status not in ("promoted", "master", "cancelled"):
             yield Event(at, "failed", resource, node, task, result)
     elif decided := DECIDED.match(words):
         yield Event(at, "to-fence", decided[1], task=decided[2], reason=decided[3])

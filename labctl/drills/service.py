@@ -12,6 +12,7 @@ from itertools import islice
 from typing import Final
 from xml.etree import ElementTree as ET
 
+from labctl.cluster.removal import removal_command
 from labctl.drills.ledger import Run
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.engine.base import UNITS, WANTS, File, at_boot
@@ -163,11 +164,10 @@ def _primitive(
 def remove(members: Members) -> None:
     """Take it out of the cluster, which then stops it. Raises TimedOut when it does not.
 
-    With --force pcs does not wait for that (pcs/lib/commands/cib.py). Its agent must stay until then: a stop
-    that fails has the node fenced.
+    Its agent must stay until then: a stop that fails has the node fenced.
     """
     if GROUP in resources(members):
-        members.run("pcs", "resource", "delete", GROUP, "--force", timeout=STOP_SECONDS)
+        members.run(*removal_command(GROUP, ADDRESS, LOG), timeout=STOP_SECONDS)
     wait_until(
         Text("the drill's service to stop"),
         lambda: not _runs(members),

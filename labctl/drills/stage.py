@@ -96,6 +96,8 @@ def prepared(
         if address:
             made = Service(record.drill, address, service.free_disk(members))
             replace(record, disk=made.disk).save(places)
+            if not made.disk:
+                say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
             say(Text("starting a service at {address}", address=address))
             service.create(members, made)
             load = Load(places, bubble, members.engine.pace, "ask", str(address), str(PORT))

@@ -10,6 +10,7 @@ from typing import Final
 from labctl.bubble.switch import switch
 from labctl.checks.result import CheckResult, failed, passed, skipped
 from labctl.cluster import state
+from labctl.cluster.removal import removal_command
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Node
 from labctl.errors import ActionFailed, LabError
@@ -206,7 +207,7 @@ class AgentTest:
         # A failed stop has its node fenced, which may still be under way.
         self._await(Text("the cluster to answer"), lambda *_: True, tolerates=ANY)
         if self._resource(self._view()):
-            self._cluster("pcs", "resource", "delete", ID, "--force")
+            self._cluster(*removal_command(ID, f"{ID}-clone"))
             self._await(
                 Text("the resource to be gone, and each node to be a member"),
                 lambda view, found: found is None and self.members <= view.healthy,

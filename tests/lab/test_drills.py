@@ -154,14 +154,16 @@ def test_a_write_that_was_lost_is_told(pair: Driver) -> None:
 
 
 def test_a_service_that_somebody_starts_a_second_time_is_told(pair: Driver) -> None:
+    """It is an instance of a template, which systemd runs in a slice of its own."""
     for node in ("node1", "node2"):
-        write = f"printf '{SLEEPER}' >{UNITS}/sleeper.service && systemctl daemon-reload"
+        write = f"printf '{SLEEPER}' >{UNITS}/sleeper@.service && systemctl daemon-reload"
         pair.on(node, "sh", "-c", write)
-    pair.on("node1", "pcs", "resource", "create", "sleeper", "systemd:sleeper", "--wait")
+    pair.on("node1", "pcs", "resource", "create", "sleeper", "systemd:sleeper@one")
+    pair.on("node1", "crm_resource", "--wait")
     try:
         one = begin(pair, "cts", "--faults", "1", "--seed", "1", "--resource", "sleeper", "--json")
         for node in ("node1", "node2"):
-            pair.on(node, "systemctl", "start", "sleeper", check=False)
+            pair.on(node, "systemctl", "start", "sleeper@one", check=False)
         assert one.end(LONG) == FAILED
         told = json.loads(one.said[one.said.index("{\n") :])
         assert "drill.twice" in failed(told)
@@ -174,7 +176,7 @@ def test_a_service_that_somebody_starts_a_second_time_is_told(pair: Driver) -> N
                 node,
                 "sh",
                 "-c",
-                f"systemctl stop sleeper; rm {UNITS}/sleeper.service; systemctl daemon-reload",
+                f"systemctl stop sleeper@one; rm {UNITS}/sleeper@.service; systemctl daemon-reload",
             )
 
 

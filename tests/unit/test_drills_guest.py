@@ -183,3 +183,22 @@ def test_a_witness_on_a_slow_node_is_not_taken_for_a_frozen_one(tmp_path, monkey
     drill_watch.watch({"until": time.time() + 5, "pace": 3.0, "evidence": {}}, str(record))
     [stay] = parse("node1", record.read_text(), {}).stays
     assert stay.end - stay.begin > 1.2
+
+
+@pytest.mark.parametrize(
+    ("parent", "unit"),
+    [
+        ("system.slice", "httpd"),
+        ("system.slice/system-postfix.slice", "postfix@-"),
+        (r"system.slice/system-my\x2dapp.slice", "my-app@one"),
+        ("shop.slice/shop-web.slice", "httpd"),
+    ],
+)
+def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
+    processes = tmp_path / parent / f"{unit}.service" / "cgroup.procs"
+    processes.parent.mkdir(parents=True)
+    processes.write_text("")
+    assert not drill_watch.unit_runs(unit, [str(tmp_path)])
+    processes.write_text("42\n")
+    assert drill_watch.unit_runs(unit, [str(tmp_path)])
+    assert not drill_watch.unit_runs("other", [str(tmp_path)])

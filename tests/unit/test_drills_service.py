@@ -49,13 +49,13 @@ def commands(engine: FakeEngine) -> list[str]:
 
 
 def test_the_agent_stays_until_its_service_has_stopped(engine: FakeEngine, members: Members) -> None:
-    """pcs deletes it from the configuration, and does not wait."""
+    """Deleting it from the configuration does not wait for that."""
     answers = [CLUSTER.format(RUNNING), CLUSTER.format(RUNNING), CLUSTER.format("")]
     engine.script(["cibadmin", "--query"], said(f'<resources><group id="{service.GROUP}"/></resources>'))
     engine.script(["crm_mon"], lambda *_: said(answers.pop(0)))
     service.remove(members)
     assert answers == []
-    assert f"pcs resource delete {service.GROUP} --force" in commands(engine)
+    assert any("--delete-all" in command and service.GROUP in command for command in commands(engine))
 
 
 def test_a_cluster_forms_before_its_settings_are_undone(

@@ -28,6 +28,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 HEAD = 32  # bytes
+CGROUPS = ("/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified")
 # All seconds at pace 1.
 LOOK_SECONDS = 0.2
 BLIND_SECONDS = 1.0  # longer between two looks: we were frozen, and nobody knows what ran
@@ -89,12 +90,17 @@ def mounts() -> set[str]:
     return {line.split()[1] for line in _read("/proc/self/mounts").decode(errors="replace").splitlines()}
 
 
-def unit_runs(unit: str) -> bool:
-    """Whether a service of systemd has processes; its cgroup goes with the last."""
-    for root in ("/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"):
+def unit_runs(unit: str, roots: Sequence[str] = CGROUPS) -> bool:
+    """Whether a systemd service has processes, in any slice.
+
+    Instances of a template have a slice of their own, and Slice= may name any (systemd.resource-control(5)).
+    """
+    for root in roots:
         with contextlib.suppress(OSError):
-            if _read(f"{root}/system.slice/{unit}.service/cgroup.procs").strip():
+            if _read(f"{root}/{unit}.service/cgroup.procs").strip():
                 return True
+        if unit_runs(unit, glob.glob(f"{root}/*.slice")):  # noqa: PTH207
+            return True
     return False
 
 

@@ -108,6 +108,7 @@ def exercise(
 
 def _chosen(course: Course, known: CourseProgress, lab: Lab, word: str, *, reset: bool) -> Exercise | None:
     """The exercise that is meant; None when the lab can hold no more of the day, which is printed."""
+    from labctl.cli.course_host import existing_labs
     from labctl.course import next_exercise
     from labctl.course.progress import CourseProgress
 
@@ -118,7 +119,9 @@ def _chosen(course: Course, known: CourseProgress, lab: Lab, word: str, *, reset
     exercises = course.of_day(word)
     if not exercises:
         raise UsageError(Text("{day} has no exercises yet.", day=word), fix="labctl exercise list")
-    choice = next_exercise.of_day(exercises, CourseProgress(lab=lab.name) if reset else known, lab)
+    choice = next_exercise.of_day(
+        exercises, CourseProgress(lab=lab.name) if reset else known, lab, existing_labs()
+    )
     if choice.exercise is None:
         printed.day_over(word, choice, lab)
     else:
@@ -136,13 +139,13 @@ def _begin(
     wait: float,
     folders: Sequence[Path],
 ) -> None:
-    from labctl.cli.course_host import place_of
+    from labctl.cli.course_host import existing_labs, place_of
     from labctl.cli.course_room import require_room
-    from labctl.course import attempt, progress
+    from labctl.course import attempt, needs, progress
 
     lab = known_lab(places)
     require_room(chosen, lab, places)
-    attempt.require(chosen, lab)
+    needs.require(chosen, lab, existing_labs())
     active = progress.load(places).active
     left = next((each for each in course.exercises if each.id == active), None)
     with console.Steps(f"labctl exercise {chosen.id}") as steps:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl import run
@@ -11,11 +12,11 @@ from labctl.course.place import Place
 from labctl.course.variables import of_lab
 from labctl.engine.base import Engine
 from labctl.engine.pace import Pace
-from labctl.errors import BadFile
+from labctl.errors import BadFile, LabError
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import snapshot, swap
-from labctl.places import LabPlaces, lab_places
+from labctl.places import LabPlaces, lab_places, labs_root
 from labctl.storage import saveconfig
 from labctl.text import Say
 
@@ -93,6 +94,19 @@ def place_of(
     return Place(lab, host, variables(lab), units)
 
 
+def existing_labs() -> dict[str, Lab | None]:
+    """The labs of this host by name; None for one whose description cannot be read."""
+
+    def described(directory: Path) -> Lab | None:
+        try:  # with a directory, load() leaves a record in an older format as it is
+            found = resolved.load(lab_places(directory.name), directory)
+        except (LabError, OSError):
+            return None
+        return found.lab if found else None
+
+    return {directory.name: described(directory) for directory in labs_root().glob("*/")}
+
+
 def variables(lab: Lab) -> dict[str, str]:
     """What the course's commands may name in this lab. Raises BadFile."""
     known = resolved.load(lab_places(lab.name))
@@ -121,7 +135,7 @@ def family_words(family: str) -> dict[str, dict[str, str]]:
 
 def variable_names() -> frozenset[str]:
     """Every variable that an exercise may use in labctl's own lab, whatever its family and scenario."""
-    from labctl.course.attempt import OF_A_SCENARIO
+    from labctl.course.needs import OF_A_SCENARIO
     from labctl.description.load import load_lab
     from labctl.description.sections import MAX_NODES
     from labctl.image.family import families

@@ -27,7 +27,7 @@ LONGEST_OUTPUT = 12  # lines of a step's output that `solve` shows
 
 def listing(course: Course, lab: str, described: Lab | None, known: CourseProgress, *, as_json: bool) -> int:
     """All days with their exercises. described: None when there is no such lab yet."""
-    from labctl.course import attempt, catalog
+    from labctl.course import catalog, needs
 
     documents = []
     for day in course.days:
@@ -40,7 +40,7 @@ def listing(course: Course, lab: str, described: Lab | None, known: CourseProgre
         for each in exercises:
             record = known.of(each.id)
             state = _state(each, known)
-            lack = attempt.unmet(each, described)[0] if described else ""
+            lack = needs.unmet(each, described) if described else ""
             documents.append(
                 {"id": each.id, "title": console.told(each.title.text), "state": state, "hints": record.hints,
                  "solved": record.solved, "needs": lack, "path": each.path, "minutes": each.minutes}
@@ -99,16 +99,17 @@ def _path(course: Course, known: CourseProgress) -> None:
 
 def elsewhere(choice: NextExercise, lab: Lab) -> None:
     """What the lab cannot hold, a line each with the command for it."""
-    from labctl.course import attempt
+    from labctl.cli.course_host import existing_labs
+    from labctl.course import needs
 
+    existing = existing_labs()
     for each in choice.elsewhere:
-        what, command = attempt.unmet(each, lab)
         console.note(
             Text(
                 "{id} needs {what}, which this lab lacks: `{command}`",
                 id=each.id,
-                what=what,
-                command=command,
+                what=needs.unmet(each, lab),
+                command=needs.second_lab(each, lab, existing),
             )
         )
 

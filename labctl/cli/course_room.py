@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 
 def require_room(exercise: Exercise, lab: Lab, places: LabPlaces) -> None:
     """Raises HostLacks when the virtual machines for it do not fit into the host next to this lab."""
-    from labctl.course.attempt import OF_A_VM, unmet
+    from labctl.cli.course_host import existing_labs
+    from labctl.course.needs import OF_A_VM, second_lab, unmet
     from labctl.host import capacity
 
-    _, command = unmet(exercise, lab)
-    if not command or not OF_A_VM.intersection(exercise.needs):
+    if not unmet(exercise, lab) or not OF_A_VM.intersection(exercise.needs):
         return
     machines = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in lab.nodes]
     shared = [capacity.target_guest()] if "block" in exercise.needs else []
@@ -32,5 +32,5 @@ def require_room(exercise: Exercise, lab: Lab, places: LabPlaces) -> None:
                 "Exercise {id} needs virtual machines, for which this host has no room now.", id=exercise.id
             ),
             details=Joined(" ", filter(None, [error.message, error.details])),
-            fix=f"labctl down --keep{lab_flag(lab.name)} && {command}",
+            fix=f"labctl down --keep{lab_flag(lab.name)} && {second_lab(exercise, lab, existing_labs())}",
         ) from None

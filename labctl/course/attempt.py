@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import re
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
@@ -12,95 +11,15 @@ from labctl.course import progress, way
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
 from labctl.course.look import gathered
+from labctl.course.needs import require
 from labctl.course.place import Place
 from labctl.course.progress import CourseProgress
 from labctl.course.steps import StepDone, await_boot, run_steps
-from labctl.description.model import Lab
 from labctl.errors import BadFile, Busy, UsageError, is_full
 from labctl.places import LabPlaces
-from labctl.text import Joined, Say, Text
+from labctl.text import Say, Text
 
-# What only a node with a kernel of its own has.
-OF_A_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})
-# What only a lab of a scenario has, by the scenario's name.
-OF_A_SCENARIO = {
-    "qdevice": Text("a host for corosync-qnetd"),
-    "dr": Text("a second cluster"),
-    "booth": Text("two sites and an arbitrator"),
-}
 BEFORE = "before-course"
-
-
-def unmet(exercise: Exercise, lab: Lab) -> tuple[str, str]:
-    """(what the lab lacks for this exercise, the command that provides it); ("", "") if it lacks nothing.
-
-    The command makes a second lab: none of these can be changed in an existing lab, and this one
-    holds the learner's work and record.
-    """
-    lacks: list[str] = []
-    second, options = "", ""
-    if needs := sorted(OF_A_VM.intersection(exercise.needs)):
-        options += " --mode vm"
-        if lab.has_containers:
-            what = Text("virtual machines")
-            lacks.append(what if needs == ["vm"] else Joined("", [what], end=f" ({', '.join(needs)})"))
-            second = "vm"
-    if "block" in exercise.needs and lab.storage.driver == "none":
-        options += " --storage auto"
-        lacks.append(Text("shared disks"))
-        second = second or "disks"
-    if scenario := next((need for need in exercise.needs if need in OF_A_SCENARIO), ""):
-        options += f" --scenario {scenario}"
-        if not _has(lab, scenario) or not _missing(exercise, lab).isdisjoint(exercise.nodes):
-            lacks.append(OF_A_SCENARIO[scenario])
-            second = second or scenario
-    elif missing := [name for name in exercise.nodes if name in _missing(exercise, lab)]:
-        count = _nodes_up_to(exercise)
-        options += f" --nodes {count}"
-        lacks += missing
-        second = second or f"nodes-{count}"
-    if not lacks:
-        return "", ""
-    flag = f" --lab {second if second != lab.name else f'{second}-2'}"
-    return Joined(", ", lacks), f"labctl up{flag}{options} && labctl exercise {exercise.id}{flag}"
-
-
-def _missing(exercise: Exercise, lab: Lab) -> set[str]:
-    return set(exercise.nodes) - {node.name for node in lab.nodes}
-
-
-def _has(lab: Lab, scenario: str) -> bool:
-    """Whether a lab has the machines and clusters that a scenario is for."""
-    roles = {node.role for node in lab.others}
-    return {
-        "qdevice": "qnetd" in roles,
-        "dr": len(lab.clusters) > 1,
-        "booth": len(lab.clusters) > 1 and "arbitrator" in roles,
-    }[scenario]
-
-
-def _nodes_up_to(exercise: Exercise) -> int:
-    """How many nodes a lab has that has all of the exercise's: they are numbered from 1 without a gap."""
-    numbers = [int(found[0]) for name in exercise.nodes if (found := re.search(r"\d+$", name))]
-    return max([len(exercise.nodes), *numbers])
-
-
-def require(exercise: Exercise, lab: Lab) -> None:
-    """Raises UsageError, naming the command, if the lab lacks something for this exercise."""
-    what, command = unmet(exercise, lab)
-    if what:
-        raise UsageError(
-            Text(
-                "Exercise {id} needs {what}, which lab {lab} lacks.",
-                id=exercise.id,
-                what=what,
-                lab=lab.name,
-            ),
-            details=Text(
-                "This makes a second lab with a record of its own; lab {lab} stays as it is.", lab=lab.name
-            ),
-            fix=command,
-        )
 
 
 def kept_name(exercise: Exercise) -> str:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from labctl.course.attempt import require, unmet
 from labctl.course.catalog import PATH, Course
 from labctl.course.exercise import Exercise
+from labctl.course.needs import NO_LABS, Labs, require, unmet
 from labctl.course.progress import CourseProgress
 from labctl.description.model import Lab
 
@@ -23,7 +23,9 @@ class NextExercise:
     elsewhere: tuple[Exercise, ...] = ()
 
 
-def of_day(day: Iterable[Exercise], known: CourseProgress, lab: Lab) -> NextExercise:
+def of_day(
+    day: Iterable[Exercise], known: CourseProgress, lab: Lab, existing: Labs = NO_LABS
+) -> NextExercise:
     """The day's exercise that is under way, else its first that is not passed and fits the lab.
 
     Raises UsageError if none of the day fits the lab, and something is not passed.
@@ -34,7 +36,7 @@ def of_day(day: Iterable[Exercise], known: CourseProgress, lab: Lab) -> NextExer
         if each.id == known.active:
             return NextExercise(each)
     if left and not any(_fits(each, lab) for each in exercises):
-        require(left[0], lab)
+        require(left[0], lab, existing)
     elsewhere: list[Exercise] = []
     for each in left:
         if _fits(each, lab):
@@ -79,4 +81,4 @@ def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: Lab, 
 
 
 def _fits(exercise: Exercise, lab: Lab) -> bool:
-    return not unmet(exercise, lab)[0]
+    return not unmet(exercise, lab)

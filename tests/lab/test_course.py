@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import signal
 from collections.abc import Iterator
 from pathlib import Path
@@ -19,7 +20,7 @@ from labctl.course.exercise import Exercise
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.run import run
 from tests.rig.contract import COURSE, IN_CONTAINERS, Contracts, Starts, graded, hold, wrong
-from tests.rig.driver import ROOT, Driver, refused
+from tests.rig.driver import ROOT, Driver, labctl, refused
 
 NAME = "t-course"
 
@@ -205,6 +206,25 @@ def test_an_exercise_that_needs_a_virtual_machine(lab: Driver, tmp_path: Path) -
     (tmp_path / "gfs.yaml").write_text(text, encoding="utf-8")
     result = lab("exercise", "day3/gfs", "--course", str(tmp_path), check=False)
     refused(result, USAGE, "needs virtual machines (dlm)", fix="labctl up --lab vm --mode vm")
+
+
+@pytest.mark.timeout(900)
+def test_the_advice_for_a_lab_without_disks_works(image: str) -> None:
+    """The advised lab gets a name of the tests; everything else runs as it is printed."""
+    first, second = Driver(f"{NAME}-none"), Driver(f"{NAME}-disks")
+    try:
+        first.up("--storage", "none", "--until", "nodes", "--nodes", "2")
+        result = first("exercise", "day2/iscsi-target", check=False)
+        refused(result, USAGE, fix="labctl up")
+        first.down()
+        advice = re.sub(r"--lab \S+", f"--lab {second.name}", result.stderr.partition("fix:")[2])
+        for command in advice.split("&&"):
+            labctl(*shlex.split(command)[1:])
+        second("solve")
+        assert not wrong(graded(second, "--quick"))
+    finally:
+        first.down()
+        second.down()
 
 
 @pytest.mark.timeout(600)

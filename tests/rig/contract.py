@@ -19,11 +19,11 @@ from typing import Any
 from labctl.cli.course_host import place_of, variable_names
 from labctl.cli.frame import known_lab
 from labctl.course import catalog
-from labctl.course.attempt import OF_A_SCENARIO, OF_A_VM
 from labctl.course.exercise import AlsoRight, Exercise
 from labctl.course.fingerprint import fingerprint
 from labctl.course.kinds import Proof
 from labctl.course.look import gathered
+from labctl.course.needs import OF_A_SCENARIO, OF_A_VM
 from labctl.course.place import Place
 from labctl.course.steps import run_steps
 from labctl.errors import FAILED, LabError
@@ -48,23 +48,31 @@ Prints = dict[str, dict[str, Any]]
 
 
 class Starts:
-    """What the nodes are at each start that exercises go out from, looked at once: one lab is as another."""
+    """What the nodes are at each start that exercises go out from, looked at once for each storage driver.
+
+    Only one lab of a host can have `lio`, so two labs of one run may differ in their driver.
+    """
 
     def __init__(self) -> None:
-        self._known: dict[str, Prints] = {}
+        self._known: dict[tuple[str, str], Prints] = {}
         self._looking = Lock()
 
     def look(self, lab: Driver, start: str) -> None:
         """Take the lab as it is now, just brought up to there, as this start."""
-        self._known[start] = settled_print(place(lab))
+        self._known[_driver(lab), start] = settled_print(place(lab))
 
     def of(self, lab: Driver, exercise: Exercise, *options: str) -> Prints:
+        key = (_driver(lab), exercise.start)
         with self._looking:
-            if exercise.start not in self._known:
+            if key not in self._known:
                 lab("exercise", exercise.word, *options, timeout=patience(lab))
                 lab("finish", *options, timeout=patience(lab))  # nothing was done yet
-                self._known[exercise.start] = settled_print(place(lab))
-            return self._known[exercise.start]
+                self.look(lab, exercise.start)
+            return self._known[key]
+
+
+def _driver(lab: Driver) -> str:
+    return known_lab(lab.places).storage.driver
 
 
 class Contracts:

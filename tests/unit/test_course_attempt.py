@@ -560,60 +560,6 @@ def test_solve_is_remembered_as_help(here: Place, places: LabPlaces) -> None:
     assert progress.load(places).of("day1/small").helped
 
 
-@pytest.mark.parametrize(
-    ("changes", "words", "fix"),
-    [
-        ({"needs": ["dlm", "pr"]}, r"virtual machines \(dlm, pr\)", "--lab vm --mode vm"),
-        ({"needs": ["vm"]}, "virtual machines,", "--lab vm --mode vm"),
-        ({"nodes": [*ALL, "node5"]}, "node5", "--lab nodes-5 --nodes 5"),
-        ({"nodes": [*ALL, "node5"], "needs": ["vm"]}, "machines, node5", "--lab vm --mode vm --nodes 5"),
-    ],
-)
-def test_a_lab_that_lacks_what_it_needs(changes: dict[str, Any], words: str, fix: str) -> None:
-    with pytest.raises(UsageError, match=words) as caught:
-        attempt.require(made(**changes), LAB)
-    second = fix.split()[1]
-    assert caught.value.fix == f"labctl up {fix} && labctl exercise day1/small --lab {second}"
-    assert "down" not in caught.value.fix, "the lab at hand holds the learner's work and record"
-
-
-def test_the_second_lab_has_another_name_than_the_first() -> None:
-    _, command = attempt.unmet(made(needs=["vm"]), LAB.model_copy(update={"name": "vm"}))
-    assert command == "labctl up --lab vm-2 --mode vm && labctl exercise day1/small --lab vm-2"
-
-
-def test_what_the_lab_lacks_is_told_in_the_learners_language() -> None:
-    with pytest.raises(UsageError) as caught:
-        attempt.require(made(needs=["vm"]), LAB)
-    assert "가상 머신이(가) 필요합니다" in in_language(caught.value.message, load("ko"))
-
-
-def test_as_many_nodes_are_asked_for_as_the_highest_number_says() -> None:
-    three = LAB.model_copy(update={"nodes": LAB.nodes[:3]})
-    what, command = attempt.unmet(made(nodes=["node1", "node3", "node4"]), three)
-    assert what == "node4"
-    assert "--nodes 4" in command
-
-
-def test_a_lab_without_disks(here: Place) -> None:
-    without = LAB.model_copy(update={"storage": LAB.storage.model_copy(update={"driver": "none"})})
-    assert attempt.unmet(made(needs=["block"]), LAB) == ("", "")
-    what, command = attempt.unmet(made(needs=["block"]), without)
-    assert what == "shared disks"
-    assert command.startswith("labctl up --lab disks --storage auto && ")
-
-
-@pytest.mark.parametrize("scenario", ["qdevice", "dr", "booth"])
-def test_a_lab_of_another_scenario(scenario: str) -> None:
-    there = load_lab("there", scenario=scenario, environment={})
-    wanted = made(needs=[scenario], nodes=[node.name for node in there.nodes])
-    assert attempt.unmet(wanted, there) == ("", "")
-    what, command = attempt.unmet(wanted, LAB)
-    assert what
-    lab = f"--lab {scenario}"
-    assert command == f"labctl up {lab} --scenario {scenario} && labctl exercise day1/small {lab}"
-
-
 def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, places: LabPlaces) -> None:
     attempt.begin(here, places, made())
     attempt.finish(here, places, made())

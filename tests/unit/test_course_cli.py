@@ -144,7 +144,7 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
     assert "All exercises of day3 that lab default can hold are done." in told.out
     assert (
         "day3/gfs2 needs virtual machines (dlm, lvm), which this lab lacks: "
-        "`labctl up --lab vm --mode vm && labctl exercise day3/gfs2 --lab vm`"
+        "`labctl up --lab vm --mode vm --storage auto --family centos && labctl exercise day3/gfs2 --lab vm`"
     ) in told.err
     assert "apache" not in told.err
 

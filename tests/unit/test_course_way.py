@@ -67,7 +67,7 @@ def test_the_path_is_one_for_an_afternoon_and_fits_a_lab_of_containers() -> None
     assert 12 <= len(exercises) <= 15
     assert all(each.minutes and each.debrief for each in exercises)
     assert len({each.path for each in exercises}) == len(exercises)
-    assert [each.id for each in exercises if next_exercise.unmet(each, LAB)[0]] == []
+    assert [each.id for each in exercises if next_exercise.unmet(each, LAB)] == []
 
 
 @pytest.mark.parametrize(

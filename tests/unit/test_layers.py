@@ -30,7 +30,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "daemon_socket": (("labctl.daemon_socket",), ("places", "text", "errors")),
     "console": (("labctl.console", "labctl.streams"), ("text", "errors")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
-    "family": (("labctl.image.family",), ("text", "errors", "packaged", "yamlfile")),
+    "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
     "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family")),
     "engine.base": (("labctl.engine.base",), ("description", "run", "text", "errors")),
     "facts": (("labctl.probe.facts",), ("text", "errors")),

@@ -26,4 +26,5 @@ def compare(shadow: bytes, user: bytes, password: bytes) -> str:
 
 
 if __name__ == "__main__":
-    print(compare(Path("/etc/shadow").read_bytes(), os.fsencode(sys.argv[1]), sys.stdin.buffer.read()))
+    verdict = compare(Path("/etc/shadow").read_bytes(), os.fsencode(sys.argv[1]), sys.stdin.buffer.read())
+    sys.stdout.write(verdict)

@@ -60,13 +60,6 @@ notes:
         관계없이 모든 이니시에이터에 그 암호를 요구합니다. 실제 타깃에서는 이 속성과 각 ACL의 암호가 모두
         필요합니다. 두 ACL에 지정한 암호를 바꾸려면 먼저 한쪽의 암호를 지우세요(acls/이름 set auth userid=
         password=).
-  - text:
-      en: >-
-        The checks test the target with iscsi-inq, a tool of libiscsi. On CentOS it is in the package
-        libiscsi-utils; without this package the checks fail.
-      ko: >-
-        채점은 libiscsi의 도구(iscsi-inq)로 타깃에 질의합니다. CentOS에서는 libiscsi-utils 패키지에 있으며, 없으면
-        채점이 실패합니다.
 needs: [block]
 nodes: [node1, node2, node4]
 start: nodes

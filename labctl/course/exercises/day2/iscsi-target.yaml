@@ -73,13 +73,6 @@ notes:
       ko: >-
         랩 자체의 타깃({target.address})도 이름이 같지만 다른 서버이며, 이 실습에서는 쓰지 않습니다. firewalld가
         실행되지 않으므로 포트를 열 필요는 없습니다.
-  - text:
-      en: >-
-        The checks test the target with iscsi-ls, a tool of libiscsi. On CentOS it is in the package
-        libiscsi-utils; without this package the checks fail.
-      ko: >-
-        채점은 libiscsi의 도구(iscsi-ls)로 타깃에 질의합니다. CentOS에서는 libiscsi-utils 패키지에 있으며, 없으면
-        채점이 실패합니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: nodes

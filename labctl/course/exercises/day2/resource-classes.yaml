@@ -43,11 +43,11 @@ hints:
   - en: >-
       `pcs resource create web systemd:{value.web_server}` and `pcs resource create mail
       service:{value.mail_server}`. The resource must use the unit to which the processes belong (see `systemctl
-      status`). On Debian, postfix.service only starts postfix@-, and is always shown as active.
+      status`). On Debian 12, postfix.service only starts postfix@-, and is always shown as active.
     ko: >-
       `pcs resource create web systemd:{value.web_server}` 명령과 `pcs resource create
       mail service:{value.mail_server}` 명령을 실행합니다. 리소스에는 프로세스가 속한 유닛을 써야
-      합니다(`systemctl status` 명령으로 확인). Debian의 postfix.service는 postfix@-를 시작할 뿐이며
+      합니다(`systemctl status` 명령으로 확인). Debian 12의 postfix.service는 postfix@-를 시작할 뿐이며
       항상 active로 보입니다.
   - en: >-
       The agent is the file /usr/lib/ocf/resource.d/course/greeter, with mode 755. Use

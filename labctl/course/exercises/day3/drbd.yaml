@@ -59,10 +59,11 @@ hints:
   - en: >-
       In r0.res, disk { fencing resource-and-stonith; } defines when DRBD asks the cluster. handlers { fence-peer
       "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; } defines how.
+      With DRBD 9, the names of both scripts end in .9.sh.
     ko: >-
       r0.res에서 언제 클러스터에 요청할지는 disk { fencing resource-and-stonith; }로, 어떻게 요청할지는
       handlers { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target
-      "/usr/lib/drbd/crm-unfence-peer.sh"; }로 정합니다.
+      "/usr/lib/drbd/crm-unfence-peer.sh"; }로 정합니다. DRBD 9에서는 두 스크립트의 이름이 .9.sh로 끝납니다.
   - en: >-
       The agent works only in a clone, so prepare both in a file and push it: `pcs -f FILE resource create drbd_r0
       ocf:linbit:drbd drbd_resource=r0 …` and `pcs -f FILE resource promotable drbd_r0 meta promoted-max=1 clone-max=2
@@ -288,7 +289,11 @@ checks:
     task: 3
     on: [node1, node2]
     run: |
-      echo "$(drbdadm role r0), mounted $(mountpoint -q /srv/drbd && echo 1 || echo 0)"
+      roles=$(drbdadm role r0)
+      # DRBD 8.4 prints the peer's role, too; DRBD 9 only its own.
+      [[ $roles = */* ]] ||
+        roles+=/$(drbdsetup events2 --now r0 | sed -n 's/^exists connection .* role:\([A-Za-z]*\).*/\1/p')
+      echo "$roles, mounted $(mountpoint -q /srv/drbd && echo 1 || echo 0)"
     matches: '^(Primary/Secondary, mounted 1|Secondary/Primary, mounted 0)$'
     timeout: 30
     requires: [alike, promotable]

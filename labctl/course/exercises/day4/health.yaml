@@ -54,12 +54,13 @@ hints:
       red인 노드에서는 공간을 확인하는 에이전트를 포함해 어떤 리소스도 실행될 수 없습니다. 그러면 회복된 것을 알
       수 없습니다. 클론에 메타 속성 allow-unhealthy-nodes=true를 설정해서 예외를 두세요.
   - en: >-
-      The command for the clone: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool disk_unit=M
-      min_disk_free=16M op monitor interval=10s clone allow-unhealthy-nodes=true`
+      The commands for the clone: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool disk_unit=M
+      min_disk_free=16M op monitor interval=10s --disabled`, `pcs resource clone room meta
+      allow-unhealthy-nodes=true` and `pcs resource enable room`.
     ko: >-
       클론을 만드는 명령: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool
-      disk_unit=M min_disk_free=16M op monitor interval=10s clone
-      allow-unhealthy-nodes=true`
+      disk_unit=M min_disk_free=16M op monitor interval=10s --disabled`, `pcs resource clone room meta
+      allow-unhealthy-nodes=true`, `pcs resource enable room`
   - en: >-
       `attrd_updater` sets an attribute of any node, with the options --name, --update and --node. In the shell, #
       begins a comment, so put the name in quotes.
@@ -116,7 +117,9 @@ solution:
   - on: node1
     run: |
       pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool disk_unit=M min_disk_free=16M \
-        op monitor interval=10s clone allow-unhealthy-nodes=true
+        op monitor interval=10s --disabled
+      pcs resource clone room meta allow-unhealthy-nodes=true
+      pcs resource enable room
       crm_resource --wait --timeout={pace.operation}
       crm_mon --show-node-attributes -1 --include=none,nodes,resources,attributes
     unless: crm_resource --resource room-clone --query-xml

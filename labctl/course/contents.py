@@ -1,0 +1,62 @@
+"""The units, paths, programs and agents that the exercises expect in a family's image."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from labctl.course import catalog, variables
+from labctl.course.exercise import HOST, Exercise
+from labctl.course.kinds import CommandCheck, Proof, UnitCheck
+from labctl.course.needs import OF_A_VM, absent_from
+from labctl.course.shell import programs
+from labctl.image.contents import Contents
+from labctl.image.family import load_family
+
+# Providers that come in packages; an agent of any other is the learner's own.
+PROVIDER = "(heartbeat|pacemaker|linbit)"
+AGENTS = (
+    re.compile(rf"\bocf:{PROVIDER}:([\w-]+)"),
+    re.compile(rf"""provider=["']{PROVIDER}["'] type=["']([\w-]+)["']"""),
+)
+FENCE_AGENT = re.compile(r"\bstonith create \S+ (fence_\w+)")
+
+
+def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
+    """The contents that the built-in exercises offered on this family rely on.
+
+    machines: include the exercises that need virtual machines.
+    Pass the result through labctl.image.contents.promised(), which drops the paths that an exercise creates.
+    """
+    offered = [
+        each
+        for each in catalog.load().exercises
+        if not absent_from(family, each) and (machines or OF_A_VM.isdisjoint(each.needs))
+    ]
+    scripts = list(_scripts(offered))
+    text = "\n".join(scripts)
+    used = set(variables.used(text))
+    unit_checks = [check for each in offered for check in each.checks if isinstance(check, UnitCheck)]
+    used |= {f"unit.{name}" for check in unit_checks for name in check.units}
+    known = load_family(family)
+    return Contents(
+        units=frozenset(unit for name, unit in known.units.items() if f"unit.{name}" in used),
+        paths=frozenset(path for name, path in known.paths.items() if f"path.{name}" in used),
+        programs=frozenset(FENCE_AGENT.findall(text)).union(*map(programs, scripts)),
+        agents=frozenset(f"ocf:{found[1]}:{found[2]}" for form in AGENTS for found in form.finditer(text)),
+    )
+
+
+def _scripts(exercises: Iterable[Exercise]) -> Iterator[str]:
+    """Every script that runs in a node while a learner begins, solves and checks these exercises."""
+    for exercise in exercises:
+        steps = [*exercise.prepare, *exercise.solution, *exercise.cleanup]
+        steps += [step for case in exercise.cases.values() for step in (*case.prepare, *case.solution)]
+        for step in steps:
+            if step.on != (HOST,):
+                yield from filter(None, (step.run, step.unless))
+        for check in exercise.checks:
+            if isinstance(check, CommandCheck):
+                yield check.run
+            elif isinstance(check, Proof):
+                yield from filter(None, (check.run, check.undo))

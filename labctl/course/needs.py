@@ -1,0 +1,138 @@
+"""Whether a lab has the capabilities that an exercise needs, and the command for a lab that has them.
+
+A capability comes from the lab's mode, its nodes' family, its storage driver or its scenario.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from types import MappingProxyType
+
+from labctl.course.exercise import Exercise
+from labctl.description.model import Lab
+from labctl.errors import UsageError
+from labctl.image.family import auto_families, families, load_family
+from labctl.text import Joined, Text
+
+# These need a node with its own kernel.
+OF_A_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})
+# Not every distribution ships these; `capabilities` in family.yaml lists those of a family.
+OF_A_FAMILY = frozenset({"dlm", "drbd"})
+# These need the machines or clusters of the scenario with the same name.
+OF_A_SCENARIO = {
+    "qdevice": Text("a host for corosync-qnetd"),
+    "dr": Text("a second cluster"),
+    "booth": Text("two sites and an arbitrator"),
+}
+# The labs of this host by name; None for one whose description cannot be read.
+Labs = Mapping[str, Lab | None]
+NO_LABS: Labs = MappingProxyType({})
+
+
+def unmet(exercise: Exercise, lab: Lab) -> str:
+    """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
+    lacks: list[str] = []
+    if (needs := sorted(OF_A_VM.intersection(exercise.needs))) and lab.has_containers:
+        machines = Text("virtual machines")
+        lacks.append(machines if needs == ["vm"] else Joined("", [machines], end=f" ({', '.join(needs)})"))
+    if absent := absent_from(lab.family, exercise):
+        lacks.append(Text("a node family with {capabilities}", capabilities=", ".join(absent)))
+    if _lacks_disks(exercise, lab):
+        lacks.append(Text("shared disks"))
+    missing = _missing_nodes(exercise, lab)
+    if not (scenario := _scenario(exercise)):
+        lacks += missing
+    elif missing or not _has(lab, scenario):
+        lacks.append(OF_A_SCENARIO[scenario])
+    return Joined(", ", lacks) if lacks else ""
+
+
+def absent_from(family: str, exercise: Exercise) -> list[str]:
+    """The exercise's needs that this family cannot meet in any mode."""
+    wanted = OF_A_FAMILY.intersection(exercise.needs)
+    return sorted(wanted - load_family(family).capabilities) if wanted and family != "auto" else []
+
+
+def second_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> str:
+    """The command that begins the exercise in another lab, for a lab that lacks something.
+
+    Capabilities are fixed when a lab is created, and this lab holds the learner's work. A lab made by
+    earlier advice is used again if it fits; otherwise its name is skipped, because `up` refuses to change it.
+    """
+    stem, options = _options(exercise, lab)
+    taken = {**existing, lab.name: lab}
+    for name in (stem, *(f"{stem}-{number}" for number in range(2, len(taken) + 2))):
+        if name not in taken:
+            break
+        if (other := taken[name]) and not unmet(exercise, other):
+            options = []
+            break
+    return " ".join([f"labctl up --lab {name}", *options, f"&& labctl exercise {exercise.id} --lab {name}"])
+
+
+def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
+    """Raises UsageError, naming the command, if the lab lacks something for this exercise."""
+    if what := unmet(exercise, lab):
+        raise UsageError(
+            Text(
+                "Exercise {id} needs {what}, which lab {lab} lacks.", id=exercise.id, what=what, lab=lab.name
+            ),
+            details=Text(
+                "This makes a second lab with a record of its own; lab {lab} stays as it is.", lab=lab.name
+            ),
+            fix=second_lab(exercise, lab, existing),
+        )
+
+
+def _options(exercise: Exercise, lab: Lab) -> tuple[str, list[str]]:
+    """A name for a lab that fits, and the options of `up` that create it."""
+    names, options = [], []
+    if not OF_A_VM.isdisjoint(exercise.needs):
+        names.append("vm")
+        # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
+        options.append("--mode vm --storage auto")
+    elif _lacks_disks(exercise, lab):
+        names.append("disks")
+        # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
+        options.append("--mode vm --storage auto" if lab.has_machines else "--storage userspace")
+    if scenario := _scenario(exercise):
+        names.append(scenario)
+        options.append(f"--scenario {scenario}")
+    elif _missing_nodes(exercise, lab):
+        count = _nodes_up_to(exercise)
+        names.append(f"nodes-{count}")
+        options.append(f"--nodes {count}")
+    # The lab's own family comes first: its image exists, and works on this host.
+    candidates = [name for name in (lab.family, *auto_families(), *families()) if name != "auto"]
+    family = next((name for name in candidates if not absent_from(name, exercise)), lab.family)
+    return names[0], [*options, f"--family {family}"]
+
+
+def _lacks_disks(exercise: Exercise, lab: Lab) -> bool:
+    return "block" in exercise.needs and lab.storage.driver == "none"
+
+
+def _scenario(exercise: Exercise) -> str:
+    return next((need for need in exercise.needs if need in OF_A_SCENARIO), "")
+
+
+def _missing_nodes(exercise: Exercise, lab: Lab) -> list[str]:
+    present = {node.name for node in lab.nodes}
+    return [name for name in exercise.nodes if name not in present]
+
+
+def _has(lab: Lab, scenario: str) -> bool:
+    """Whether a lab has the machines and clusters that a scenario is for."""
+    roles = {node.role for node in lab.others}
+    return {
+        "qdevice": "qnetd" in roles,
+        "dr": len(lab.clusters) > 1,
+        "booth": len(lab.clusters) > 1 and "arbitrator" in roles,
+    }[scenario]
+
+
+def _nodes_up_to(exercise: Exercise) -> int:
+    """How many nodes a lab has that has all of the exercise's: they are numbered from 1 without a gap."""
+    numbers = [int(found[0]) for name in exercise.nodes if (found := re.search(r"\d+$", name))]
+    return max([len(exercise.nodes), *numbers])

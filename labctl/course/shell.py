@@ -1,0 +1,37 @@
+"""The programs that a shell script of an exercise calls.
+
+This is not a shell parser, and it errs on one side only: a program inside quotes, a here-document or another
+program's arguments is not found. A false find would make a healthy image fail its acceptance test.
+"""
+
+from __future__ import annotations
+
+import re
+
+HERE_DOCUMENT = re.compile(r"""<<-?\s*['"]?(\w+)['"]?([^\n]*)\n.*?^\s*\1$""", re.DOTALL | re.MULTILINE)
+# Text without commands: escapes, strings, comments, arithmetic, [[ tests ]], ${expansions} and arrays.
+OPAQUE = re.compile(
+    r"""\\.|'[^']*'|"(?:\\.|\$\([^()]*\)|[^"\\])*+"|(?<!\S)#[^\n]*"""
+    r"|\(\(.*?\)\)|\[\[ .*? \]\]|\$\{[^}]*\}|=\([^)]*\)",
+    re.DOTALL,
+)
+CASE_PATTERN = re.compile(r"(?:\bcase [^\n]*? in\b|;;(?!\s*esac))[^)]*\)")
+COMMAND = re.compile(
+    r"(?:^|[;&|(]|\{ )\s*(?:(?:if|then|elif|else|while|until|do|timeout \d+|[!{]|\w+=[^\s(;]*)[ \t]+)*+"
+    r"([a-z][\w.-]*)(?=[\s;|)]|$)",
+    re.MULTILINE,
+)
+FUNCTION = re.compile(r"(\w+) ?\(\)")
+OPTIONAL = re.compile(r"command -v ([\w.-]+)")
+# bash's keywords and builtins, and the function that labctl.course.prove defines for proofs.
+NO_PROGRAMS = frozenset({
+    "break", "case", "cd", "command", "continue", "declare", "do", "done", "echo", "else", "esac", "eval",
+    "exec", "exit", "export", "false", "fi", "for", "kill", "local", "mapfile", "printf", "problem", "read",
+    "return", "set", "shift", "shopt", "source", "test", "then", "trap", "true", "umask", "unset", "wait",
+})  # fmt: skip
+
+
+def programs(script: str) -> set[str]:
+    """The names that the script looks up in PATH, except those that it tests for with `command -v`."""
+    code = CASE_PATTERN.sub(";", OPAQUE.sub("%", HERE_DOCUMENT.sub(r"\2", script)))
+    return set(COMMAND.findall(code)) - {*NO_PROGRAMS, *FUNCTION.findall(code), *OPTIONAL.findall(code)}

@@ -1,0 +1,95 @@
+"""An exercise is refused for a capability that the lab lacks, with a command for a lab that has it."""
+
+from __future__ import annotations
+
+import shlex
+
+import pytest
+
+from labctl.cli.course_host import existing_labs
+from labctl.cli.language import load
+from labctl.course import catalog, needs
+from labctl.errors import UsageError
+from labctl.image.family import families
+from labctl.lab import resolved
+from labctl.lab.options import Options
+from labctl.places import lab_places
+from labctl.text import told
+
+COURSE = catalog.load()
+APACHE, DRBD, LVM = (COURSE.find(name) for name in ("apache", "drbd", "ha-lvm"))
+
+
+def lab_with(lab="first", **options):
+    return Options(**options).describe(lab)
+
+
+def advised(exercise, lab, existing=needs.NO_LABS):
+    """The options of the `up` that the refusal names."""
+    with pytest.raises(UsageError) as refusal:
+        needs.require(exercise, lab, existing)
+    up, begin = (shlex.split(command) for command in refusal.value.fix.split(" && "))
+    options = {key[2:]: int(v) if v.isdigit() else v for key, v in zip(up[2::2], up[3::2], strict=True)}
+    assert up[:2] == ["labctl", "up"]
+    assert begin == ["labctl", "exercise", exercise.id, "--lab", options["lab"]]
+    assert options["lab"] != lab.name, "that lab holds the learner's work"
+    return options
+
+
+@pytest.mark.parametrize("family", ["auto", *families()])
+@pytest.mark.parametrize("mode", ["container", "vm"])
+def test_the_advised_lab_offers_the_exercise(family, mode):
+    poor = lab_with(family=family, mode=mode, storage="none", nodes=2)
+    distinct = {(each.needs, each.nodes): each for each in COURSE.exercises if needs.unmet(each, poor)}
+    assert DRBD in distinct.values()
+    for exercise in distinct.values():
+        options = advised(exercise, poor)
+        assert options["family"] != "auto"
+        assert not needs.unmet(exercise, lab_with(**options)), options
+
+
+def test_the_family_changes_only_for_a_capability_that_it_lacks():
+    assert advised(LVM, lab_with(family="centos"))["family"] == "centos"
+    assert advised(DRBD, lab_with(family="centos", mode="vm"))["family"] == "debian"
+
+
+def test_disks_are_not_left_to_the_choice_that_gave_none():
+    assert advised(APACHE, lab_with(storage="none"))["storage"] == "userspace"
+    assert advised(APACHE, lab_with(storage="none", mode="vm"))["storage"] == "auto"
+
+
+def test_an_existing_lab_is_used_only_if_it_fits():
+    first = lab_with(family="debian")
+    existing = {"vm": lab_with("vm", family="centos", mode="vm"), "vm-2": None}
+    assert advised(LVM, first, existing) == {"lab": "vm"}
+    assert advised(DRBD, first, existing)["lab"] == "vm-3"
+    assert advised(LVM, lab_with("vm"))["lab"] == "vm-2"
+
+
+def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path_factory):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
+    assert existing_labs() == {}
+    good, damaged = lab_places("good"), lab_places("damaged")
+    for places in (good, damaged):
+        places.root.mkdir(parents=True)
+    record = resolved.known(good)
+    resolved.save(good, record)
+    damaged.record.write_text("{")
+    assert existing_labs() == {"good": record.lab, "damaged": None}
+
+
+def test_the_highest_node_decides_the_size():
+    exercise = APACHE.model_copy(update={"nodes": ("node1", "node5")})
+    assert needs.unmet(exercise, lab_with()) == "node5"
+    assert advised(exercise, lab_with())["nodes"] == 5
+
+
+@pytest.mark.parametrize("scenario", needs.OF_A_SCENARIO)
+def test_a_scenario_is_named(scenario):
+    assert advised(COURSE.find(scenario), lab_with())["scenario"] == scenario
+
+
+def test_the_refusal_is_translated():
+    with pytest.raises(UsageError) as refusal:
+        needs.require(COURSE.find("fence-sbd"), lab_with())
+    assert "가상 머신이(가) 필요합니다" in told(refusal.value.message, load("ko"))

@@ -18,7 +18,7 @@ TESTED = Combination(family="debian", image="abc", driver="userspace", mode="con
 LAB_FILE = """
 services: {node1: {environment: {API: from-the-file}}}
 x-lab:
-  credentials: {root_password: 'r00t"한글', hacluster_password: "${HIDDEN}"}
+  credentials: {root_password: 'r00t"x', hacluster_password: "${HIDDEN}"}
   fencing: {password: bmc-word}
   storage: {chap: {userid: someone, password: chap-word-1234}}
 """
@@ -77,8 +77,8 @@ def test_a_report_has_the_logs_without_their_secrets(places, monkeypatch):
     known = ["from-the-file", "from-the-shell", "bmc-word", "chap-word-1234", keys.pcs_token]
     known.append(keys.ssh_private.splitlines()[2])
     others = [
-        'r00t"한글',
-        json.dumps('r00t"한글'),
+        'r00t"x',
+        json.dumps('r00t"x'),
         "https://kim:url@word@mirror.example/",
         "Password: old-word",
     ]

@@ -56,7 +56,14 @@ class VmLio(Driver):
     def question(self, lab: Lab) -> str:
         """A login at boot that failed counts as none: somebody must try again."""
         units, record = self.login_units(lab), driver.record_file(lab)
-        lines = [f"[ -e '{record}' ] && ! systemctl -q is-failed {units} && echo 'storage configured'"]
+        # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
+        status = f"systemctl show -P ExecMainStatus {driver.login_unit(lab)}"
+        conditions = (
+            f"[ -e '{record}' ]",
+            f"! systemctl -q is-failed {units}",
+            f"{status} | grep -qxE '0|{driver.SESSION_EXISTS}|{driver.NO_OBJECTS}'",
+        )
+        lines = [" && ".join((*conditions, "echo 'storage configured'"))]
         for disk in lab.storage.disks:
             link = saveconfig.stable_path(lab, disk.name)
             lines.append(f"[ -b '{link}' ] && echo 'storage disk {disk.name}'")

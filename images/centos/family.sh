@@ -1,15 +1,16 @@
 # CentOS Stream 9's side of images/common/install.
 archives=/var/cache/labctl # the host's, for the time of the build: what was fetched before a failure is there again
+repositories="baseos appstream crb highavailability"
+# DLM and GFS2 need virtual machines, which need x86_64. On arm64 the repository may not exist.
+[ "$(uname -m)" != x86_64 ] || repositories="$repositories resilientstorage"
 
 begin() {
     # A node keeps its manual pages; the container base leaves documentation out.
     sed -i '/^tsflags=nodocs/d' /etc/dnf/dnf.conf
     [ ! -e /usr/lib/labctl/repositories ] || return 0
     dnf install -q -y dnf-plugins-core
-    dnf config-manager --set-enabled baseos appstream crb highavailability resilientstorage
-    # Only for the optional packages: a mirror without EPEL or ELRepo does not stop the build.
-    dnf install -q -y epel-release || echo 'labctl: EPEL is not available'
-    dnf install -q -y elrepo-release || echo 'labctl: ELRepo is not available'
+    # shellcheck disable=SC2086  # a list of words
+    dnf config-manager --set-enabled $repositories
     : > /usr/lib/labctl/repositories
 }
 

@@ -5,6 +5,7 @@ release: "9"
 base: quay.io/centos/centos:stream{release}
 os_ids: [centos, rhel]
 auto: 10
+proven: false
 cpu_model: Nehalem # x86-64-v2, which EL9 requires
 capabilities: [dlm] # its kernel has no DRBD
 # logical name: systemd unit

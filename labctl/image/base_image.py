@@ -260,26 +260,24 @@ def get_base(
     if pulled is not None:
         return pulled
     missing = HostLacks(
-        Text("The base image {base} is not available.", base=family.base),
-        details=Text("pull: {failure}", failure=why),
-        fix=f"podman --root {store.graph_root} pull {family.base}",
+        Text("{base} cannot be pulled ({failure}).", base=family.base, failure=why),
+        fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),
     )
-    missing.transient = True  # says nothing about the family on this host
     if family.base_from_packages is None:
         raise missing
-    on_line(Text("{base} cannot be pulled ({failure}).", base=family.base, failure=why))
+    on_line(missing.message)
     if not have_mmdebstrap():
         try:
             _install_mmdebstrap(on_line)
         except HostLacks as error:
             reason = Text("from packages: mmdebstrap is not installed ({refused})", refused=error.message)
-            missing.details = Joined("\n", [missing.details, reason])
+            missing.details = reason
             missing.fix = Text("labctl doctor --fix (installs mmdebstrap)")
             raise missing from error
     try:
         return from_packages(store, family, family.base_from_packages.suite, on_line, bare=bare)
     except (CommandFailed, TimedOut) as error:
         reason = Text("from packages: {refused}", refused=error.message)
-        missing.details = Joined("\n", [missing.details, reason, error.details])
+        missing.details = Joined("\n", [reason, error.details])
         missing.fix = Text("make a registry or a Debian mirror reachable, then run the command again")
         raise missing from error

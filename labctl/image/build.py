@@ -110,7 +110,9 @@ def _build(family: Family, store: ImageStore, on_line: Say, *, force: bool) -> B
     start = time.monotonic()
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)
-    bundle = get_bundle(store, family, on_line, fresh=force)
+    if not family.proven:
+        on_line(Text("{title} is unproven: labctl's own tests have not run on it.", title=family.title))
+    bundle = get_bundle(store, family.name, on_line, fresh=force)
     log = BuildLog(on_line)
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
     files, inputs = input_files(sources(), family), inputs_hash(sources(), family)

@@ -88,12 +88,10 @@ class BuildLog:
         if group:
             file = f"images/{family}/packages/{group}.txt"
             fix = Text("correct {file} or the mirror, then {command}", file=file, command=fix)
-        failed = BuildFailed(
+        return BuildFailed(
             Text("The {family} image's build failed{where}{which}.", family=family, where=where, which=which),
             group=group,
             packages=tuple(self.packages),
             details="\n".join(self._tail),
             fix=fix,
         )
-        failed.transient = bool(self.unfetched)
-        return failed

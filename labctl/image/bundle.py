@@ -11,11 +11,12 @@ from pathlib import Path
 
 import pydantic
 
+from labctl import run
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.base_image import get_base
 from labctl.image.build_log import BuildLog
 from labctl.image.family import Family, load_family, sources
-from labctl.image.inputs import hashed, read_files, stage
+from labctl.image.inputs import Files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.text import Say, Text
 from labctl.yamlfile.validate import load
@@ -33,13 +34,21 @@ def source_family() -> Family:
     return load_family(load(sources() / "images/iscsi/bundle.yaml", _Settings).family)
 
 
-def get_bundle(store: ImageStore, family: Family, on_line: Say, *, fresh: bool = False) -> str:
+def bundle_tag() -> str:
+    """The name in the store of the bundle's image, another one when its inputs change."""
+    return f"{BUNDLES}:{hashed('', _files())[:12]}"
+
+
+def _files() -> Files:
+    return read_files(sources() / "images/iscsi", ".")
+
+
+def get_bundle(store: ImageStore, family: str, on_line: Say, *, fresh: bool = False) -> str:
     """The name of the bundle's image, which is built if it is missing or fresh is set.
 
     family: whose node image needs it.  The caller holds the store's lock.  Raises as a node image's build.
     """
-    files = read_files(sources() / "images/iscsi", ".")
-    tag = f"{BUNDLES}:{hashed('', files)[:12]}"
+    files, tag = _files(), bundle_tag()
     if not fresh and store.inspect(tag) is not None:
         return tag
     on_line(Text("Collecting the user-space iSCSI programs."))
@@ -54,7 +63,18 @@ def get_bundle(store: ImageStore, family: Family, on_line: Say, *, fresh: bool =
             tag, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=Path(folder)
         )
     if not result.ok:
-        raise log.error(family.name, store.root, result.describe())
+        raise log.error(family, store.root, result.describe())
     if former := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:
         store.podman("rmi", *former, timeout=120, check=False)
     return tag
+
+
+def bundle_archive(store: ImageStore, tag: str) -> bytes:
+    """The bundle as a tar archive to unpack in /usr/lib/labctl, for a node that is not made from an image."""
+    script = """set -e; tag=$1 out=$2; shift 2; top=$("$@" mount "$tag")
+        trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
+    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
+        archive = Path(folder, "iscsi.tar")
+        argv = store.isolated("sh", "-c", script, "sh", tag, str(archive), *store.podman_words("image"))
+        run.run(argv, timeout=300, env=store.environment)
+        return archive.read_bytes()

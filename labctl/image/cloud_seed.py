@@ -41,9 +41,10 @@ set -eu
 export LC_ALL=C.UTF-8 HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin
 {proxies}echo "$word began"
 seed=/run/labctl-seed folder=/run/labctl-prepare
-mkdir -p "$seed" "$folder"
+mkdir -p "$seed" "$folder" /usr/lib/labctl
 mount -o ro LABEL={label} "$seed"
 tar -xf "$seed/labctl.tar" -C "$folder"
+tar -xf "$seed/iscsi.tar" -C /usr/lib/labctl
 umount "$seed"
 sh "$folder/prepare" "$folder" "$word" /dev/disk/by-id/virtio-{out} {family}
 """
@@ -64,14 +65,17 @@ def user_data(nonce: str, family: str, environment: Mapping[str, str]) -> str:
     )
 
 
-def seed(archive: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ) -> bytes:
-    """The CD image."""
+def seed(
+    archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
+) -> bytes:
+    """The CD image. archive: from payload().  bundle: from labctl.image.bundle."""
     return iso(
         LABEL,
         {
             "user-data": user_data(nonce, family, environment).encode(),
             "meta-data": f"instance-id: {word(nonce)}\nlocal-hostname: labctl\n".encode(),
             "labctl.tar": archive,
+            "iscsi.tar": bundle,
         },
     )
 

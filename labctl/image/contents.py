@@ -31,7 +31,7 @@ has_unit() {
     return 1
 }
 has_path() { [ -e "$1" ]; }
-has_program() { [ -x "$(command -v "$1")" ]; }
+has_program() { command -v "$1" > /dev/null; }
 has_agent() {
     case $1 in
     ocf:*) set -- "${1#ocf:}"; [ -x "/usr/lib/ocf/resource.d/${1%%:*}/${1#*:}" ] ;;

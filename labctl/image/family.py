@@ -27,15 +27,17 @@ NAME_PATTERN = r"[a-z0-9][a-z0-9._-]{0,39}"  # fits into an image tag, a file na
 
 Name = Annotated[str, Field(pattern=f"^{NAME_PATTERN}$", examples=["my-name"])]
 Word = Annotated[str, Field(pattern=r"^\w[\w.+-]*$", examples=["word-1.0"])]
+# A whole number needs no quotes. YAML would read 24.10 as 24.1, so that is refused.
+Release = Annotated[Word, pydantic.BeforeValidator(lambda value: str(value) if type(value) is int else value)]
 Unit = Annotated[str, Field(pattern=r"^\w[\w@.-]*\.[a-z]+$", examples=["sshd.service"])]
 AbsolutePath = Annotated[str, Field(pattern=r"^/[\w@+./-]*$", examples=["/etc/chrony.conf"])]
 Agent = Annotated[str, Field(pattern=r"^(ocf:[\w.-]+|stonith):[\w.-]+$", examples=["ocf:heartbeat:IPaddr2"])]
 
 # What labctl itself looks up; exercises use further keys.
 _REQUIRED = {
-    "units": ("chrony", "iscsi_login", "pcsd", "target"),
-    "paths": ("chrony_conf", "corosync_log", "iscsi_records"),
-}
+    "units.chrony", "units.iscsi_login", "units.pcsd", "units.target",
+    "paths.chrony_conf", "paths.corosync_log", "paths.iscsi_records",
+}  # fmt: skip
 _NOT_INHERITED = {"auto", "proven"}
 
 
@@ -48,14 +50,14 @@ class FromPackages(pydantic.BaseModel):
 
 
 class FamilyFile(pydantic.BaseModel):
-    """The keys of family.yaml; docs/images.md explains each."""
+    """The keys of family.yaml; docs/extending.md explains each."""
 
-    model_config = pydantic.ConfigDict(frozen=True, extra="forbid", coerce_numbers_to_str=True)
+    model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
 
     name: Name
     extends: Name | None = None
     title: str = ""
-    release: Word = ""
+    release: Release = ""
     base: Annotated[str, Field(pattern=r"^\w\S*$", examples=["registry.example.com/name:{release}"])] = ""
     base_from_packages: FromPackages | None = None
     os_ids: tuple[Word, ...] = ()
@@ -145,9 +147,8 @@ def _load(name: str, search_path: str) -> Family:
             value = getattr(file, key)
             merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
     missing = [key for key in ("title", "release", "base", "cpu_model") if not merged.get(key)]
-    missing += [
-        f"{part}.{key}" for part, keys in _REQUIRED.items() for key in keys if key not in merged.get(part, ())
-    ]
+    named = {f"{part}.{key}" for part in ("units", "paths") for key in merged.get(part, ())}
+    missing += sorted(_REQUIRED.union(merged.get("optional", ())) - named)
     if missing:
         raise BadFile(
             Text(
@@ -162,12 +163,17 @@ def _load(name: str, search_path: str) -> Family:
     return Family(**merged, directories=tuple(known[file.name] for file in lineage))
 
 
+@cache
+def _read(path: Path) -> FamilyFile:
+    return load(path, FamilyFile)
+
+
 def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
     """The files of a family's ancestors, oldest first, and then its own."""
     lineage: list[FamilyFile] = []
     while True:
         path = sources() / known[name] / FILE
-        file = load(path, FamilyFile)
+        file = _read(path)
         if file.name != name:
             words = {"path": path, "family": file.name, "name": name}
             raise BadFile(Text("{path} names the family {family!r}, its folder {name!r}.", **words))

@@ -6,7 +6,9 @@ import hashlib
 import os
 from pathlib import Path
 
+from labctl.errors import BadFile
 from labctl.image.family import Family
+from labctl.text import Text
 
 Files = dict[str, bytes]  # contents by relative path
 
@@ -44,17 +46,22 @@ def family_files(source: Path, family: Family, *parts: str) -> Files:
         for name, content in read_files(source / directory, *parts).items():
             if name in _SCRIPTS or name.startswith(_LISTS):
                 lines = [*merged.get(name, b"").splitlines(), *content.splitlines()]
-                kept = lines if name in _SCRIPTS else _without_removed(lines)
+                kept = lines if name in _SCRIPTS else _without_removed(lines, source / directory / name)
                 merged[name] = b"".join(line + b"\n" for line in kept)
             else:
                 merged[name] = content
     return merged
 
 
-def _without_removed(lines: list[bytes]) -> list[bytes]:
-    """A package list in which each line -NAME has removed the package NAME."""
+def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
+    """A package list in which each line -NAME has removed the package NAME. Raises BadFile."""
     names = [line.partition(b"#")[0].strip() for line in lines]
     removed = {name[1:] for name in names if name.startswith(b"-")}
+    if absent := b", ".join(sorted(removed.difference(names))).decode(errors="replace"):
+        raise BadFile(
+            Text("{path} removes packages that the inherited list lacks: {names}.", path=path, names=absent),
+            fix=Text("put each -NAME line into the file that has the same name as the list with NAME"),
+        )
     return [line for line, name in zip(lines, names, strict=True) if name.removeprefix(b"-") not in removed]
 
 

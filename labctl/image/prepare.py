@@ -10,6 +10,7 @@ from pathlib import Path
 from labctl import places
 from labctl.errors import HostLacks, LabError, UsageError
 from labctl.image import cloud, first_boot
+from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
 from labctl.image.cloud import Work
 from labctl.image.cloud_file import CloudFile, inspect
 from labctl.image.cloud_seed import payload, seed, word
@@ -29,7 +30,7 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: Say) -> VmImage
     """
     file = inspect(path)
     archive = payload(sources())
-    name = cloud.identity(file, archive)
+    name = cloud.identity(file, archive + bundle_tag().encode())
     found = cloud.find(name, file.path)
     if found is None:
         with store.locked(say):
@@ -40,7 +41,7 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: Say) -> VmImage
                         "preparing {file}: it boots once and installs the lab's packages", file=file.path.name
                     )
                 )
-                work = _booted(name, file, archive, family, say)
+                work = _booted(name, file, archive, family, store=store, say=say)
                 try:
                     found = cloud.finish(work, name, file.path)
                 except BaseException:
@@ -60,14 +61,15 @@ def require_family(found: str, wanted: str, path: Path) -> None:
         )
 
 
-def _booted(name: str, file: CloudFile, archive: bytes, family: str, say: Say) -> Work:
+def _booted(name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: Say) -> Work:
     """The image after its first boot, by KVM or emulated."""
+    bundle = bundle_archive(store, get_bundle(store, family, say))
     failure: LabError | None = None
     for kind in first_boot.kinds():
         nonce = secrets.token_hex(8)
         work = cloud.begin(name, file)
         try:
-            work.seed.write_bytes(seed(archive, nonce, family))
+            work.seed.write_bytes(seed(archive, bundle, nonce, family))
             if kind == "tcg":
                 say(Text("the machine is emulated, so this takes long"))
             first_boot.boot(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
+import socket
 import tarfile
 import tempfile
 import threading
@@ -15,10 +17,13 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from labctl.errors import HostLacks, TimedOut
+from labctl.image import base_image, bundle
 from labctl.image.base_image import from_packages, host_mirrors, host_proxies
 from labctl.image.build import build
 from labctl.image.build_log import BuildFailed
-from labctl.image.family import load_family
+from labctl.image.family import PATH_VARIABLE, load_family
+from labctl.image.inputs import stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
 
@@ -145,16 +150,47 @@ def test_what_an_interrupted_pull_leaves_is_cleared(store, tmp_path):
 
 
 def test_the_next_family_is_tried_when_one_cannot_be_built(store, tmp_path):
-    small_image(tmp_path)  # no base for either: it has no shell
-    pulled = pulled_from(store, tmp_path)
-    for family in (load_family("centos"), DEBIAN):
-        store.podman("tag", pulled, family.base, timeout=60)
+    useless_bases(store, tmp_path)
     told = []
     with pytest.raises(BuildFailed, match="debian"):
         build("auto", store=store, on_line=told.append)
     assert any("centos" in line and DEBIAN.title in line for line in told), told
     with pytest.raises(BuildFailed, match="centos"):
         build("centos", store=store, on_line=told.append)
+
+
+@pytest.fixture
+def silent(tmp_path, monkeypatch):
+    """The first family of auto, whose registry accepts connections and never answers."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        text = f"name: silent\nextends: centos\nauto: 1\nbase: 127.0.0.1:{server.getsockname()[1]}/base:1\n"
+        stage({"silent/family.yaml": text.encode()}, tmp_path / "families")
+        monkeypatch.setenv(PATH_VARIABLE, str(tmp_path / "families"))
+        monkeypatch.setattr(base_image, "ANSWER_SECONDS", 2.0)
+        yield "silent"
+
+
+def test_a_silent_registry_fails_within_the_time_for_an_answer(store, silent):
+    with pytest.raises(HostLacks) as failed:
+        build(silent, store=store, on_line=print)
+    assert "2 s" in failed.value.message
+
+
+def test_auto_moves_on_after_a_failed_pull_and_after_a_timeout(store, silent, tmp_path, monkeypatch):
+    useless_bases(store, tmp_path)
+    monkeypatch.setattr(bundle, "BUILD_SECONDS", 0.001)
+    told = []
+    with pytest.raises(TimedOut):
+        build("auto", store=store, on_line=told.append)
+    assert re.findall(r"labctl build --family (\w+)", "\n".join(told)) == [silent, "centos"]
+
+
+def useless_bases(store, folder):
+    """Give both families of auto a base that has no shell."""
+    small_image(folder)
+    pulled = pulled_from(store, folder)
+    for family in (load_family("centos"), DEBIAN):
+        store.podman("tag", pulled, family.base, timeout=60)
 
 
 def small_image(folder):

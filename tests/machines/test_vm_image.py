@@ -20,7 +20,7 @@ from tests.rig.driver import FAMILY, Driver, refused
 PREPARE_SECONDS = 3600.0
 SCRIPT = Path(__file__).parents[2] / "ci/cloud-image.sh"
 pytestmark = pytest.mark.skipif(
-    FAMILY == "centos" or not shutil.which("apt-get"),
+    FAMILY not in ("auto", "debian") or not shutil.which("apt-get"),
     reason="the image is Debian's, made with this host's apt-get",
 )
 
@@ -48,6 +48,7 @@ def test_the_nodes_are_made_of_the_image(lab: Driver) -> None:
         assert lab.on(node, "test", "-f", "/etc/cloud/cloud-init.disabled", check=False).ok
         root = lab.on(node, "findmnt", "-n", "-o", "LABEL", "/").stdout.strip()
         assert root == "cloudroot"
+        lab.on(node, "/usr/lib/labctl/iscsi/bin/qemu-io", "--version")
     assert len({lab.on(node, "cat", "/etc/machine-id").stdout for node in ("node1", "node2")}) == 2
     assert len(list((vm_images() / "prepared").glob("*/disk.img"))) >= 1
 

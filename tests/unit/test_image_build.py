@@ -221,7 +221,7 @@ def test_a_labctl_called_by_itself_installs_nothing_and_says_what_would(
     with pytest.raises(HostLacks) as caught:
         get_base(ImageStore(Path("/nowhere")), load_family("debian"), lambda _: None)
     assert packages_only == []
-    assert "no such host" in caught.value.details
+    assert "no such host" in caught.value.message
     assert "mmdebstrap is not installed" in caught.value.details
     assert caught.value.fix == "labctl doctor --fix (installs mmdebstrap)"
 

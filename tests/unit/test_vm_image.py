@@ -149,8 +149,9 @@ def test_a_cd_image_holds_its_files() -> None:
 
 
 def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
-    files = files_of(seed(b"archive", "f00", "auto", {}))
+    files = files_of(seed(b"archive", b"bundle", "f00", "auto", {}))
     assert files["LABCTL.TAR;1"] == b"archive"
+    assert files["ISCSI.TAR;1"] == b"bundle"
     assert files["META-DATA;1"].startswith(b"instance-id: labctl-prepare-f00\n")
     script = tmp_path / "script"
     script.write_bytes(files["USER-DATA;1"])
@@ -186,9 +187,10 @@ def test_every_familys_packages_and_files_are_packed(family: str) -> None:
     [
         ('ID=debian\nVERSION_ID="12"', "debian"),
         ('ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="9"', "centos"),
-        ('ID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"', "centos"),
-        ('ID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.6"', "centos"),
-        ('ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="10"\nPRETTY_NAME="CentOS 10"', ""),
+        ('ID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"', "rocky9"),
+        ('ID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.6"', "alma9"),
+        ('ID=other\nID_LIKE="rhel fedora"\nVERSION_ID="9.2"', "centos"),
+        ('ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="10"\nPRETTY_NAME="CentOS 10"', "centos10"),
         ('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\nPRETTY_NAME="Ubuntu 24.04"', ""),
         ("ID=debian\nVERSION_ID=13", "debian13"),
         ("ID=fedora\nVERSION_ID=42", ""),
@@ -201,6 +203,16 @@ def test_the_family_is_told_by_os_release(release: str, family: str, tmp_path: P
     told = run(["sh", PREPARE, "family", file, tmp_path / "table", "auto"], timeout=20, check=False)
     assert told.ok == bool(family)
     assert told.stdout.strip() == family if family else "debian 12" in told.stdout
+
+
+@pytest.mark.parametrize(("wanted", "found"), [("centos", "centos"), ("debian", "rocky9")])
+def test_a_rebuild_of_rhel_may_be_taken_as_the_family_that_it_is_like(wanted, found, tmp_path: Path) -> None:
+    (tmp_path / "os").write_text('ID=rocky\nID_LIKE="rhel centos"\nVERSION_ID=9.4\n')
+    (tmp_path / "table").write_text(releases())
+    assert (
+        run(["sh", PREPARE, "family", "./os", "table", wanted], cwd=tmp_path, timeout=20).stdout
+        == f"{found}\n"
+    )
 
 
 # -- the boot -----------------------------------------------------------------------------
@@ -352,7 +364,7 @@ def test_a_preparation_that_cannot_be_finished_leaves_only_its_console(
     work.out.write_bytes(bytes(10240))
     work.serial.write_text("what the guest told")
     monkeypatch.setattr(prepare, "inspect", lambda _: CloudFile(PATH, "qcow2", 1, "d"))
-    monkeypatch.setattr(prepare, "_booted", lambda *_: work)
+    monkeypatch.setattr(prepare, "_booted", lambda *_, **__: work)
     monkeypatch.setattr(ImageStore, "locked", lambda *_: nullcontext())
     with pytest.raises(CommandFailed, match="left no kernel"):
         prepare.prepared(PATH, "auto", store=ImageStore(tmp_path / "images"), say=lambda _: None)

@@ -1,0 +1,7 @@
+# Sources: ../centos/SOURCES.md.
+name: alma9
+extends: centos
+title: AlmaLinux {release}
+base: quay.io/almalinuxorg/almalinux:{release}
+os_ids: [almalinux]
+proven: false

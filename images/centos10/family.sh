@@ -1,0 +1,1 @@
+repositories=${repositories% resilientstorage}

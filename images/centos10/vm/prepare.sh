@@ -1,0 +1,1 @@
+modules=$(echo "$modules" | sed 's/ dlm gfs2//')

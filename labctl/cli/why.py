@@ -53,7 +53,7 @@ def why(
         node = next((one for one in known.lab.nodes if name in (one.name, one.hostname, *one.aliases)), None)
         if node is None:
             raise unknown(
-                "resource or node",
+                Text("resource or node"),
                 name,
                 [each for cluster in known.lab.clusters for each in explain.names(cluster, seen.facts)],
                 fix=f"labctl status{lab_flag(lab)}",

@@ -27,6 +27,7 @@ from labctl.run import run, stream
 from labctl.text import Say, Text
 
 TRIAL_SECONDS = 15.0
+RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/stability.md
 
 _OVERLAY = (
     'cd -- "$1" && mkdir lower upper work merged && '
@@ -51,6 +52,7 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
         findings += _kernel(state)
     findings += _room(state, nodes)
     findings += _surroundings()
+    findings += [Finding(name, True, Text("not needed"), required=False) for name in RETIRED]
     return findings
 
 

@@ -11,7 +11,7 @@ from labctl.host.needs import Finding
 from labctl.run import run
 from labctl.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
 from labctl.storage.lio_host import Lack
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 
 def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
@@ -87,7 +87,7 @@ def finding(lacks: Sequence[Lack]) -> Finding:
         None,
         Text(
             "the optional storage driver lio is not available: {lack}",
-            lack="; ".join(lack.what for lack in lacks),
+            lack=Joined("; ", [lack.what for lack in lacks]),
         ),
         fix=lacks[0].fix,
         required=False,

@@ -14,7 +14,7 @@ import json
 import logging
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -65,16 +65,21 @@ class Keeper:
                         forget(self._places, one)
                     elif one.left == 0 or one.stage == "ending":
                         self._try_end(one)
+                    else:
+                        self._keep_up(one, KINDS[one.fault.kind].maintain)
+
+    def _keep_up(self, one: Active, action: Callable[[Active, Inside], None]) -> None:
+        try:
+            action(one, self._inside)
+        except (LabError, OSError) as error:
+            log.info("%s may have lost its effect: %s", one.id, error)
 
     def _take_over(self, one: Active) -> None:
         kind, here = KINDS.get(one.fault.kind), one.boot == self._boot
         if kind is None or not (here or kind.outlives_lab(one)):
             forget(self._places, one)
         elif here and one.stage == "active":
-            try:
-                kind.resume(one, self._inside)
-            except LabError as error:
-                log.info("%s is not what it was: %s", one.id, error)
+            self._keep_up(one, kind.resume)
         else:
             self._try_end(one)
 

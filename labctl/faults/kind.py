@@ -60,7 +60,7 @@ class Sessions(Protocol):
     """The nodes' sessions with the target where the host holds them (labctl.storage.lio_daemon.LioKeeper)."""
 
     def take_away(self) -> None:
-        """End all of them, and let none begin. Raises ActionFailed."""
+        """Disconnect them so that their I/O waits, and let none begin. Raises OSError."""
         ...
 
     def give_back(self) -> None: ...
@@ -125,3 +125,6 @@ class Kind(ABC):
 
     def resume(self, fault: Active, lab: Inside) -> None:  # noqa: B027 (mostly nothing)
         """The lab's daemon was started again while the fault is active."""
+
+    def maintain(self, fault: Active, lab: Inside) -> None:  # noqa: B027 (mostly nothing)
+        """Called every second while the fault is active. Raises LabError."""

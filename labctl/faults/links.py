@@ -5,6 +5,7 @@ All but the last work outside of the nodes, whose own firewalls stay as they are
 
 from __future__ import annotations
 
+import socket
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
@@ -40,6 +41,9 @@ class Cut(Kind):
     example = "cut --between node1,node2/node3"
     takes = TAKES
 
+    def __init__(self) -> None:
+        self._interfaces: dict[str, list[tuple[int, str]]] = {}  # when each fault's rules were installed
+
     def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:
         return {
             "flows": [asdict(flow) for flow in flows(place, fault)],
@@ -59,10 +63,19 @@ class Cut(Kind):
 
     def inject(self, fault: Active, lab: Inside) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
         broken = [Flow(tuple(flow["senders"]), tuple(flow["receivers"])) for flow in fault.plan["flows"]]
-        nft.put(nft.links(fault.id, broken, fault.plan["action"]))
+        interfaces = socket.if_nameindex()
+        nft.break_links(fault.id, broken, fault.plan["action"])
+        self._interfaces[fault.id] = interfaces
+
+    def maintain(self, fault: Active, lab: Inside) -> None:
+        """Rules of the netdev family are bound to ports, and a node gets new ones when it starts."""
+        on_ports = "flows" in fault.plan and nft.link_family() == "netdev"
+        if on_ports and self._interfaces.get(fault.id) != socket.if_nameindex():
+            self.inject(fault, lab)
 
     def heal(self, fault: Active, lab: Inside) -> None:  # noqa: ARG002
-        nft.remove("bridge", fault.id)
+        nft.remove(nft.link_family(), fault.id)
+        self._interfaces.pop(fault.id, None)
 
 
 class Loss(Cut):

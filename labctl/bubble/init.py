@@ -31,6 +31,7 @@ from labctl.bubble.outside import NETNS
 from labctl.bubble.settings import Forward, Settings, made_for_libvirt
 from labctl.errors import LabError
 from labctl.host.callers import CONNECTIONS
+from labctl.host.cgroups import REMOUNTED
 from labctl.places import LabPlaces
 from labctl.run import run, spawn
 
@@ -53,6 +54,7 @@ def main() -> int:
         host_mounts = own_mounts()
         connections = os.open(CONNECTIONS, os.O_RDONLY)
         enter_cgroup(LabPlaces(settings.lab, Path(settings.root)).cgroup)
+        load_configfs()
         private_run(settings)
         private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)
         if settings.libvirtd:
@@ -101,18 +103,27 @@ def enter_cgroup(name: Path) -> None:
     A fresh mount is what makes hosts with hybrid cgroups work: they have v2, only
     not at /sys/fs/cgroup.  Nodes then live below our root and go with it.
     """
-    if run(["umount", "-R", str(CGROUP)], timeout=10, check=False).rc != 0:
-        run(["umount", "-l", str(CGROUP)], timeout=10, check=False)
-    run(["mount", "-t", "cgroup2", "cgroup2", str(CGROUP)], timeout=10)
+    run([*REMOUNTED, "true"], timeout=20)
     ours = CGROUP / name
     ours.mkdir(parents=True, exist_ok=True)
     (ours / "cgroup.procs").write_text("0")
     kernel.unshare(kernel.CLONE_NEWCGROUP)
+    # Inside a cgroup namespace, a mount leaves the options of the hierarchy alone.
     run(["umount", str(CGROUP)], timeout=10)
     run(["mount", "-t", "cgroup2", "cgroup2", str(CGROUP)], timeout=10)
     # cgroup v2 wants processes in leaves only, or no child could have controllers.
     (CGROUP / "init").mkdir(exist_ok=True)
     (CGROUP / "init" / "cgroup.procs").write_text("0")
+
+
+def load_configfs() -> None:
+    """Make configfs's mount point exist: containers can mask it only then (labctl.engine.container).
+
+    Otherwise it would appear, unmasked, in running nodes when the host loads the module.
+    """
+    if not Path("/sys/kernel/config").is_dir():
+        with contextlib.suppress(LabError):  # a kernel without configfs has no targets
+            run(["modprobe", "configfs"], timeout=10)
 
 
 def private_run(settings: Settings) -> None:

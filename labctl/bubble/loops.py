@@ -1,4 +1,4 @@
-"""Loop devices belong to the whole kernel: those that it made for labs are removed with them.
+"""Loop devices belong to the whole kernel: those of labs are hidden from udev, and removed with the labs.
 
 A node's initiator takes a free one (loop(4), LOOP_CTL_GET_FREE), and the kernel makes one more when
 there is none. They free themselves when their initiator ends, but the empty device would stay.
@@ -11,9 +11,34 @@ import fcntl
 import os
 from pathlib import Path
 
+from labctl.host import udev
+from labctl.places import LabPlaces
+
 LOOP_CTL_REMOVE = 0x4C81  # linux/loop.h
 CONTROL = Path("/dev/loop-control")
 NOTE = ".loops"
+# Before 60-persistent-storage.rules, which then does not read the disk: LVM, mdadm and udisks act on what it
+# finds. Without nowatch, udev would re-read the partition table whenever a node closes a disk.
+RULE = """\
+# labctl: these loop devices are the disks of a lab's nodes.
+SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*", \\
+  ENV{UDEV_DISABLE_PERSISTENT_STORAGE_RULES_FLAG}="1", ENV{UDISKS_IGNORE}="1", ENV{SYSTEMD_READY}="0", \\
+  OPTIONS:="nowatch"
+"""
+
+
+def hide(places: LabPlaces) -> None:
+    """Keep the host's udev away from the nodes' loop devices until unhide()."""
+    udev.add_rule(_rule_name(places), RULE)
+
+
+def unhide(places: LabPlaces) -> None:
+    udev.remove_rule(_rule_name(places))
+
+
+def _rule_name(places: LabPlaces) -> str:
+    """Each lab has its own copy, so the rule lasts as long as any lab runs."""
+    return f"59-{'-'.join(places.cgroup.parts)}.rules"
 
 
 def remember(labs: Path) -> None:

@@ -23,6 +23,11 @@ PASTA = (
     # As nobody, its default, it may not enter a namespace of root's.
     "--runas", "0", "--netns", NETNS,
 )  # fmt: skip
+SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")
+# SELinux runs the packaged file as pasta_t, which is made for rootless containers: it has sys_admin only in
+# user namespaces (contrib/selinux/pasta.te of passt), and cannot enter ours. A copy has another label, and
+# runs in the caller's domain as slirp4netns does. This /tmp is the private one of NETNS.
+AS_COPY = ("sh", "-c", 'cp -f -- "$0" /tmp/pasta && exec /tmp/pasta "$@"')
 
 
 def way_out() -> list[str]:
@@ -36,5 +41,6 @@ def command() -> list[str]:
     if program := find_program("slirp4netns"):
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):
-        return [str(program), *PASTA]
+        enforcing = SELINUX_ENFORCE.exists() and SELINUX_ENFORCE.read_text().strip() == "1"
+        return [*(AS_COPY if enforcing else ()), str(program), *PASTA]
     return []

@@ -38,7 +38,13 @@ class Bubble:
 
     def enter(self, *what: str) -> list[str]:
         """The words that put a command into these namespaces of the bubble (nsenter(1) options)."""
-        return ["nsenter", "--target", str(self.init), *what, "--"]
+        words = ["nsenter", "--target", str(self.init), *what, "--"]
+        if "--cgroup" not in what:
+            return words
+        # With nsdelegate, crun can move a process into a container only from a cgroup inside its cgroup
+        # namespace (cgroups(7), "Cgroup delegation containment rules").
+        inside = f"/proc/{self.init}/root/sys/fs/cgroup/init/cgroup.procs"
+        return ["sh", "-c", 'echo 0 >"$0" && exec "$@"', inside, *words]
 
 
 def find(places: LabPlaces) -> Bubble | None:
@@ -95,6 +101,7 @@ def start(places: LabPlaces, settings: Settings, *, timeout: float = 20.0, lasti
     for folder in (places.conf, places.logs, places.storage, places.networks):
         folder.mkdir(parents=True, exist_ok=True)
     loops.remember(places.root.parent)
+    loops.hide(places)
     places.ready.unlink(missing_ok=True)
     clear_sockets(places, settings.libvirtd)
     settings_file = _settings_file(places)
@@ -124,7 +131,9 @@ def start(places: LabPlaces, settings: Settings, *, timeout: float = 20.0, lasti
         return {}
 
     try:
-        ready = wait_until(Text("the lab's podman and libvirt"), answer, timeout=timeout, every=0.01)
+        ready = wait_until(
+            Text("the lab's podman and libvirt"), answer, timeout=timeout * settings.pace, every=0.01
+        )
     except BaseException:
         stop(places)
         raise
@@ -217,6 +226,7 @@ def stop(places: LabPlaces) -> bool:
         with contextlib.suppress(ChildProcessError):
             os.waitpid(bubble.outer, 0)
     remove_cgroups(places)
+    loops.unhide(places)
     return bubble is not None
 
 

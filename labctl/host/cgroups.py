@@ -14,9 +14,12 @@ CGROUP_ROOT = "/sys/fs/cgroup"
 
 # Words before a command that is in a mount namespace of its own, with CAP_SYS_ADMIN: it sees version 2 alone.
 # What is mounted there goes first, or a host with pure version 2 says that it is mounted already.
+# A mount in the host's cgroup namespace sets the options of the whole hierarchy (apply_cgroup_root_flags() in
+# kernel/cgroup/cgroup.c), so the present ones are repeated: systemd relies on nsdelegate.
 _REMOUNT = """\
+options=$(sed -n 's/^[^ ]* [^ ]* cgroup2 r[ow]\\([^ ]*\\) .*/\\1/p' /proc/self/mounts | tail -n 1)
 umount -R /sys/fs/cgroup 2>/dev/null || umount -l /sys/fs/cgroup
-mount -t cgroup2 cgroup2 /sys/fs/cgroup && exec "$@"
+mount -t cgroup2 -o "rw$options" cgroup2 /sys/fs/cgroup && exec "$@"
 """
 REMOUNTED = ("sh", "-c", _REMOUNT, "sh")
 

@@ -126,14 +126,16 @@ print(json.dumps([*looked, answered]))
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
 @pytest.mark.parametrize("resolver", ["198.51.100.2", "127.0.0.1"])
-@pytest.mark.parametrize("program", ["slirp4netns", "pasta"])
+@pytest.mark.parametrize(("program", "enforce"), [("slirp4netns", "1"), ("pasta", "0"), ("pasta", "1")])
 def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
-    program: str, resolver: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    program: str, enforce: str, resolver: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     found = find_program(program)
     if found is None:
         pytest.skip(f"this host has no {program}")
     monkeypatch.setattr(outside, "find_program", lambda name: found if name == program else None)
+    (tmp_path / "enforce").write_text(enforce)
+    monkeypatch.setattr(outside, "SELINUX_ENFORCE", tmp_path / "enforce")
     (tmp_path / "log").mkdir()
     settings = Settings("x", str(tmp_path), "", [], {}, outside.command(), [], [], {}, "none", [])
     settings.save(tmp_path / "settings.json")

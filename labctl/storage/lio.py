@@ -7,7 +7,6 @@ lio_access alone.
 from __future__ import annotations
 
 import contextlib
-import socket
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -19,11 +18,12 @@ from labctl.places import LabPlaces, lab_places
 from labctl.storage import lio_host, lio_kernel, lio_node, saveconfig
 from labctl.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
 from labctl.storage.driver import Driver
-from labctl.storage.lio_access import AccessPlan, DiskAccess
+from labctl.storage.lio_access import SERVING_SECONDS, AccessPlan, DiskAccess
 from labctl.storage.lio_host import Claim
-from labctl.storage.lio_session import LOOPBACK, Account, Initiator
+from labctl.storage.lio_session import Account, Initiator
 from labctl.storage.userspace import Userspace
 from labctl.text import Text
+from labctl.wait import wait_until
 
 
 class Lio(Driver):
@@ -51,12 +51,13 @@ class Lio(Driver):
             root=str(places.root),
             targets=tuple(target["wwn"] for target in document["targets"]),
             serials=_also(before.serials if before else (), document),
-            port=before.port if before else _free_port(),
+            port=before.port if before else lio_host.free_port(),
             started_iscsid=before.started_iscsid if before else not lio_host.iscsid_runs(),
             made_fabric=before.made_fabric if before else not lio_kernel.has_fabric(),
+            made_folders=before.made_folders if before else Initiator().missing_folders(),
         )
         claim.save()
-        lio_host.keep_udev_away(lab.name, claim.port)
+        lio_host.keep_udev_away(lab.name, lab.storage.target, claim.port)
         lio_host.start_iscsid()
         places.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
         access_plan(lab, places, claim.port).save()
@@ -66,13 +67,11 @@ class Lio(Driver):
         return [File(PROGRAM, program.encode(), mode=0o755)]
 
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
-        """For the lab's own disks nothing: it logs its nodes in from outside.
+        """The user-space front ends, for what learners build: a node cannot reach the kernel's initiator.
 
-        What learners build by hand runs in user space inside the nodes: the kernel's initiator cannot be
-        reached from there.
+        The lab's own disks come from outside; the node only waits for them.
         """
-        del login
-        return Userspace().node_files(lab, node, login=False)
+        return [*Userspace().node_files(lab, node, login=False), *(lio_node.boot_files() if login else ())]
 
     def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:
         """Bring the running target to its configuration; nodes that are logged in see new disks."""
@@ -85,9 +84,17 @@ class Lio(Driver):
 
     def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
         """Hand the node its devices: /dev is empty after each start."""
+        places = lab_places(lab.name)
+        # prepare() runs in parallel with the nodes' start.
+        wait_until(
+            Text("the target to serve"),
+            lambda: _claim(lab.name, places),
+            timeout=SERVING_SECONDS * engine.pace,
+        )
         _link(lab).attach(engine, node.name)
 
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        engine.node(node.name).put(lio_node.boot_files())
         _link(lab).attach(engine, node.name)
 
     def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
@@ -174,9 +181,16 @@ def cleanup(lab: str, places: LabPlaces, *, sys: Path = lio_kernel.SYS) -> None:
         )
     lio_host.let_udev_near(lab)
     if claim is not None:
-        claim.drop()
-        if claim.started_iscsid:
-            lio_host.stop_iscsid()
+        _release(claim)
+
+
+def _release(claim: Claim) -> None:
+    for folder in claim.made_folders:
+        with contextlib.suppress(OSError):  # never created, or it holds the host's own records
+            Path(folder).rmdir()
+    claim.drop()
+    if claim.started_iscsid:
+        lio_host.stop_iscsid()
 
 
 def _claim(lab: str, places: LabPlaces) -> Claim | None:
@@ -205,9 +219,3 @@ def _also(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ..
     stores = document["storage_objects"]
     assert isinstance(stores, list)  # noqa: S101 (saveconfig.document's own form)
     return tuple(dict.fromkeys((*known, *(str(store["wwn"]) for store in stores))))
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind((LOOPBACK, 0))
-        return int(probe.getsockname()[1])

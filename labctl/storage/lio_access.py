@@ -17,12 +17,12 @@ from pydantic import Field
 from labctl import files
 from labctl.description.sections import Frozen
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed, LabError
+from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.run import run
 from labctl.storage import lio_kernel, lio_node
 from labctl.storage.base import CONFIG, TARGET
 from labctl.storage.lio_kernel import IscsiSession
-from labctl.storage.lio_session import LOOPBACK, Account, Initiator, iface_name
+from labctl.storage.lio_session import LOOPBACK, RECOVERY_SECONDS, Account, Initiator, iface_name
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -31,6 +31,8 @@ log = logging.getLogger(__name__)
 FILE = "lio.json"
 SERVING_SECONDS = 60.0
 PROBED_SECONDS = 30.0
+RECONNECT_SECONDS = 30.0
+OUTAGE_SECONDS = 24 * 3600  # I/O waits this long during the fault target-gone
 HELD_SECONDS = 180.0  # a login and a cut of the other one, each in its longest time
 
 
@@ -78,9 +80,16 @@ class DiskAccess:
         self._await_target(engine)
         session = self.host.session(iface)
         known = session is not None and self._known(engine, node, session)
+        if known:
+            self._open_portal()
+            self._await_reconnection(iface)
         # A cut must never wait for what a node or the target takes its time for: only this is one step.
         with self._held(node, "session"):
-            self._open_portal(engine, initiator)
+            self._open_portal()
+            if not lio_kernel.has_acl(
+                self.plan.target, initiator, self.host.sys
+            ):  # a cut by force took it away
+                engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
             session = self.host.session(iface)
             if session is not None and not (known and session.state == "LOGGED_IN"):
                 self._cut(node)
@@ -112,6 +121,26 @@ class DiskAccess:
             if session is not None:
                 self.host.log_out(session)
             self.host.forget(iface)
+
+    def suspend(self) -> None:
+        """Make the target unreachable. The sessions stay, and their I/O waits. Raises OSError."""
+        plan, sys = self.plan, self.host.sys
+        self._let_wait(OUTAGE_SECONDS)
+        lio_kernel.set_serving(plan.target, sys, enabled=False)
+        # Without the portal it stays unreachable even if the target's machine enables it again.
+        with contextlib.suppress(FileNotFoundError):
+            lio_kernel.portal_folder(plan.target, LOOPBACK, plan.port, sys).rmdir()
+
+    def resume(self, engine: Engine) -> None:
+        """Undo suspend(); iscsid reconnects by itself. Raises OSError, ActionFailed."""
+        self._let_wait(RECOVERY_SECONDS)
+        self._open_portal()
+        lio_kernel.set_serving(self.plan.target, self.host.sys, enabled=engine.is_on(TARGET))
+
+    def _let_wait(self, seconds: int) -> None:
+        for node in self.plan.initiators:
+            if session := self.host.session(iface_name(self.plan.lab, node)):
+                lio_kernel.set_recovery_timeout(session, seconds, self.host.sys)
 
     def cut(self, node: str) -> None:
         """End a node's access to the disks for good, whatever state it is in. Before its power goes off.
@@ -171,13 +200,22 @@ class DiskAccess:
         wait_until(
             Text("the target to serve"),
             lambda: lio_kernel.is_serving(self.plan.target, self.host.sys),
-            timeout=SERVING_SECONDS,
+            timeout=SERVING_SECONDS * engine.pace,
             every=0.1,
             last_seen=lambda: engine.console(TARGET),
         )
 
-    def _open_portal(self, engine: Engine, initiator: str) -> None:
-        """The portal on the host's loopback, and this initiator's ACL."""
+    def _await_reconnection(self, iface: str) -> None:
+        """Give iscsid time to recover a session: a new one would leave the node's mounts dead."""
+        with contextlib.suppress(TimedOut):
+            wait_until(
+                iface,
+                lambda: (session := self.host.session(iface)) is None or session.state == "LOGGED_IN",
+                timeout=RECONNECT_SECONDS,
+            )
+
+    def _open_portal(self) -> None:
+        """The portal on the host's loopback."""
         plan, sys = self.plan, self.host.sys
         portal = lio_kernel.portal_folder(plan.target, LOOPBACK, plan.port, sys)
         if not portal.is_dir():
@@ -189,8 +227,6 @@ class DiskAccess:
                     details=made.describe(),
                     fix=Text("labctl down --lab {lab}, then up: it takes another port", lab=plan.lab),
                 )
-        if not lio_kernel.has_acl(plan.target, initiator, sys):  # a cut by force took it away
-            engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
 
     def _probed(self, session: IscsiSession) -> IscsiSession:
         """The session once its disks are all there."""

@@ -69,7 +69,7 @@ class LioKeeper:
             wait_until(
                 Text("the disks of {initiator}", initiator=node),
                 tried,
-                timeout=ATTACH_SECONDS,
+                timeout=ATTACH_SECONDS * self._engine.pace,
                 every=0.5,
                 last_seen=lambda: last,
             )
@@ -77,16 +77,16 @@ class LioKeeper:
             log.warning("%s has no disks: %s", node, error)
 
     def take_away(self) -> None:
-        """End all sessions, and let none begin: the target is gone. Raises ActionFailed."""
+        """Make the target unreachable, and let no session begin. Raises OSError."""
         self._taken_away = True
         if link := self._link():
-            for node in link.plan.initiators:
-                link.cut(node)
+            link.suspend()
 
     def give_back(self) -> None:
         """Let the nodes that are on have their disks again."""
         self._taken_away = False
         if link := self._link():
+            link.resume(self._engine)
             for node in link.plan.initiators:
                 self.attach(node)
 

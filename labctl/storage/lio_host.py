@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import socket
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -15,12 +16,15 @@ from pathlib import Path
 from labctl import files, run
 from labctl.description.sections import Frozen
 from labctl.errors import HostLacks, LabError
-from labctl.host import packages, processes
+from labctl.host import packages, processes, udev
 from labctl.storage import lio_kernel
+from labctl.storage.lio_session import LOOPBACK
 from labctl.text import Text
 
 CLAIMS = Path("/run/labctl-lio")
-RULES = Path("/run/udev/rules.d")
+# iSCSI's and iSNS's. SELinux lets iscsid connect to these, but not to an ephemeral port
+# (policy/modules/contrib/iscsi.te of Fedora's selinux-policy).
+PORTS = (3260, 3205)
 # After 60-persistent-storage.rules has looked at a disk, before LVM (69) and systemd (99) act on what it saw.
 # multipathd(8) would make one device of all nodes' paths to a LUN. It leaves disks alone that have ID_SERIAL
 # but neither ID_WWN nor SCSI_IDENT_… (multipath.conf(5), property). udisks(8) would offer to mount them.
@@ -28,7 +32,7 @@ RULES = Path("/run/udev/rules.d")
 RULE = """\
 # labctl: these disks are for the nodes of lab {lab}; this host leaves them alone.
 SUBSYSTEM!="block", GOTO="labctl_end"
-ENV{{ID_PATH}}!="ip-127.0.0.1:{port}-iscsi-*", GOTO="labctl_end"
+ENV{{ID_PATH}}!="ip-127.0.0.1:{port}-iscsi-{target}-lun-*", GOTO="labctl_end"
 ENV{{ID_FS_TYPE}}="", ENV{{ID_FS_USAGE}}=""
 {cleared}
 ENV{{DM_MULTIPATH_DEVICE_PATH}}="0", ENV{{UDISKS_IGNORE}}="1", ENV{{SYSTEMD_READY}}="0", OPTIONS+="nowatch"
@@ -186,6 +190,18 @@ def _same(one: str, other: str) -> bool:
         return False
 
 
+def free_port(preferred: Sequence[int] = PORTS) -> int:
+    """A port of 127.0.0.1 for the portal: the first preferred one that is free, else any."""
+    with socket.socket() as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as LIO does: TIME_WAIT is no obstacle
+        for port in preferred:
+            with contextlib.suppress(OSError):
+                probe.bind((LOOPBACK, port))
+                return port
+        probe.bind((LOOPBACK, 0))
+        return int(probe.getsockname()[1])
+
+
 # -- the daemon ----------------------------------------------------------------------------
 
 
@@ -217,19 +233,13 @@ def iscsid_runs() -> bool:
 # -- the host's own interest in disks -------------------------------------------------------
 
 
-def keep_udev_away(lab: str, port: int, rules: Path = RULES) -> None:
-    """Hide from the host what is on the disks of this portal, until let_udev_near()."""
-    if rules.parent.is_dir():
-        rules.mkdir(exist_ok=True)
-        (rules / _rules_name(lab)).write_text(RULE.format(lab=lab, port=port, cleared=_CLEARED))
+def keep_udev_away(lab: str, target: str, port: int, rules: Path = udev.RULES) -> None:
+    """Hide the content of this target's disks from the host, until let_udev_near()."""
+    udev.add_rule(_rules_name(lab), RULE.format(lab=lab, target=target, port=port, cleared=_CLEARED), rules)
 
 
-def let_udev_near(lab: str, rules: Path = RULES) -> None:
-    (rules / _rules_name(lab)).unlink(missing_ok=True)
-    try:
-        rules.rmdir()
-    except OSError:
-        return  # not there, or with rules of others
+def let_udev_near(lab: str, rules: Path = udev.RULES) -> None:
+    udev.remove_rule(_rules_name(lab), rules)
 
 
 def _rules_name(lab: str) -> str:
@@ -244,6 +254,7 @@ class Claim(Frozen):
 
     root: the lab's folder.  serials: unit serial numbers of its storage objects.  port: of its portal on
     127.0.0.1.  started_iscsid, made_fabric: the daemon, the iscsi folder in configfs were not there before.
+    made_folders: nor were these directories of open-iscsi's records.
     """
 
     lab: str
@@ -253,6 +264,7 @@ class Claim(Frozen):
     port: int
     started_iscsid: bool
     made_fabric: bool
+    made_folders: tuple[str, ...] = ()
 
     def save(self, claims: Path = CLAIMS) -> None:
         claims.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -147,6 +147,12 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
             )
 
 
+def set_recovery_timeout(session: IscsiSession, seconds: int, sys: Path = SYS) -> None:
+    """How long the session's I/O waits when it next loses its connection. Raises OSError."""
+    with contextlib.suppress(FileNotFoundError):  # the session has ended
+        (sys / f"class/iscsi_session/session{session.sid}/recovery_tmo").write_text(f"{seconds}\n")
+
+
 # -- the target, in configfs ---------------------------------------------------------------
 
 
@@ -167,6 +173,13 @@ def is_serving(target: str, sys: Path = SYS) -> bool:
     """Whether the target is there and lets initiators in."""
     groups = _groups(target, sys)
     return bool(groups) and all(_read(group / "enable") == "1" for group in groups)
+
+
+def set_serving(target: str, sys: Path = SYS, *, enabled: bool) -> None:
+    """Enable or disable the target; disabling it closes all its connections. Raises OSError."""
+    for group in _groups(target, sys):
+        if _read(group / "enable") != str(int(enabled)):
+            (group / "enable").write_text(f"{int(enabled)}\n")
 
 
 def portal_folder(target: str, address: str, port: int, sys: Path = SYS) -> Path:

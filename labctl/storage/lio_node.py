@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
+from labctl.engine.base import UNITS, File, at_boot
 from labctl.guest import scripts
 from labctl.guest.initiator.state import LIO, file
 from labctl.storage.lio_kernel import BlockDevice, IscsiSession, Lun
@@ -16,6 +17,23 @@ from labctl.storage.lio_kernel import BlockDevice, IscsiSession, Lun
 STATE = "/run/labctl-iscsi"  # the same place and form as the userspace driver's
 STATE_FILE = str(file("sessions", LIO))
 SECONDS = 30.0
+UNIT = "labctl-disks.service"
+# If the target is away, the boot continues without the disks, as it does with open-iscsi.
+AWAIT_DISKS = f"""\
+[Unit]
+Description=Wait for the shared disks
+Wants=remote-fs-pre.target
+Before=remote-fs-pre.target pacemaker.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=-/usr/bin/timeout 60 sh -c 'until [ -e {STATE_FILE} ]; do sleep 0.2; done'
+"""
+
+
+def boot_files() -> list[File]:
+    """Make Pacemaker wait for the disks: a Filesystem resource that starts before them fails."""
+    return [File(f"{UNITS}/{UNIT}", AWAIT_DISKS.encode()), at_boot(UNIT, UNITS)]
 
 
 def argv() -> list[str]:

@@ -30,6 +30,7 @@ RECORD_ROOTS = (Path("/etc/iscsi"), Path("/var/lib/iscsi"))
 LOGIN_SECONDS = 40.0
 LOGOUT_SECONDS = 10.0
 GONE_SECONDS = 15.0
+RECOVERY_SECONDS = 120  # I/O waits this long for a target that is away; open-iscsi's default
 ALREADY = 15  # ISCSI_ERR_SESS_EXISTS
 
 
@@ -135,9 +136,11 @@ class Initiator:
             (root / "ifaces" / iface).unlink(missing_ok=True)
             for link in root.glob(f"static/*,{iface}"):
                 link.unlink()
-            for name in ("ifaces", "nodes", "static"):  # iscsiadm makes them, empty ones stay otherwise
-                with contextlib.suppress(OSError):
-                    (root / name).rmdir()
+
+    def missing_folders(self) -> tuple[str, ...]:
+        """The directories that iscsiadm will create, innermost first. Red Hat's package owns its own."""
+        folders = (root / name for root in self.roots for name in ("ifaces", "nodes", "static", ""))
+        return tuple(str(folder) for folder in folders if not folder.exists())
 
     def ifaces(self, lab: str) -> list[str]:
         """The lab's ifaces, from records and sessions alike."""
@@ -174,6 +177,8 @@ def _settings(chap: Account | None) -> dict[str, str]:
         # A login is answered or refused immediately: both ends are this kernel.
         "node.session.initial_login_retry_max": "2",
         "node.conn[0].timeo.login_timeout": "5",
+        "node.session.timeo.replacement_timeout": str(RECOVERY_SECONDS),
+        "node.session.reopen_max": "0",  # no limit
         "node.session.auth.authmethod": "CHAP" if chap else "None",
     }
     if chap:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import socket
 import stat
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -277,7 +278,20 @@ def test_only_a_labs_own_records_are_found_and_forgotten(tmp_path: Path) -> None
     assert len(left) == 3
     assert all(theirs in path.name for path in left)
     host.forget(theirs)
-    assert not list((tmp_path / "iscsi").iterdir())
+    # These belong to the package on Red Hat.
+    assert sorted(path.name for path in (tmp_path / "iscsi").rglob("*")) == ["ifaces", "nodes", "static"]
+
+
+def test_only_directories_that_are_missing_count_as_the_labs(tmp_path: Path) -> None:
+    (tmp_path / "ifaces").mkdir()
+    assert Initiator(roots=(tmp_path,)).missing_folders() == (f"{tmp_path}/nodes", f"{tmp_path}/static")
+
+
+def test_the_portal_takes_the_first_preferred_port_that_is_free() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        taken, free = server.getsockname()[1], lio_host.free_port(())
+        assert lio_host.free_port((taken, free)) == free
+        assert lio_host.free_port((taken,)) not in (0, taken)
 
 
 def test_a_session_whose_records_are_gone_is_still_found(tmp_path: Path) -> None:
@@ -490,6 +504,13 @@ def test_a_backstore_that_is_not_the_labs_is_never_taken_over() -> None:
         lio_target._stores(Root(), [{"plugin": "fileio", "name": "sdb", "wwn": "ours"}])
 
 
+def test_sessions_are_listed_as_the_other_driver_lists_them() -> None:
+    served = {"targets": [{"iqn": TARGET, "sessions": [{"initiator": NODE1, "address": "127.0.0.1"}]}]}
+    assert lio_target.session_lines(served, as_json=False) == [f"{TARGET} {NODE1} 127.0.0.1"]
+    [line] = lio_target.session_lines(served, as_json=True)
+    assert json.loads(line) == {"sessions": [{"target": TARGET, "initiator": NODE1, "address": "127.0.0.1"}]}
+
+
 def test_wrong_words_are_answered_with_the_usage(capsys: pytest.CaptureFixture[str]) -> None:
     assert lio_target.main(["frobnicate"]) == 2
     assert "labctl-target serve" in capsys.readouterr().err
@@ -509,14 +530,14 @@ def test_a_broken_document_is_refused_in_a_sentence(
 
 def test_udev_is_told_to_leave_the_disks_of_this_portal_alone(tmp_path: Path) -> None:
     rules = tmp_path / "udev/rules.d"
-    lio_host.keep_udev_away("a", 4000, rules)
+    lio_host.keep_udev_away("a", "iqn.x", 4000, rules)
     assert not rules.exists()  # a host without udev
     rules.parent.mkdir()
-    lio_host.keep_udev_away("a", 4000, rules)
+    lio_host.keep_udev_away("a", "iqn.x", 4000, rules)
     [rule] = rules.iterdir()
     text = rule.read_text()
-    assert 'ENV{ID_PATH}!="ip-127.0.0.1:4000-iscsi-*", GOTO="labctl_end"' in text
+    assert 'ENV{ID_PATH}!="ip-127.0.0.1:4000-iscsi-iqn.x-lun-*", GOTO="labctl_end"' in text
     assert 'ENV{ID_FS_TYPE}=""' in text
     lio_host.let_udev_near("a", rules)
-    assert not rules.exists()
+    assert not rule.exists()
     lio_host.let_udev_near("a", rules)

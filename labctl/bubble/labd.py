@@ -49,7 +49,8 @@ def main() -> int:
     inherited = [socket.socket(fileno=int(fd)) for fd in sys.argv[4:]]
     listeners = fitting(settings.listeners, inherited, int(sys.argv[2]))
     stop = threading.Event()
-    containers = PodmanEngine(settings.lab, Path(settings.socket))
+    pace = 1.0 if settings.machines else settings.pace
+    containers = PodmanEngine(settings.lab, Path(settings.socket), pace=pace)
     engine = engine_of(settings, containers)
     keeper = (
         LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))

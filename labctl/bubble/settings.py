@@ -44,7 +44,7 @@ class Settings:
     storage: name of the driver that serves the shared disks, or none.
     subnets: the lab's own, never to be looked for outside.
     machines: names of those that are virtual machines.  libvirtd: for these; else empty.
-    pace: how many times slower they are than under KVM.  wires: the folder of the sockets of machines in
+    pace: the factor of the lab's timeouts.  wires: the folder of the sockets of machines in
     another libvirtd, and seen: the host's folder with that one's own; else both are empty.
     exports: what serves the disks of machines on another host, else empty.
     callers: ids of the host's users who may use the forwarded ports.

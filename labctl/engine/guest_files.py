@@ -1,4 +1,4 @@
-"""What a virtual machine needs on its disk that a container gets from outside."""
+"""What a virtual machine needs on its disk that a container gets from outside, and slow nodes' timeouts."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import shlex
 import uuid
 from typing import TYPE_CHECKING
 
-from labctl.engine.base import UNITS, WANTS, Appliance, File
+from labctl.engine.base import UNITS, WANTS, Appliance, File, at_boot
 from labctl.engine.container import mac
 from labctl.engine.domain import APPLIANCE_TARGET
 from labctl.engine.pace import EMULATED
@@ -55,6 +55,21 @@ ExecStartPost=-/usr/lib/labctl/pacemaker-patience $MAINPID {seconds}
 # Agents have Pacemaker's weight, and some wait for udev: dlm_controld ends when /dev/misc/dlm-control has not
 # come within 10 s (find_udev_device() in dlm_controld/action.c).
 UDEV_FIRST = "[Service]\nCPUWeight=4000\n"
+# Machines boot seconds apart, and with dc-deadtime: 1s a quorum would fence the last one. So at boot
+# Pacemaker waits until corosync has all nodes, at most for the 20 s that are dc-deadtime's default.
+PEERS_UNIT = "labctl-peers.service"
+AWAIT_PEERS = """\
+[Unit]
+Description=Wait for the other cluster nodes
+ConditionPathExists=/etc/corosync/corosync.conf
+After=corosync.service
+Before=pacemaker.service
+[Service]
+Type=oneshot
+ExecStart=-/usr/bin/timeout {seconds} sh -c 'while keys=$$(corosync-cmapctl) && \
+[ $$(echo "$$keys" | grep -c "^runtime.members.*= joined") -lt \
+$$(echo "$$keys" | grep -c "^nodelist.node.*nodeid ") ]; do sleep 0.5; done'
+"""
 # The program binds the machine's address. $$ is systemd's way to write $.
 AWAIT_ADDRESS = (
     'n=0; until ip -4 -o address | grep -qF " {address}/"; do '
@@ -119,6 +134,12 @@ def identity_files() -> list[File]:
         public = key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH)
         files += [File(path, secret, mode=0o600), File(f"{path}.pub", public + b"\n")]
     return files
+
+
+def peer_files(seconds: int = 20) -> list[File]:
+    """The unit that makes Pacemaker wait for the other nodes at boot."""
+    unit = AWAIT_PEERS.format(seconds=seconds)
+    return [File(f"{UNITS}/{PEERS_UNIT}", unit.encode()), at_boot(PEERS_UNIT, UNITS)]
 
 
 def pace_files(pace: float) -> list[File]:

@@ -24,6 +24,7 @@ from labctl.engine.guest_files import (
     identity_files,
     network_files,
     pace_files,
+    peer_files,
 )
 from labctl.engine.handle import Handle
 from labctl.engine.libvirt_link import Link
@@ -98,7 +99,7 @@ class LibvirtEngine(Link):
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         machine = domain.of_node(lab, node, image, self._folder(node.name))
-        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace)]
+        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace), *peer_files()]
         self._create(machine, [*identity_files(), *network_files(lab, node), *paced, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:

@@ -3,15 +3,18 @@
 Every time-out of VM mode, ours and the cluster's, is a KVM value made longer by this factor. Here it is
 chosen, and the cluster's time-outs and load-threshold follow from it; labctl's own waits multiply by it
 where they wait (Engine.pace). It is the trial guest's time against the reference's, times the guests per
-processor.
+processor. For a lab of containers nothing is measured: it is 1, or what LABCTL_PACE says.
 """
 
 from __future__ import annotations
 
 import math
+import os
 from dataclasses import dataclass
 
+from labctl.errors import UsageError
 from labctl.host.acceleration import Acceleration
+from labctl.text import Text
 
 # What the trial's guest takes under KVM on a laptop's core (see trial.Trial). Emulated on a server's core it
 # takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs time-outs ten times as
@@ -85,6 +88,25 @@ def pace(acceleration: Acceleration, guests: int, processors: int) -> Pace:
     slowness = max(1.0, acceleration.boot_seconds / REFERENCE_BOOT_SECONDS)
     crowd = max(1.0, guests / max(1, processors))
     return Pace(round(min(FACTOR_MAX, slowness * crowd), 1))
+
+
+def configured_pace() -> float:
+    """The pace of a new lab of containers: LABCTL_PACE, or 1. Raises UsageError."""
+    given = os.environ.get("LABCTL_PACE", "").strip()
+    try:
+        factor = float(given or 1)
+    except ValueError:
+        factor = math.nan
+    if not 1 <= factor <= FACTOR_MAX:
+        raise UsageError(
+            Text(
+                "LABCTL_PACE must be a number from 1 to {most:.0f}, not {given!r}.",
+                most=FACTOR_MAX,
+                given=given,
+            ),
+            fix="unset LABCTL_PACE",
+        )
+    return factor
 
 
 def _longer(base: float, grown: float, most: float) -> int:

@@ -22,6 +22,7 @@ from labctl.engine import container
 from labctl.engine.archive import first_file, pack
 from labctl.engine.base import LET_PCSD_START, Appliance, File, Machine, State
 from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
+from labctl.engine.guest_files import cluster_pace_files, pace_files
 from labctl.engine.handle import Handle
 from labctl.engine.podman_api import Api, reason_of
 from labctl.errors import ActionFailed, LabError
@@ -46,11 +47,11 @@ class PodmanNode(Handle["PodmanEngine"]):
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
         """Run a command as root. The node itself enforces the time-out, so nothing stays behind."""
-        words = list(argv)
+        words, limit = list(argv), timeout * self._engine.pace
         if stdin is not None:
             words = ["sh", "-c", 'printf %s "$0" | "$@"', stdin, *words]
-        rc, out, err = self._engine.execute(self._name, self.limited(words, timeout), timeout + 5)
-        return self.judged(argv, rc, out, err, limit=timeout, check=check)
+        rc, out, err = self._engine.execute(self._name, self.limited(words, limit), timeout + 5)
+        return self.judged(argv, rc, out, err, limit=limit, check=check)
 
 
 class PodmanEngine:
@@ -63,18 +64,19 @@ class PodmanEngine:
         *,
         limits: Mapping[str, tuple[int, int]] | None = None,
         blame: Callable[[], LabError | None] = lambda: None,
+        pace: float = 1.0,
     ) -> None:
         """limits: resource limits of new nodes, name (nofile, nproc) to (soft, hard); -1 is none.
 
         blame: finds out, when podman refuses to start a node, whether it would refuse any.
+        pace: multiplies every timeout (labctl.engine.pace).
         """
         self._lab = lab
-        self._api = Api(lab, socket)
+        self._api = Api(lab, socket, pace)
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
-
-    pace = 1.0  # the host's own
+        self.pace = pace
 
     # -- machines -------------------------------------------------------------------------
 
@@ -103,7 +105,8 @@ class PodmanEngine:
         return machines
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
-        self._create(container.of_node(self._lab, lab, node, image, self._limits), files)
+        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace)]
+        self._create(container.of_node(self._lab, lab, node, image, self._limits), [*paced, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         self._create(container.of_appliance(self._lab, appliance, image, self._limits), files)
@@ -143,7 +146,7 @@ class PodmanEngine:
         self._api.call(
             "POST",
             f"/containers/{name}/stop",
-            params={"timeout": int(timeout)},
+            params={"timeout": int(timeout * self.pace)},
             timeout=timeout + 20,
             accept=(304,),
         )

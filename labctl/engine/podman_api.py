@@ -26,7 +26,9 @@ CALL_TIMEOUT = 60.0
 class Api:
     """One lab's podman service. Safe to use from several threads: each has its own connection."""
 
-    def __init__(self, lab: str, socket: Path) -> None:
+    def __init__(self, lab: str, socket: Path, pace: float = 1.0) -> None:
+        """pace: multiplies the timeout of every call."""
+        self._pace = pace
         self._lab = lab
         self._socket = socket
         self._local = threading.local()
@@ -56,6 +58,7 @@ class Api:
         """One call. accept: error codes that are answers. Raises TimedOut, ActionFailed."""
         import requests
 
+        timeout = None if timeout is None else timeout * self._pace
         body = json.dumps(document).encode() if document is not None else data
         headers = {"Content-Type": "application/json"} if document is not None else {}
         try:

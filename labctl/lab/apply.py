@@ -132,7 +132,7 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         site = site_of(context.places)
         site.end()  # what has outlived its bubble
         hardware = context.known.machines
-        settings = prepare(context.lab, context.places, context.images, hardware)
+        settings = prepare(context.lab, context.places, context.images, hardware, context.pace)
         bubble.start(context.places, settings)
         for user in settings.callers:
             lent_key.lend(context.places, user)
@@ -167,7 +167,7 @@ def _on_node(name: str, actions: Sequence[Action], context: Context, living: Map
             if engine.is_on(name):
                 engine.power_off(name)
             _await_departure(context, name)
-            engine.start(name)
+            _start(context, context.lab.node(name))
         elif action.do is Do.THAW_NODE:
             engine.thaw(name)
         elif action.do is Do.JOIN_CLUSTER:
@@ -255,12 +255,16 @@ def _create(context: Context, node: NodeSpec, part: Part, living: str) -> None:
     engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
     if part is Part.JOIN:
         _await_departure(context, node.name)
-    engine.start(node.name)
-    if driver and context.until.with_storage:
-        driver.started(engine, lab, node)
+    _start(context, node)
     wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
     if set(wanted.values()) != {IMAGE_PASSWORD}:
         set_passwords(engine.node(node.name), wanted)
+
+
+def _start(context: Context, node: NodeSpec) -> None:
+    context.engine.start(node.name)
+    if context.driver and node.is_member and context.until.with_storage:
+        context.driver.started(context.engine, context.lab, node)
 
 
 def set_passwords(node: Node, wanted: Mapping[str, str]) -> None:

@@ -59,10 +59,13 @@ esac
 """
 
 
-def prepare(lab: Lab, places: LabPlaces, images: Path, hardware: Hardware | None = None) -> Settings:
+def prepare(
+    lab: Lab, places: LabPlaces, images: Path, hardware: Hardware | None = None, pace: float = 1.0
+) -> Settings:
     """Write the configuration of the lab's podman and libvirt; what the bubble is to be started with.
 
-    hardware: what its virtual machines are made of.  Raises HostLacks without a libvirtd for them.
+    hardware: what its virtual machines are made of.  pace: of a lab without any.
+    Raises HostLacks without a libvirtd for them.
     """
     places.root.mkdir(mode=0o700, parents=True, exist_ok=True)
     for folder in (places.conf, places.logs, places.storage, places.networks):
@@ -99,7 +102,7 @@ def prepare(lab: Lab, places: LabPlaces, images: Path, hardware: Hardware | None
         subnets=[str(network.subnet) for network in lab.networks],
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
-        pace=hardware.pace if hardware else 1.0,
+        pace=hardware.pace if hardware else pace,
         **(site_of(places).services() if hardware else {}),
     )
 

@@ -24,7 +24,8 @@ def engine_of(places: LabPlaces, known: ResolvedLab | None = None) -> Engine:
 
         return why_refused(places)
 
-    containers = PodmanEngine(places.lab, places.socket, limits=container_limits(), blame=blame)
+    pace = known.container_pace if known else 1.0
+    containers = PodmanEngine(places.lab, places.socket, limits=container_limits(), blame=blame, pace=pace)
     if known is None or known.machines is None:
         return containers
     from labctl.engine.libvirt import LibvirtEngine

@@ -36,7 +36,7 @@ def when_formed(context: Context) -> None:
 def let_start(context: Context) -> None:
     """The last thing that `up` does for its nodes: nothing of it has to share the processors with pcsd."""
     if context.until is not Until.NODES:
-        if context.pace <= EMULATED:
+        if context.pace <= EMULATED or not context.lab.has_machines:
             _everywhere(context.engine, context.lab, LET_PCSD_START, BOOT_SECONDS)
             context.places.pcsd_starts.touch()
         if context.pcsd:

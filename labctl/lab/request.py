@@ -9,6 +9,7 @@ from pathlib import Path
 
 from labctl.description.model import Lab, resized
 from labctl.engine.libvirt_uri import absolute, require_usable
+from labctl.engine.pace import configured_pace
 from labctl.engine.site import Site
 from labctl.errors import UsageError
 from labctl.lab import machines
@@ -74,7 +75,11 @@ def asked_for(
     options, described = options.described(request.lab, note)
     _require_machines(described, request)
     if before is None:
-        return ResolvedLab(options=options, described=described, lab=described, until=request.until)
+        pace = 1.0 if described.has_machines else configured_pace()
+        lab = machines.fitted(described, pace, {})
+        return ResolvedLab(
+            options=options, described=described, lab=lab, until=request.until, container_pace=pace
+        )
     redescribed = bool(request.options and request.options.redescribes)
     changes = compare(before.described, described, made=before.lab, whole=redescribed)
     described = changes.described

@@ -32,6 +32,7 @@ class ResolvedLab(Frozen):
 
     lab: the same with all settled: family, storage driver, the machines' sizes and the time-outs for them.
     until: how far `up` went.  image: id of the node image.  machines: what virtual machines are made of.
+    container_pace: LABCTL_PACE when the lab was created. Stored only if it is not 1.
     changes: what `up` has found changed in the file; not kept.
     """
 
@@ -43,6 +44,7 @@ class ResolvedLab(Frozen):
     until: Until = Until.ALL
     image: str = ""
     machines: Hardware | None = None
+    container_pace: float = Field(default=1.0, ge=1.0, exclude_if=lambda factor: factor == 1)
     changes: Changes | None = Field(default=None, exclude=True, repr=False)
 
     def without(self, before: ResolvedLab, keys: set[str]) -> ResolvedLab:
@@ -54,8 +56,8 @@ class ResolvedLab(Frozen):
 
     @property
     def pace(self) -> float:
-        """How many times slower its machines are than under KVM; 1 for containers."""
-        return self.machines.pace if self.machines else 1.0
+        """The factor by which its timeouts are longer (labctl.engine.pace)."""
+        return self.machines.pace if self.machines else self.container_pace
 
 
 def load(places: LabPlaces, folder: Path | None = None) -> ResolvedLab | None:

@@ -184,7 +184,8 @@ def _copy(
         say(Text("copying {amount}", amount=copying.text(used.disk)))
         copying.copy_all(places.root, swap.content(places), tree)
         return _Seen()
-    with freeze.Freezer(places) as freezer:
+    longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
+    with freeze.Freezer(places, longest=longest) as freezer:
         machines, quorate = _look(engine, places, say, fast=fast)
         if virtual := machines_of_lab.names(lab):
             _write_out(engine, virtual, say)
@@ -203,7 +204,7 @@ def _copy(
         raise ActionFailed(
             Text(
                 "The lab changes faster than it can be copied within {seconds:.0f} s; it runs on.",
-                seconds=freeze.LONGEST,
+                seconds=longest,
             ),
             fix=Text("end what writes so much in the nodes and call again"),
         )

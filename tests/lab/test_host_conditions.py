@@ -1,0 +1,69 @@
+"""Hosts unlike this one: a kernel without nft's bridge family, and nodes that boot seconds apart."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from labctl.engine.guest_files import peer_files
+from tests.rig.driver import ALL, Driver
+from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this module's lab)
+    inject,
+    lab,
+    reaches,
+    tables,
+    test_a_link_fails_one_way_only,
+    test_a_node_without_a_network_is_alone_there,
+    test_a_part_of_all_packets_is_lost,
+    test_a_split_brain_ends_with_one_side,
+)
+
+# Refuses the bridge family, as WSL2's kernel does.
+NFT = """\
+#!/bin/sh
+case "$*" in *"-f -") ;; *) exec {nft} "$@" ;; esac
+rules=$(cat)
+case $rules in *"table bridge"*) exit 1 ;; esac
+printf '%s\\n' "$rules" | {nft} "$@"
+"""
+
+
+@pytest.fixture(scope="module")
+def main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
+    programs = tmp_path_factory.mktemp("bin")
+    (programs / "nft").write_text(NFT.format(nft=shutil.which("nft")))
+    (programs / "nft").chmod(0o755)
+    made = Driver("t-netdev")
+    made.up(env={"PATH": f"{programs}:{os.environ['PATH']}"})
+    yield made
+    made.down()
+
+
+def test_a_cut_covers_the_ports_of_a_node_that_starts_again(lab: Driver) -> None:  # noqa: F811
+    name = inject(lab, "cut", "node3", "--network", "storage")
+    assert tables(lab) == [f"table netdev labctl-{name}"]
+    before = lab.started("node3")
+    inject(lab, "crash", "node3")
+    lab.await_restart("node3", before)
+    lab.await_online(*ALL)
+    assert not reaches(lab, "node3", "node1", "storage")
+    assert not reaches(lab, "node1", "node3", "storage")
+
+
+def test_a_node_that_boots_late_is_not_fenced(main: Driver) -> None:
+    """Containers with the machines' unit: they are as fast as machines under KVM."""
+    for node in ALL:
+        main.engine.node(node).put(peer_files(seconds=600))
+    for node in ALL:
+        main.engine.power_off(node)
+    for node in ALL[:3]:
+        main.engine.start(node)
+    main.on("node1", "sh", "-c", "until corosync-quorumtool -s; do sleep 1; done")
+    time.sleep(15)  # how late it is
+    main.engine.start("node4")
+    main.await_online(*ALL)
+    assert "<fence_event" not in main.on("node1", "stonith_admin", "--history=*", "--output-as=xml").stdout

@@ -15,26 +15,23 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
+from system import USER  # noqa: E402
+
 from labctl.engine.base import Engine  # noqa: E402
 from labctl.errors import LabError  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
 from labctl.places import lab_places  # noqa: E402
 from labctl.run import Result, run  # noqa: E402
+from labctl.storage.lio_session import RECORD_ROOTS  # noqa: E402
 from labctl.wait import wait_until  # noqa: E402
 
 LAB = "lio"
-UP_SECONDS = 900.0
-# An emulated node takes longer to boot than `up` waits; it goes on where it was when it is called again.
-UP_ATTEMPTS = 5
+UP_SECONDS = 1800.0
+PACE = 10
+# The steps do what the acceptance test does, which has a step of its own.
+SETTINGS = (f"LABCTL_PACE={PACE}", "LABCTL_ACCEPTANCE=skip", f"LABCTL_FAMILY_PATH={ROOT}/tests/families")
 DISKS = Path("/var/lib/labctl/labs", LAB, "disks")
 NOTE = Path("/run/labctl-proof.json")  # what the host was like before; the steps may be run in several calls
-# An emulated machine is some twenty times slower than what Pacemaker's and corosync's defaults are made for.
-# Its fence devices would be started and watched all the time: step_fence calls the agent itself.
-OVERRIDE = """\
-x-lab:
-  cluster: {token_ms: 30000, dc_deadtime: 20s}
-  fencing: {enabled: false}
-"""
 DIRTY_SECONDS = 40.0  # the kernel writes dirty pages after 30 s, and looks every 5 (vm.dirty_*)
 
 
@@ -47,11 +44,13 @@ def show(holds: object, what: str) -> None:
         raise NotShown(what)
 
 
-def labctl(*words: str, timeout: float = 300.0, check: bool = True) -> Result:
-    return run(["labctl", *words], timeout=timeout, check=check)
+def labctl(*words: str, timeout: float = UP_SECONDS, check: bool = True) -> Result:
+    """./lab as a user runs it: it becomes root through sudo."""
+    argv = ["runuser", "--user", USER, "--", "env", *SETTINGS, "./lab", *words]
+    return run(argv, timeout=timeout, check=check, cwd=ROOT)
 
 
-def node(name: str, script: str, *, timeout: float = 120.0, check: bool = True) -> Result:
+def node(name: str, script: str, *, timeout: float = 30.0, check: bool = True) -> Result:
     """A shell script in a node. Without check, a node that cannot be asked is one more failure of it."""
     with machines() as lab:
         try:
@@ -62,22 +61,8 @@ def node(name: str, script: str, *, timeout: float = 120.0, check: bool = True) 
             return Result((script,), 125, "", str(error))
 
 
-def up(*words: str) -> int:
-    """`labctl up` until it is done; how often it was called."""
-    override = Path("/run/labctl-proof.yaml")
-    override.write_text(OVERRIDE)
-    words = ("--override", str(override), *words)
-    for attempt in range(1, UP_ATTEMPTS + 1):
-        done = labctl("up", "--lab", LAB, "--nodes", "2", *words, timeout=UP_SECONDS, check=False)
-        if done.ok:
-            return attempt
-        why = [
-            line for line in done.stderr.splitlines() if line.startswith(("error:", "Waited", "Last seen"))
-        ]
-        print(f"# up, attempt {attempt}: {' '.join(why)}", flush=True)
-        if done.rc != 1:
-            raise NotShown(done.describe())
-    raise NotShown(done.describe())
+def up(*words: str) -> None:
+    labctl("up", "--lab", LAB, *words)
 
 
 # -- what the host has -----------------------------------------------------------------------
@@ -97,7 +82,10 @@ def kernel_state() -> dict[str, object]:
         "disks": sorted(path.name for path in Path("/sys/class/block").glob("sd*")),
         "targets": sorted(str(path) for path in target.glob("iscsi/iqn*")),
         "backstores": sorted(str(path) for path in target.glob("core/*/*/info")),
-        "records": sorted(str(path) for path in Path("/etc/iscsi").rglob("*")),
+        "records": sorted(str(path) for root in RECORD_ROOTS for path in root.rglob("*")),
+        "cgroup options": cgroup_options(),
+        "cgroups": sorted(str(path) for path in Path("/sys/fs/cgroup").glob("labctl*")),
+        "loop devices": sorted(str(path) for path in Path("/sys/block").glob("loop*/loop")),
         "claims": sorted(str(path) for path in Path("/run/labctl-lio").glob("*")),
         "rules": sorted(str(path) for path in Path("/run/udev").glob("rules.d/*")),
         "device mapper": sorted(path.name for path in Path("/sys/class/block").glob("dm-*")),
@@ -105,6 +93,10 @@ def kernel_state() -> dict[str, object]:
         "iscsid": run(["pgrep", "-c", "iscsid"], timeout=20, check=False).stdout.strip(),
         "mounts": sum("labctl" in line for line in Path("/proc/self/mountinfo").read_text().splitlines()),
     }
+
+
+def cgroup_options() -> str:
+    return run(["findmnt", "--noheadings", "--output=OPTIONS", "/sys/fs/cgroup"], timeout=30).stdout.strip()
 
 
 def host_network() -> str:
@@ -134,17 +126,18 @@ def checksum(disk: str) -> str:
 
 
 def fence(victim: str, by: str) -> float:
-    """What Pacemaker does, by the same agent against the same BMC; seconds until it reported success."""
+    """Have Pacemaker's fencer switch a node off; seconds until it reported success."""
     began = time.monotonic()
-    agent = "fence_ipmilan -P -a 192.168.122.1 -l centos -p centos --power-timeout=120 --ipmitool-timeout=60"
-    node(by, f"{agent} -u {7750 + int(victim[-1])} -o off", timeout=300)
+    node(by, f"stonith_admin --fence {victim}.example.com --timeout 240")
     return time.monotonic() - began
 
 
 def back(name: str) -> None:
     wait_until(
         f"{name} to be back with its disks",
-        lambda: node(name, "for d in sdb sdc sdd; do blockdev --getsize64 /dev/$d; done", check=False).ok,
+        lambda: (
+            node(name, "for d in sdb sdc sdd; do blockdev --getsize64 /dev/$d || exit; done", check=False).ok
+        ),
         timeout=300,
         every=2,
     )

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""The proof of the lio driver. Runs in the virtual machine (ci/lio/vm.py), as root, on a host without labs.
+"""The proof of both storage drivers. Runs in the host VM (ci/lio/vm.py), as root, without other labs.
 
 Each step prints one line: its number, ok or NOT OK, what was shown, and the seconds. Exit code 0 when all
-steps are ok. Words choose steps by name; none means all.
+steps are ok. Arguments are parts (PARTS) or steps (NAME, or NAME:ARGUMENT); none means all parts.
 """
 
 from __future__ import annotations
 
 import json
+import os
+import signal
 import sys
 import time
 from collections.abc import Callable
@@ -15,11 +17,15 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
+import proof_fencing
+import proof_user
 from ground import (
     LAB,
+    ROOT,
     NotShown,
     back,
     before,
+    cgroup_options,
     host_network,
     kernel_state,
     labctl,
@@ -29,9 +35,10 @@ from ground import (
     show,
     up,
 )
-from proof_fencing import step_fence, step_fence_scsi, step_fence_without_target
 
+from labctl.bubble import start as bubble
 from labctl.errors import LabError
+from labctl.places import lab_places
 from labctl.run import run
 from labctl.storage import lio_kernel
 from labctl.wait import wait_until
@@ -43,20 +50,24 @@ TARGET = "iqn.2023-02.com.example:blocks"
 
 def step_host() -> str:
     """The host is one that the driver can run on."""
-    for name in ("configfs", "target_core_mod", "target_core_file", "iscsi_target_mod", "iscsi_tcp"):
+    for name in ("configfs", "target_core_mod", "target_core_file", "iscsi_target_mod", "iscsi_tcp", "xfs"):
         run(["modprobe", name], timeout=60)
+    Path("/var/lib/iscsi/static").mkdir(parents=True, exist_ok=True)  # empty, as Red Hat's package has it
     remember()
     show(not kernel_state()["sessions"], "there are sessions already")
-    return f"modules are there, kernel {Path('/proc/sys/kernel/osrelease').read_text().strip()}"
+    show("nsdelegate" in cgroup_options(), f"the cgroup options are {cgroup_options()}")
+    profiles = Path("/sys/kernel/security/apparmor/profiles").read_text().splitlines()
+    show("unix-chkpwd (enforce)" in profiles, "AppArmor does not confine unix_chkpwd")
+    return f"modules, nsdelegate, AppArmor; kernel {Path('/proc/sys/kernel/osrelease').read_text().strip()}"
 
 
-def step_up() -> str:
-    """A lab with the driver comes up."""
-    attempts = up("--storage", "lio")
+def step_up(driver: str, family: str = "debian") -> str:
+    """One call of a user brings a lab with the driver up."""
+    up("--nodes", "2", "--family", family, "--storage", driver)
     status = json.loads(labctl("status", "--lab", LAB, "--json").stdout)["storage"]
-    show(status["driver"] == "lio", f"the driver is {status}")
+    show(status["driver"] == driver, f"the driver is {status}")
     show(all(one["logged_in"] for one in status["sessions"]), str(status["sessions"]))
-    return f"two nodes online, quorate, both logged in ({attempts} calls of up: emulated nodes boot slowly)"
+    return "two nodes online, quorate, both logged in"
 
 
 def step_devices() -> str:
@@ -74,6 +85,8 @@ def step_devices() -> str:
     sessions = Path("/sys/class/iscsi_session").iterdir()
     initiators = {(one / "initiatorname").read_text().strip() for one in sessions}
     show(initiators == {f"iqn.2023-02.com.example:node{n}.init" for n in (1, 2)}, str(initiators))
+    ports = {path.read_text().strip() for path in Path("/sys/class/iscsi_connection").glob("*/port")}
+    show(ports == {"3260"}, f"SELinux would not let iscsid connect to {ports}")
     return "sdb, sdc, sdd on both, six devices of two sessions, same wwn on both nodes"
 
 
@@ -86,7 +99,9 @@ def step_left_alone() -> str:
     run(["udevadm", "trigger", "--subsystem-match=block"], timeout=60)
     run(["udevadm", "settle"], timeout=120, check=False)
     mapped = sorted(path.name for path in Path("/sys/class/block").glob("dm-*"))
+    seen = run(["udevadm", "info", "--export-db"], timeout=60).stdout
     node("node1", "wipefs -qa /dev/sdb")
+    show("ID_FS_TYPE=LVM2_member" not in seen, "udev offers the nodes' physical volume to the host")
     show(not mapped, f"the host made {mapped} of the nodes' disks")
     return "with multipathd and lvm2 on the host no device-mapper device came of the nodes' disks"
 
@@ -106,13 +121,13 @@ def step_shared() -> str:
 
 
 def step_validate() -> str:
-    """`validate` agrees about the disks. Its other checks give commands less time than this machine takes."""
-    done = labctl("validate", "--lab", LAB, "--json", timeout=300, check=False)
-    checks = [one for one in json.loads(done.stdout)["checks"] if one["id"].startswith("storage.")]
+    """`validate` passes."""
+    done = labctl("validate", "--lab", LAB, "--json", check=False)
+    checks = json.loads(done.stdout)["checks"]
     failed = [f"{one['id']} {one.get('node') or ''}: {one['message']}" for one in checks
               if one["status"] == "failed"]  # fmt: skip
-    show(checks and not failed, "; ".join(failed))
-    return f"{len(checks)} checks of the disks passed, a write and read through two nodes among them"
+    show(done.ok and checks and not failed, "; ".join(failed))
+    return f"{len(checks)} checks, none failed"
 
 
 def step_partitions() -> str:
@@ -179,7 +194,9 @@ def step_restart_target() -> str:
 
 def step_second_lab() -> str:
     """One lab per kernel: another one is told why not."""
-    done = labctl("up", "--lab", "other", "--nodes", "2", "--storage", "lio", timeout=120, check=False)
+    done = labctl(
+        "up", "--lab", "other", "--nodes", "2", "--family", "debian", "--storage", "lio", check=False
+    )
     show(done.rc == 69 and f"lab {LAB}" in done.stderr, done.describe())
     labctl("down", "--lab", "other", check=False)
     return "refused with exit code 69 and the name of the lab that has it"
@@ -196,31 +213,42 @@ def step_down() -> str:
 
 def step_kill() -> str:
     """kill -9 of the whole lab while its nodes write, then `down`."""
-    up("--storage", "lio")
     node("node1", "nohup sh -c 'while :; do dd if=/dev/zero of=/dev/sdb bs=1M count=50 status=none; done'"
          " >/dev/null 2>&1 & sleep 2")  # fmt: skip
-    for pid in run(["pgrep", "-f", "labctl.bubble.init"], timeout=20).stdout.split():
-        run(["kill", "-9", pid], timeout=20)
+    if running := bubble.find(lab_places(LAB)):
+        os.kill(running.init, signal.SIGKILL)
     show(kernel_state()["sessions"], "the sessions should have outlived the lab's processes")
     return step_down()
 
 
-STEPS: tuple[Callable[[], str], ...] = (
-    step_host, step_up, step_devices, step_left_alone, step_network, step_shared, step_validate,
-    step_partitions, step_fence, step_reboot, step_restart_target, step_fence_without_target,
-    step_second_lab, step_fence_scsi,
-    step_down, step_kill,
-)  # fmt: skip
+STEPS: dict[str, Callable[..., str]] = {
+    name.removeprefix("step_"): step
+    for name, step in {**globals(), **vars(proof_fencing), **vars(proof_user)}.items()
+    if name.startswith("step_")
+}
+EITHER_DRIVER = "cgroups network shared left_alone validate targetcli fence snapshot target_gone"
+EXERCISES = " ".join(
+    f"exercise:{path.stem}" for path in sorted(ROOT.glob("labctl/course/exercises/day2/iscsi-*"))
+)
+PARTS = {
+    "userspace": f"host up:userspace:el-like {EITHER_DRIVER} logins down",
+    "lio": f"host up:lio devices {EITHER_DRIVER} partitions reboot restart_target fence_without_target"
+    " second_lab fence_scsi kill",
+    "course": f"host nodes:lio {EXERCISES} down",
+}
 
 
 def main() -> int:
-    wanted = sys.argv[1:]
-    known = {step.__name__.removeprefix("step_"): step for step in STEPS}
+    wanted = [name for word in sys.argv[1:] or PARTS for name in PARTS.get(word, word).split()]
+    if unknown := [name for name in wanted if name.split(":")[0] not in STEPS]:
+        print(f"unknown: {' '.join(unknown)}; there are: {' '.join([*PARTS, *STEPS])}", file=sys.stderr)
+        return 2
     failed = 0
-    for number, name in enumerate(wanted or known, 1):
+    for number, name in enumerate(wanted, 1):
+        step, *arguments = name.split(":")
         began = time.monotonic()
         try:
-            word, text = "ok", known[name]()
+            word, text = "ok", STEPS[step](*arguments)
         except (NotShown, LabError) as error:
             word, text, failed = "NOT OK", str(error), failed + 1
         print(f"{number} {word} {name} ({time.monotonic() - began:.0f} s): {text}", flush=True)

@@ -17,10 +17,20 @@ from ground import (
 
 from labctl.run import run
 from labctl.storage import lio_kernel
+from labctl.wait import wait_until
+
+
+def _fenced(victim: str, by: str) -> bool:
+    """Whether the history has a successful fencing that the cluster itself requested."""
+    history = node(by, f"stonith_admin --history {victim}.example.com --verbose --output-as xml").stdout
+    return any('status="success"' in line and "pacemaker-controld" in line for line in history.splitlines())
 
 
 def step_fence() -> str:
-    """A node with a file system mounted and full of unwritten pages is frozen and fenced."""
+    """A node with a file system mounted and full of unwritten pages freezes, and Pacemaker fences it."""
+    # The host's writeback does not freeze with the node; here it would come before Pacemaker has noticed.
+    run(["sysctl", "vm.dirty_expire_centisecs=90000", "fs.xfs.xfssyncd_centisecs=90000"], timeout=30)
+    node("node1", "crm_attribute --name stonith-action --update off && stonith_admin --cleanup --history '*'")
     node("node2", "mkfs.xfs -q -f /dev/sdc && mkdir -p /mnt/x && mount /dev/sdc /mnt/x"
          " && echo kept > /mnt/x/synced && sync -f /mnt/x/synced"
          " && dd if=/dev/urandom of=/mnt/x/dirty bs=1M count=48 status=none"
@@ -29,10 +39,13 @@ def step_fence() -> str:
     node("node2", "nohup sh -c 'i=0; while :; do i=$((i+1)); printf %08d $i"
          " | dd of=/dev/sdb bs=512 seek=9 conv=notrunc,sync oflag=direct status=none; done'"
          " >/dev/null 2>&1 & sleep 2")  # fmt: skip
+    began = time.monotonic()
     with machines() as lab:
         lab.freeze("node2")
-    seconds = fence("node2", "node1")
+    wait_until("Pacemaker to fence node2", lambda: _fenced("node2", "node1"), timeout=600, every=3)
+    seconds = time.monotonic() - began
     sums = checksum("sdc"), checksum("sdb")
+    run(["sysctl", "vm.dirty_expire_centisecs=3000", "fs.xfs.xfssyncd_centisecs=3000"], timeout=30)
     run(["sync"], timeout=120)
     time.sleep(DIRTY_SECONDS)  # what this shows is that nothing happens: there is nothing to wait for
     run(["sync"], timeout=120)
@@ -41,10 +54,11 @@ def step_fence() -> str:
     found = node("node1", "cat /mnt/x/synced; ls /mnt/x; umount /mnt/x").stdout.split()
     show("kept" in found, f"what was synced is lost: {found}")
     show("unsynced" not in found, f"what was never synced reached the disk: {found}")
-    up("--storage", "lio")
+    up()
     back("node2")
     return (
-        f"frozen and fenced in {seconds:.0f} s; sdb and sdc unchanged for {DIRTY_SECONDS:.0f} s after that;"
+        f"frozen, fenced by Pacemaker in {seconds:.0f} s;"
+        f" sdb and sdc unchanged for {DIRTY_SECONDS:.0f} s after that;"
         " what was synced is there, what was not is not; the node is back"
     )
 
@@ -60,7 +74,7 @@ def step_fence_without_target() -> str:
         lab.start("target")
     sessions = [one.initiator for one in lio_kernel.sessions()]
     show(not any("node2" in one for one in sessions), f"sessions: {sessions}")
-    up("--storage", "lio")
+    up()
     back("node2")
     return f"fenced in {seconds:.0f} s while its writer waited for the target; back after the target was"
 

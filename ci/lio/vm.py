@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The lio storage driver, run for real in an emulated virtual machine. docs/lio.md tells what it proves.
+"""Test labctl on a host like a user's, in an emulated virtual machine. docs/lio.md lists what it proves.
 
     ci/lio/vm.py                 build what is missing, boot, run the whole proof, end the machine
-    ci/lio/vm.py make|boot|sync|stop
+    ci/lio/vm.py make|boot|sync|pause|resume|stop
     ci/lio/vm.py ssh [WORD …]    in the machine that runs
 
 Needs root, qemu-system-x86 and the means of `labctl build`.
@@ -17,15 +17,16 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from bed import HOME, Bed, LabError
+from bed import CLONE, Bed, LabError
 
-PROOF_SECONDS = 3000.0
+PROOF_SECONDS = 3 * 3600.0
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", nargs="?", default="all",
-                        choices=("all", "make", "boot", "sync", "stop", "ssh", "proof"))  # fmt: skip
+                        choices=("all", "make", "boot", "sync", "pause", "resume", "stop",
+                                 "ssh", "proof"))  # fmt: skip
     parser.add_argument("words", nargs=argparse.REMAINDER)
     parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
     parser.add_argument("--anew", action="store_true", help="build the disks again")
@@ -52,6 +53,8 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
             bed.boot()
         case "sync":
             bed.sync()
+        case "pause" | "resume":
+            bed.set_paused(paused=arguments.what == "pause")
         case "stop":
             bed.stop()
         case "ssh":
@@ -68,14 +71,15 @@ def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
     try:
         bed.make(anew=arguments.anew)
         bed.boot()
-        bed.sync()
         return _proof(bed, arguments.words)
     finally:
         bed.stop()
 
 
 def _proof(bed: Bed, words: list[str]) -> int:
-    return bed.stream(["python3", f"{HOME}/ci/lio/proof.py", *words], timeout=PROOF_SECONDS).rc
+    return bed.stream(
+        [f"{CLONE}/.venv/bin/python", f"{CLONE}/ci/lio/proof.py", *words], timeout=PROOF_SECONDS
+    ).rc
 
 
 def _say(line: str) -> None:

@@ -1,0 +1,155 @@
+"""The steps of the proof that do what a learner does, on a host with systemd, AppArmor and its own target."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+from collections.abc import Iterator
+
+from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
+
+from labctl.storage import lio_kernel
+from labctl.storage.lio_session import RECOVERY_SECONDS
+from labctl.wait import wait_until
+
+HOST_TARGET = "iqn.2003-01.org.example.host:own"
+LEARNER_TARGET = "iqn.2023-02.com.example:learner"
+FILE_SYSTEM = """\
+<primitive id="data" class="ocf" provider="heartbeat" type="Filesystem">
+<instance_attributes id="data-options">
+<nvpair id="data-device" name="device" value="/dev/sdc"/>
+<nvpair id="data-directory" name="directory" value="/mnt/data"/>
+<nvpair id="data-fstype" name="fstype" value="xfs"/>
+</instance_attributes></primitive>"""
+SETTLE = "crm_resource --wait --timeout 280s"
+
+
+def step_cgroups() -> str:
+    """The host's cgroup options are unchanged while a lab runs, and commands can enter the lab."""
+    listed = labctl("podman", "--lab", LAB, "--", "exec", "target", "labctl-target", "sessions").stdout
+    show("node1.init" in listed and "node2.init" in listed, f"sessions: {listed}")
+    labctl("exec", "node1", "--lab", LAB, "--", "systemd-run", "--wait", "true")
+    labctl("doctor", check=False)  # it mounts cgroup2, too
+    show(cgroup_options() == before()["state"]["cgroup options"], f"the options are {cgroup_options()}")
+    return f"{cgroup_options()}; exec and podman exec work"
+
+
+@contextlib.contextmanager
+def _host_targets_unchanged() -> Iterator[None]:
+    """Give the host a target of its own, and compare the kernel's targets and backstores afterwards."""
+    had_fabric, own = lio_kernel.has_fabric(), lio_kernel.target_folder(HOST_TARGET)
+    own.mkdir(parents=True)
+    try:
+        first = kernel_state()
+        yield
+        last = kernel_state()
+        for key in ("targets", "backstores"):
+            show(first[key] == last[key], f"the kernel's {key} were {first[key]}, and are {last[key]}")
+    finally:
+        lio_kernel.remove_target(HOST_TARGET)
+        if not had_fabric:
+            lio_kernel.remove_fabric()
+
+
+def step_targetcli() -> str:
+    """No targetcli of the lab sees or changes the targets of the host's kernel."""
+    commands = (
+        f"/usr/bin/targetcli /iscsi create {LEARNER_TARGET}",
+        "/usr/bin/targetcli ls",
+        "/usr/bin/targetcli clearconfig confirm=True",
+        "/usr/bin/targetctl clear",
+        # What both of them do, whatever an image has under their names.
+        "python3 -c 'import rtslib_fb; rtslib_fb.RTSRoot().clear_existing(confirm=True)'",
+    )
+    with _host_targets_unchanged():
+        said = node("node1", f"targetcli /iscsi create {LEARNER_TARGET} && targetcli ls").stdout
+        show(LEARNER_TARGET in said, said)
+        for machine in ("node1", "target"):
+            said += node(machine, "; ".join([*commands, "true"])).stdout
+        node("node1", "targetcli clearconfig confirm=True")
+        show(HOST_TARGET not in said, said)
+    return "create, ls and clearconfig, by name, by path and through rtslib, left the kernel's targets alone"
+
+
+def step_snapshot() -> str:
+    """A snapshot brings back a node's file, and a file system that Pacemaker mounts from a shared disk."""
+    node("node1", f"mkfs.xfs -qf /dev/sdc && cibadmin -C -o resources -X '{FILE_SYSTEM}' && {SETTLE}")
+    owner = _owner()
+    node(owner, "echo kept | tee /root/mark > /mnt/data/mark")
+    labctl("snapshot", "create", "proof", "--lab", LAB)
+    node(owner, "echo later | tee /root/mark > /mnt/data/mark && sync -f /mnt/data/mark")
+    labctl("snapshot", "restore", "proof", "--lab", LAB)
+    status = node("node1", f"{SETTLE} && crm_mon --output-as xml").stdout
+    show("<failure " not in status, status)
+    found = node(owner, "cat /root/mark").stdout + node(_owner(), "cat /mnt/data/mark").stdout
+    show(found.split() == ["kept", "kept"], found)
+    node("node1", f"crm_resource --delete -r data -t primitive && {SETTLE}")
+    labctl("snapshot", "delete", "proof", "--lab", LAB)
+    return "both files are as they were; Pacemaker mounted the file system without a failed action"
+
+
+def _owner() -> str:
+    host = node("node1", "crm_resource --locate --quiet -r data").stdout
+    show(host.strip(), "the file system is mounted nowhere")
+    return host.partition(".")[0]
+
+
+def step_target_gone() -> str:
+    """During the fault a write waits; afterwards it completes, and the mount is still usable."""
+    node("node1", "mkfs.xfs -qf /dev/sdd && mkdir -p /mnt/x && mount /dev/sdd /mnt/x && rm -f /run/wrote")
+    labctl("fault", "inject", "target-gone", "--lab", LAB)
+    try:
+        write = "dd if=/etc/hosts of=/mnt/x/during conv=fsync; echo $? > /run/wrote"
+        node("node1", f"nohup sh -c '{write}' >/dev/null 2>&1 &")
+        outage = RECOVERY_SECONDS + 10 if lio_kernel.sessions() else 10
+        time.sleep(outage)  # longer than the kernel's initiator waits by default
+        show(node("node1", "[ ! -e /run/wrote ]", check=False).ok, "the write ended without a target")
+    finally:
+        labctl("fault", "heal", "--lab", LAB)
+    code = wait_until("the write", lambda: node("node1", "cat /run/wrote", check=False).stdout, timeout=300)
+    show(code.strip() == "0", f"the write ended with {code}")
+    node(
+        "node1",
+        "cmp /etc/hosts /mnt/x/during && dd if=/etc/hosts of=/mnt/x/after conv=fsync && umount /mnt/x",
+    )
+    return f"a write waited for {outage} s and succeeded; the mount stayed usable"
+
+
+def step_logins() -> str:
+    """Logins work with the image's mode of /etc/shadow, also after it was rewritten, and fail with EL's."""
+    mode = node(
+        "node1", "useradd proof && echo proof:secret | chpasswd && stat -c %a /etc/shadow"
+    ).stdout.strip()
+    show(not (failed := _failed_logins()), f"with mode {mode} these fail: {failed}")
+    node("node1", "chmod 0 /etc/shadow")
+    try:
+        failed = _failed_logins()
+    finally:
+        node("node1", f"chmod {mode} /etc/shadow && userdel proof")
+    show(failed, "logins work with mode 0000: this host is not like Ubuntu 24.04")
+    return f"all work with mode {mode}; with 0000 these fail: {', '.join(failed)}"
+
+
+def _failed_logins() -> list[str]:
+    checks = json.loads(labctl("validate", "--lab", LAB, "--json", check=False).stdout)["checks"]
+    logins = [one for one in checks if "login" in one["id"] and one["status"] != "skipped"]
+    show(logins, "validate did not log in")
+    return sorted({one["id"] for one in logins if one["status"] == "failed"})
+
+
+def step_nodes(driver: str) -> str:
+    """The lab that the iSCSI exercises start from."""
+    up("--family", "debian", "--storage", driver, "--until", "nodes")
+    return "four nodes"
+
+
+def step_exercise(name: str) -> str:
+    """An exercise of day 2 fails before its solution and passes after it."""
+    with _host_targets_unchanged():
+        labctl("exercise", f"day2/{name}", "--lab", LAB)
+        unsolved = labctl("check", "--lab", LAB, check=False)
+        show(unsolved.rc == 1, unsolved.describe())
+        labctl("solve", "--lab", LAB)
+        labctl("check", "--lab", LAB)
+    return "started, failed, solved, passed; the kernel's targets are unchanged"

@@ -1,0 +1,107 @@
+"""The host VM's file system: Debian 13 with systemd, udev and AppArmor, and a user with sudo and a clone."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import shutil
+import ssl
+from collections.abc import Mapping
+from pathlib import Path
+
+from labctl import run
+from labctl.host.namespaces import PRIVATE, unshare
+from labctl.text import Say
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+SUITE = "trixie"
+USER, UID = "student", 1000
+CLONE = f"/home/{USER}/labctl"
+IMAGES = "/var/lib/labctl/images/storage"
+BUILD_SECONDS = 1800.0
+
+# Before the kernel is installed: a small initramfs is quicker to build and to boot.
+EARLY_FILES = {
+    "etc/initramfs-tools/conf.d/labctl": "MODULES=list\n",
+    "usr/share/initramfs-tools/modules.d/labctl": "virtio_pci\nvirtio_blk\next4\n",
+}
+FILES = {
+    "etc/fstab": f"LABEL=root / ext4 defaults 0 0\nLABEL=images {IMAGES} ext4 defaults 0 0\n",
+    "etc/hostname": "lio-vm\n",
+    "etc/iscsi/initiatorname.iscsi": "InitiatorName=iqn.1993-08.org.debian:01:lio-vm\n",
+    "etc/hosts": "127.0.0.1 localhost lio-vm\n::1 localhost\n",
+    "etc/resolv.conf": "nameserver 10.0.2.3\n",
+    "etc/systemd/network/10-outside.network": (
+        "[Match]\nName=eth0\n[Network]\nAddress=10.0.2.15/24\nGateway=10.0.2.2\nIPv6AcceptRA=no\n"
+    ),
+    "etc/ssh/sshd_config.d/lio.conf": "UsePAM no\n",
+    "etc/sudoers.d/lio": f"{USER} ALL=(ALL) NOPASSWD: ALL\n",
+    "etc/apparmor.d/unix-chkpwd": (HERE / "unix-chkpwd.apparmor").read_text(),
+    # As on hosts that use it: two paths with one name become one device.
+    "etc/multipath.conf": "defaults {\n find_multipaths yes\n}\n",
+    # podman's database names the directories of the machine that the images come from.
+    "etc/tmpfiles.d/lio.conf": f"R! {IMAGES}/libpod\nr! {IMAGES}/db.sql\n",
+}
+# Runs in the tree, at this machine's speed and with its network: the VM has neither.
+SET_UP = f"""\
+mount -t proc proc /proc
+id {USER} || useradd --uid {UID} --shell /bin/bash {USER}
+chown {USER}: /home/{USER}
+systemctl enable systemd-networkd.service
+systemctl mask getty@tty1.service apt-daily.timer apt-daily-upgrade.timer fstrim.timer dpkg-db-backup.timer \\
+    systemd-networkd-wait-online.service
+systemctl disable iscsid.service
+{CLONE}/lab --version
+{CLONE}/.venv/bin/python -m compileall -q {CLONE}/labctl {CLONE}/.venv/lib
+"""
+
+
+def make(folder: Path, say: Say, *, anew: bool) -> Path:
+    """Create or update folder/tree, and root's ssh key folder/key. Raises CommandFailed, TimedOut."""
+    os.umask(0o022)
+    tree, key = folder / "tree", folder / "key"
+    _install_packages(tree, say, anew=anew)
+    say("installing this clone")
+    copy_clone(f"{tree}{CLONE}")
+    _write(tree, {name: Path("/", name).read_text() for name in ("etc/resolv.conf", "etc/hosts")})
+    environment = {"PATH": "/usr/sbin:/usr/bin", "LABCTL_VENV": "", "LABCTL_PYTHON": ""}
+    if authorities := ssl.get_default_verify_paths().cafile:
+        _write(tree, {"etc/ssl/certs/ca-certificates.crt": Path(authorities).read_text()})
+    run.run([*unshare(*PRIVATE), "chroot", tree, "sh", "-ec", SET_UP], timeout=BUILD_SECONDS, env=environment)
+    if not key.exists():
+        run.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], timeout=30)
+    _write(tree, {**FILES, "root/.ssh/authorized_keys": key.with_suffix(".pub").read_text()})
+    return tree
+
+
+def copy_clone(destination: str, *options: str) -> None:
+    """Copy this clone's files for the user. options: rsync's. Raises CommandFailed."""
+    excluded = [f"--exclude={name}" for name in ("/.git", "/.venv", "__pycache__", ".*_cache")]
+    copy = ["rsync", "--archive", "--delete", "--mkpath", f"--chown={UID}:{UID}", *excluded, *options]
+    run.run([*copy, f"{ROOT}/", destination], timeout=300)
+
+
+def _install_packages(tree: Path, say: Say, *, anew: bool) -> None:
+    packages = " ".join(shlex.split((HERE / "packages.txt").read_text(), comments=True))
+    stamp, early = tree.with_name("system.of"), tree.with_name("early")
+    if not anew and stamp.is_file() and stamp.read_text() == f"{SUITE} {packages}":
+        return
+    say("installing the system's packages")
+    stamp.unlink(missing_ok=True)
+    shutil.rmtree(tree, ignore_errors=True)
+    _write(early, EARLY_FILES)
+    # fmt: off
+    run.run([*unshare(*PRIVATE), "mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io",
+             f"--setup-hook=sync-in {shlex.quote(str(early))} /", f"--include={packages}", SUITE, tree],
+            timeout=BUILD_SECONDS)
+    # fmt: on
+    stamp.write_text(f"{SUITE} {packages}")
+
+
+def _write(tree: Path, files: Mapping[str, str]) -> None:
+    for name, content in files.items():
+        path = tree / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.unlink(missing_ok=True)  # an absolute link would lead out of the tree
+        path.write_text(content)

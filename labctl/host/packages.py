@@ -28,7 +28,8 @@ MORE_PATH = (
 _INSTALL: Mapping[str, tuple[str, ...]] = {
     "apt": ("apt-get", "-y", "--no-install-recommends", "-o", "DPkg::Lock::Timeout=300",
             "-o", "Dpkg::Use-Pty=0", "install"),
-    "dnf": ("dnf", "-y", "--setopt=install_weak_deps=False", "install"),
+    # Not strict: a row may name a package that some releases lack, as EL10 lacks slirp4netns.
+    "dnf": ("dnf", "-y", "--setopt=install_weak_deps=False", "--setopt=strict=False", "install"),
     "zypper": ("zypper", "--non-interactive", "install", "--no-recommends"),
     "pacman": ("pacman", "-S", "--needed", "--noconfirm"),
 }  # fmt: skip

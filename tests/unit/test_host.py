@@ -183,7 +183,8 @@ def test_manager_without_os_release(tmp_path: Path) -> None:
 
 def test_mend_is_a_command_or_says_what_to_install() -> None:
     podman = [need for need in packages.table() if need.name == "podman"]
-    assert packages.install_hint(podman, "dnf") == "dnf -y --setopt=install_weak_deps=False install podman"
+    options = "--setopt=install_weak_deps=False --setopt=strict=False"
+    assert packages.install_hint(podman, "dnf") == f"dnf -y {options} install podman"
     assert "podman" in packages.install_hint(podman, None)
 
 

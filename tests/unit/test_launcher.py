@@ -46,6 +46,7 @@ case "$*" in
     "-m venv"*) log venv; mkdir -p "$4/bin"; : >"$4/pyvenv.cfg"; : >"$4/bin/pip"; cp "$0" "$4/bin/python" ;;
     "-m pip install"*)
         log "pip $*"
+        echo "constraints: $PIP_CONSTRAINT $PIP_BUILD_CONSTRAINT"
         [ -z "$STANDIN_PIP_FAILS" ] || { echo "no matching distribution" >&2; exit 1; }
         printf '#!/bin/sh\nprintf "labctl[%%s]" "$@"\nexit "${STANDIN_LABCTL_RC:-0}"\n' >"${0%/*}/labctl"
         chmod +x "${0%/*}/labctl" ;;
@@ -104,7 +105,7 @@ def clone(tmp_path: Path) -> Clone:
     made = Clone(tmp_path)
     (made.root / "labctl/host").mkdir(parents=True)
     made.bin.mkdir()
-    for name in ("lab", "pyproject.toml", "labctl/host/packages.txt"):
+    for name in ("lab", "pyproject.toml", "constraints.txt", "labctl/host/packages.txt"):
         shutil.copy2(ROOT / name, made.root / name)
     for tool in TOOLS:
         found = shutil.which(tool)
@@ -153,9 +154,20 @@ def test_by_a_link_from_elsewhere(clone: Clone) -> None:
     assert clone.venv.is_dir()
 
 
-def test_a_changed_pyproject_installs_again(clone: Clone) -> None:
+def test_pip_gets_the_pinned_versions_for_build_and_installation(clone: Clone) -> None:
     clone.lab("ls")
-    with (clone.root / "pyproject.toml").open("a") as file:
+    assert (clone.venv / "pip.log").read_text().split()[-2:] == [
+        (clone.root / "constraints.txt").as_uri()
+    ] * 2
+    clone.lab("ls", LABCTL_CONSTRAINTS="/dev/null")
+    assert (clone.venv / "pip.log").read_text().split()[-2:] == ["file:///dev/null"] * 2
+    assert clone.lab("ls", LABCTL_CONSTRAINTS="missing.txt").rc == 2
+
+
+@pytest.mark.parametrize("name", ["pyproject.toml", "constraints.txt"])
+def test_changed_requirements_install_again(clone: Clone, name: str) -> None:
+    clone.lab("ls")
+    with (clone.root / name).open("a") as file:
         file.write("# changed\n")
     clone.lab("ls")
     assert [line.split()[0] for line in clone.log()] == ["venv", "pip", "pip"]
@@ -336,6 +348,23 @@ def test_installs_what_is_missing_and_says_so(only_apt: Clone) -> None:
     assert call.startswith("apt noninteractive -y --no-install-recommends")
     assert call.endswith("install conmon")
     assert call.removeprefix("apt noninteractive ") in result.stderr
+
+
+@pytest.mark.parametrize("words", [("up",), ("image", "load", "node.tar.zst"), ("doctor", "--accept")])
+def test_the_package_managers_output_goes_to_a_log(only_apt: Clone, words: tuple[str, ...]) -> None:
+    lacking(only_apt, "conmon", apt_get="echo Unpacking" + apt_get(only_apt, installs="conmon-stand-in"))
+    result = only_apt.lab(*words)
+    assert result.rc == 0
+    assert "Unpacking" not in result.stderr
+    assert "Unpacking" in (only_apt.root / ".venv-packages.log").read_text()
+
+
+def test_a_failed_installation_shows_its_reason_and_names_the_log(only_apt: Clone) -> None:
+    lacking(only_apt, "conmon", apt_get="echo 'E: broken mirror'; exit 100")
+    result = only_apt.lab("up")
+    assert result.rc == 69
+    assert "E: broken mirror" in result.stderr
+    assert str(only_apt.root / ".venv-packages.log") in result.stderr
 
 
 def test_fetches_the_lists_only_when_they_do_not_know(only_apt: Clone) -> None:

@@ -24,7 +24,7 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, get_args
+from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
@@ -39,7 +39,7 @@ import bench_vm  # noqa: E402
 
 import labctl  # noqa: E402
 from labctl.errors import BUG, FAILED, LabError  # noqa: E402
-from labctl.image.build import FamilyName, find_image  # noqa: E402
+from labctl.image.build import find_image  # noqa: E402
 from labctl.image.store import ImageStore  # noqa: E402
 from labctl.places import image_store  # noqa: E402
 from labctl.run import run  # noqa: E402
@@ -80,7 +80,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("what", choices=BENCHES)
     parser.add_argument("--rounds", type=int, default=5, help="how often each (default: 5)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
-    parser.add_argument("--family", default="auto", choices=get_args(FamilyName), help="(default: auto)")
+    parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
     parser.add_argument("--scale-rounds", type=int, default=1, help="how often each size (default: 1)")
     parser.add_argument("--no-plain", action="store_true", help="leave the plain sequence out")
@@ -240,7 +240,7 @@ def _bench_failover(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _rounds(
     arguments: argparse.Namespace,
-    measure: Callable[[int, FamilyName], dict[str, Any]],
+    measure: Callable[[int, str], dict[str, Any]],
     table: Callable[[list[dict[str, Any]]], str],
 ) -> dict[str, Any]:
     """Whole rounds of one scenario, with how busy the machine was before each."""

@@ -20,7 +20,7 @@ from rich.cells import cell_len, set_cell_size
 
 from labctl import text as texts
 from labctl.errors import LabError
-from labctl.text import ENGLISH, Language, Text
+from labctl.text import ENGLISH, Language, Measured, Text
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from rich.text import Text as Styled
 
 UNFOLDED = 10_000  # columns
+BAR_COLUMNS = 20
+REPEAT_SECONDS = 10.0  # between two lines about the same step, without a terminal
 WORDS = re.compile(r"(?:`[^`\n]*`|[^\s`]|`)+")
 MARKS = {"passed": ("✔", "green"), "failed": ("✘", "red"), "skipped": ("-", "yellow")}
 GOOD = frozenset({"on", "up", "online", "yes", "started", "enabled", "running"})
@@ -229,6 +231,7 @@ class Steps:
         self._quiet = quiet
         self._stage = ""
         self._began = time.monotonic()
+        self._last = ("", 0.0)  # the last printed line, and when
         self._status = _err().status(told(what)) if _err().is_terminal and not quiet else None
 
     def __enter__(self) -> Steps:
@@ -244,18 +247,33 @@ class Steps:
         self._stage = told(name)
 
     def say(self, text: str) -> None:
-        """One word; on a terminal it takes the place of the last one."""
+        """One message; on a terminal it replaces the last one, and a Measured one has a bar."""
         if self._quiet or not text.strip():
             return
-        text = told(text)
         seconds = time.monotonic() - self._began
-        label = f"{self._stage}: " if self._stage else ""
+        words = (f"{self._stage}: " if self._stage else "") + told(text)
+        measured = text if isinstance(text, Measured) else None
         if self._status:
-            from rich.markup import escape
+            self._status.update(_status_line(f"[{seconds:4.0f} s] {words}", measured))
+        elif not measured or words != self._last[0] or seconds - self._last[1] >= REPEAT_SECONDS:
+            self._last = (words, seconds)
+            amount = f" ({measured.amount})" if measured else ""
+            _err().print(f"[{seconds:6.1f} s] {words}{amount}", markup=False)
 
-            self._status.update(escape(f"[{seconds:4.0f} s] {label}{text}"[: max(20, _err().width - 4)]))
-        else:
-            _err().print(f"[{seconds:6.1f} s] {label}{text}", markup=False)
+
+def _status_line(words: str, measured: Measured | None) -> Styled | Table:
+    """What follows the spinner, cut to one line of the terminal."""
+    from rich.progress_bar import ProgressBar
+    from rich.table import Table
+
+    label = _styled((words, ""))
+    reserved = BAR_COLUMNS + len(measured.amount) + 2 if measured else 0
+    label.truncate(max(20, _err().width - 4 - reserved), overflow="ellipsis")
+    if not measured:
+        return label
+    row = Table.grid(padding=(0, 1))
+    row.add_row(label, ProgressBar(measured.total or None, measured.done, BAR_COLUMNS), measured.amount)
+    return row
 
 
 @contextlib.contextmanager

@@ -127,6 +127,35 @@ class Changed(Text):
         return self.change(text)
 
 
+class Measured(Joined):
+    """The name of a step and its progress, which a terminal shows as a bar.
+
+    total: 0 if unknown.  in_bytes: whether the numbers are bytes, and not a count of items.
+    """
+
+    __slots__ = ("done", "in_bytes", "total")
+    done: int
+    total: int
+    in_bytes: bool
+
+    def __new__(cls, step: str, done: int, total: int, in_bytes: bool = True) -> Measured:
+        text: Measured = str.__new__(cls, step)
+        text.between, text.parts, text.end = "", (step,), ""
+        text.done, text.total, text.in_bytes = done, total, in_bytes
+        return text
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Measured, (*self.parts, self.done, self.total, self.in_bytes)
+
+    @property
+    def amount(self) -> str:
+        """For example 12/300 MB."""
+        numbers = (self.done, self.total) if self.total else (self.done,)
+        if self.in_bytes:
+            return "/".join(f"{number / 1e6:.0f}" for number in numbers) + " MB"
+        return "/".join(map(str, numbers))
+
+
 def without_colours(words: str) -> str:
     """Without a terminal's escape sequences (ECMA-48, 5.3 and 5.4)."""
     return SEQUENCE.sub("", words)

@@ -32,12 +32,12 @@ def build(
     require_root("build")
     from labctl.acceptance.selection import preferred_family
     from labctl.image import build as builder
+    from labctl.image.stages import staged
     from labctl.image.store import ImageStore
 
-    with console.Steps("labctl build") as steps:
-        image = builder.build(
-            preferred_family(family), store=ImageStore(image_store()), on_line=steps.say, force=force
-        )
+    store = ImageStore(image_store())
+    with console.Steps("labctl build") as steps, staged(store, steps.say) as say:
+        image = builder.build(preferred_family(family), store=store, on_line=say, force=force)
     if as_json:
         console.document(
             {"image": image.tag, "id": image.id, "family": image.family, "base": image.base,

@@ -22,6 +22,7 @@ from labctl.cli import (
     execute,
     fault,
     host,
+    image,
     inside,
     life,
     logs,
@@ -63,7 +64,8 @@ app = typer.Typer(
     context_settings={"help_option_names": ["-h", "--help"]},
 )
 for commands in (
-    life, look, execute, why, inside, power, fault, drill, ssh_config, logs, agent, host, snapshot, course
+    life, look, execute, why, inside, power, fault, drill, ssh_config, logs, agent, host, image, snapshot,
+    course,
 ):  # fmt: skip
     commands.register(app)
 

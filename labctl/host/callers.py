@@ -27,6 +27,14 @@ def caller(environment: Mapping[str, str] = os.environ, *, login: Path = LOGIN) 
     return next((uid for uid in _became_root(environment, login) if uid), 0)
 
 
+def caller_account() -> pwd.struct_passwd | None:
+    """The account of that user; None for root, and for an id without an account."""
+    try:
+        return pwd.getpwuid(uid) if (uid := caller()) else None
+    except KeyError:
+        return None
+
+
 def _became_root(environment: Mapping[str, str], login: Path) -> list[int]:
     """User ids, the latest change first."""
     found = [environment.get("SUDO_UID"), environment.get("PKEXEC_UID")]

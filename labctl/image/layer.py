@@ -1,4 +1,4 @@
-"""An image of one layer, as a folder that podman pulls: containers-transports(5), dir:path.
+"""An image as a folder that podman pulls: containers-transports(5), dir:path.
 
 `podman import` hashes the layer once more than that, and hashing is most of what storing an image costs.
 The documents are those of the OCI image specification (manifest.md, config.md).
@@ -9,10 +9,16 @@ from __future__ import annotations
 import hashlib
 import json
 import platform
+from collections.abc import Sequence
 from pathlib import Path
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # Go's names, which images have
 KIND = "application/vnd.oci.image"
+
+
+def architecture() -> str:
+    """This host's, as images name it."""
+    return ARCHITECTURES.get(platform.machine(), platform.machine())
 
 
 def write_image(folder: Path, layer: Path, digest: str) -> None:
@@ -20,20 +26,24 @@ def write_image(folder: Path, layer: Path, digest: str) -> None:
     folder.mkdir()
     size = layer.stat().st_size
     layer.rename(folder / digest)
-    machine = platform.machine()
+    write_manifest(folder, [(digest, size)])
+
+
+def write_manifest(folder: Path, layers: Sequence[tuple[str, int]]) -> None:
+    """Describe an image of these layers (SHA-256, size). Those that the store has need no file."""
     config = {
-        "architecture": ARCHITECTURES.get(machine, machine),
+        "architecture": architecture(),
         "os": "linux",
         "config": {},
-        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest, _ in layers]},
         # Optional, but `podman build` counts the layers in it.
-        "history": [{"created_by": "labctl"}],
+        "history": [{"created_by": "labctl"}] * len(layers),
     }
     manifest = {
         "schemaVersion": 2,
         "mediaType": f"{KIND}.manifest.v1+json",
         "config": _blob(folder, "config.v1+json", json.dumps(config).encode()),
-        "layers": [_described("layer.v1.tar", size, digest)],
+        "layers": [_described("layer.v1.tar", size, digest) for digest, size in layers],
     }
     (folder / "manifest.json").write_text(json.dumps(manifest))
     (folder / "version").write_text("Directory Transport Version: 1.1\n")

@@ -8,7 +8,7 @@ import tempfile
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from labctl import files, run
 from labctl.errors import HostLacks, NotPermitted
@@ -117,6 +117,21 @@ class ImageStore:
         found: list[dict[str, Any]] = json.loads(result.stdout)
         return found[0] if found else None
 
+    def records(self, kind: Literal["images", "layers", "containers"]) -> list[dict[str, Any]]:
+        """The storage's own index, which podman replaces atomically. No podman command lists layers."""
+        try:
+            text = (self.graph_root / f"overlay-{kind}" / f"{kind}.json").read_bytes()
+        except FileNotFoundError:
+            return []
+        return json.loads(text or b"[]") or []
+
+    def layer_chains(self) -> dict[str, list[dict[str, Any]]]:
+        """For each layer's id, the records of the layers from the bottom up to that one."""
+        chains: dict[str, list[dict[str, Any]]] = {}
+        for layer in self.records("layers"):  # in the order of creation, so parents come first
+            chains[layer["id"]] = [*chains.get(layer.get("parent", ""), []), layer]
+        return chains
+
     def names(self, pattern: str) -> list[str]:
         """The names of the images that fit a pattern (podman-images(1), the filter reference)."""
         words = ("images", "--filter", f"reference={pattern}", "--format", "{{.Repository}}:{{.Tag}}")
@@ -138,16 +153,14 @@ class ImageStore:
         self.prepare()
         require_room(self.root, needed, BUILD)
 
-    def locked(self, on_line: Say) -> AbstractContextManager[object]:
-        """One build at a time in a store: waits for another's end, and says so. Raises TimedOut."""
+    def locked(self, on_line: Say, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
+        """One build or transfer at a time: waits for the other to end, and says so. Raises TimedOut."""
         self.prepare()
         return files.locked(
             self.root / "build.lock",
             Text("the other build in {path}", path=self.root),
-            timeout=LOCK_WAIT,
-            on_wait=lambda: on_line(
-                Text("Another labctl is building in {path}; waiting for it.", path=self.root)
-            ),
+            timeout=timeout,
+            on_wait=lambda: on_line(Text("Another labctl is using {path}; waiting for it.", path=self.root)),
         )
 
     def archives(self) -> Path:

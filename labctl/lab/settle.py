@@ -10,6 +10,8 @@ from labctl.engine.site import Site
 from labctl.engine.sites import new_site, site_of
 from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.own import Wanted, own_image
+from labctl.image.registry import pull_matching
+from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import machines, storage
 from labctl.lab.options import settled
@@ -69,12 +71,11 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
 
 def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage:
     """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
-    with progress.during(Text("image")):
-        image = find_image(family, store=store)
-        if image is None:
-            progress.say(Text("building the node image of {family}; this happens once", family=family))
-            image = build(family, store=store, on_line=progress.say)
-    return image
+    with progress.during(Text("image")), staged(store, progress.say) as say:
+        if image := find_image(family, store=store) or pull_matching(family, store, say):
+            return image
+        say(Text("building the node image of {family}; this happens once", family=family))
+        return build(family, store=store, on_line=say)
 
 
 def settle(

@@ -1,0 +1,168 @@
+"""A node image as a file: a docker-archive (containers-transports(5)), compressed with Zstandard."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import tarfile
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import IO, Any
+
+import pydantic
+import zstandard
+
+from labctl import run
+from labctl.errors import BadFile, CommandFailed, HostLacks, UsageError, is_full
+from labctl.host.callers import caller_account
+from labctl.image.base_image import pull_reason
+from labctl.image.build import BuiltImage
+from labctl.image.identity import require_image, require_usable
+from labctl.image.store import ImageStore
+from labctl.image.transaction import transaction
+from labctl.image.transfer import drain, transfer
+from labctl.places import require_place_for
+from labctl.text import Measured, Say, Text
+
+CHUNK = 4 * 1024**2
+FRAGMENT = 8 * 1024  # of compressed data at a time: it can expand by a factor of 32,768
+LARGEST_IMAGE = 32 * 1024**3
+LARGEST_DOCUMENT = 4 * 1024**2
+WINDOW_LOG = 27  # the largest window that zstd(1) decompresses without an option
+
+
+class _Entry(pydantic.BaseModel):
+    """One image in manifest.json."""
+
+    config: str = pydantic.Field(alias="Config")
+    names: list[str] | None = pydantic.Field(default=None, alias="RepoTags")
+
+
+class _Config(pydantic.BaseModel):
+    """The OCI image specification, config.md."""
+
+    architecture: str
+    labels: dict[str, str] | None = pydantic.Field(
+        default=None, validation_alias=pydantic.AliasPath("config", "Labels")
+    )
+
+
+def save(family: str, path: Path, store: ImageStore, say: Say) -> BuiltImage:
+    """Write a family's image to path, which is replaced only by a complete archive.
+
+    Raises UsageError, HostLacks (the disk of path is full), CommandFailed, OSError.
+    """
+    if path.exists() and not path.is_file():
+        raise UsageError(Text("{path} is not a regular file.", path=path))
+    path = Path(os.path.realpath(path))
+    require_place_for(path)
+    with transaction(store, say) as current:
+        image, tar = require_image(family, store), current.scratch / "image.tar"
+        transfer(current, lambda images: images.save(image.tag, tar), Text("exporting the image"), say)
+        parameters = zstandard.ZstdCompressionParameters.from_level(
+            3, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
+        )
+        compressor = zstandard.ZstdCompressor(compression_params=parameters).compressobj(tar.stat().st_size)
+        with _new_file(path) as target, tar.open("rb") as source:
+            for chunk in _chunks(source, Text("compressing the archive"), say):
+                target.write(compressor.compress(chunk))
+            target.write(compressor.flush())
+    return image
+
+
+def load(path: Path, store: ImageStore, say: Say) -> BuiltImage:
+    """Make the image in an archive its family's node image. Raises UsageError, BadFile, OSError."""
+    if not path.exists() or path.is_dir():
+        raise UsageError(Text("There is no file {path}.", path=path))
+    with transaction(store, say) as current:
+        tar = current.scratch / "image.tar"
+        try:
+            _decompress(path, tar, say)
+            described, names = _describe(tar)
+        except (zstandard.ZstdError, tarfile.TarError, ValueError) as error:
+            raise _bad_archive(path, str(error)) from None
+        image = require_usable(described, str(path))
+        if store.inspect(image.id) is None:
+            current.begin_changes(*(name for name in names if name != image.tag))
+            source, step = f"docker-archive:{tar}", Text("importing the image")
+            try:
+                transfer(current, lambda images: drain(images.pull(source, stream_logs=True)), step, say)
+            except CommandFailed as error:
+                if "digest" not in error.details.lower():
+                    raise
+                raise _bad_archive(path, pull_reason(error.details)) from None
+        store.podman("tag", image.id, image.tag, timeout=60)
+        return require_image(image.family, store)
+
+
+@contextlib.contextmanager
+def _new_file(path: Path) -> Iterator[IO[bytes]]:
+    """A file of the calling user that replaces path at the end; removed on failure, kill -9 included."""
+    try:
+        number, name = tempfile.mkstemp(dir=path.parent, prefix=".labctl-image-")
+        with run.leashed(["rm", "-f", "--", name]), os.fdopen(number, "wb") as file:
+            with contextlib.suppress(PermissionError):  # FAT has neither modes nor owners
+                os.fchmod(number, 0o644)
+                if user := caller_account():
+                    os.fchown(number, user.pw_uid, user.pw_gid)
+            yield file
+            file.flush()
+            os.fsync(number)
+            Path(name).replace(path)
+    except OSError as error:
+        raise (HostLacks if is_full(error) else UsageError)(
+            Text("Cannot write {path}: {reason}.", path=path, reason=error.strerror),
+            fix=Text("choose a writable directory with enough free space"),
+        ) from None
+
+
+def _chunks(file: IO[bytes], step: str, say: Say) -> Iterator[bytes]:
+    done, total = 0, os.fstat(file.fileno()).st_size
+    while chunk := file.read(CHUNK):
+        done += len(chunk)
+        say(Measured(step, done, total))
+        yield chunk
+
+
+def _decompress(path: Path, tar: Path, say: Say) -> None:
+    """Raises ZstdError, BadFile, OSError."""
+    decompressor = zstandard.ZstdDecompressor().decompressobj()
+    with path.open("rb") as source, tar.open("wb", buffering=CHUNK) as target:
+        for chunk in _chunks(source, Text("reading the archive"), say):
+            for start in range(0, len(chunk), FRAGMENT):
+                target.write(decompressor.decompress(chunk[start : start + FRAGMENT]))
+                if target.tell() > LARGEST_IMAGE:
+                    limit = Text("It expands to more than {size} GiB.", size=LARGEST_IMAGE // 1024**3)
+                    raise _bad_archive(path, limit)
+    if not decompressor.eof:
+        raise _bad_archive(path, Text("The file is truncated."))
+
+
+def _describe(tar: Path) -> tuple[dict[str, Any], list[str]]:
+    """The image as `podman image inspect` would describe it, and its names. Raises TarError, ValueError."""
+    with tarfile.open(tar, "r:") as archive:
+        entries = pydantic.TypeAdapter(list[_Entry]).validate_json(_document(archive, "manifest.json"))
+        if len(entries) != 1:
+            raise ValueError(f"manifest.json: {len(entries)} images")
+        raw = _document(archive, entries[0].config)
+    config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
+    described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
+    return described, entries[0].names or []
+
+
+def _document(archive: tarfile.TarFile, name: str) -> bytes:
+    member = next((one for one in archive if one.name == name and one.isfile()), None)
+    file = archive.extractfile(member) if member else None
+    if file is None:
+        raise ValueError(f"{name!r}: not found")
+    return file.read(LARGEST_DOCUMENT)
+
+
+def _bad_archive(path: Path, details: str) -> BadFile:
+    return BadFile(
+        Text("{path} is damaged, or is not an archive from `labctl image save`.", path=path),
+        details=details,
+        fix=Text("copy the file again, or create a new one with labctl image save FILE"),
+    )

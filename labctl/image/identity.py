@@ -1,0 +1,77 @@
+"""Whether an image from elsewhere is the one that this labctl would build on this host."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from labctl.errors import BadFile, UsageError
+from labctl.image.build import BuiltImage, find_image, image_from_inspect
+from labctl.image.family import families, load_family, sources
+from labctl.image.inputs import inputs_hash
+from labctl.image.layer import architecture
+from labctl.image.store import ImageStore
+from labctl.text import Text
+
+FAMILY_LABEL = "labctl.family"
+
+
+def current_inputs(family: str) -> str:
+    """Raises UsageError for an unknown family."""
+    return inputs_hash(sources(), load_family(family))
+
+
+def published_tag(family: str) -> str:
+    """The tag of the matching image in a repository. Raises UsageError for an unknown family."""
+    return f"{family}-{architecture()}-{current_inputs(family)[:16]}"
+
+
+def require_image(family: str, store: ImageStore) -> BuiltImage:
+    """The up-to-date image of a family; for auto, of the first that has one. Raises UsageError."""
+    image = find_image(family, store=store)
+    if image is None and family == "auto":
+        image = next(filter(None, (find_image(name, store=store) for name in families())), None)
+    if image is None:
+        raise UsageError(
+            Text("There is no up-to-date node image for --family {family}.", family=family),
+            fix=f"labctl build --family {family}",
+        )
+    return image
+
+
+def require_usable(described: dict[str, Any], source: str, wanted: str = "auto") -> BuiltImage:
+    """The node image that `podman image inspect` describes like this. Raises BadFile if it is unusable.
+
+    source: the file or reference, for messages.  wanted: the family that it must have.
+    """
+    labels = described.get("Labels") or {}
+    family = labels.get(FAMILY_LABEL, "")
+    image = image_from_inspect(described, family)
+    if image is None or not family:
+        raise BadFile(Text("{source} is not a labctl node image.", source=source), fix="labctl build")
+    if family not in families():
+        raise BadFile(
+            Text("{source} is an image of the unknown family {family!r}.", source=source, family=family),
+            fix=Text("add the directory with that family to LABCTL_FAMILY_PATH"),
+        )
+    if wanted not in ("auto", family):
+        words = {"source": source, "found": family, "wanted": wanted}
+        raise BadFile(
+            Text("{source} is an image of family {found}, not {wanted}.", **words),
+            fix=f"labctl build --family {wanted}",
+        )
+    rebuild = f"labctl build --family {family}"
+    if described.get("Architecture") != architecture():
+        words = {"source": source, "found": described.get("Architecture"), "wanted": architecture()}
+        raise BadFile(Text("{source} is for {found!r}, but this host is {wanted!r}.", **words), fix=rebuild)
+    if image.inputs != current_inputs(family):
+        raise BadFile(
+            Text("{source} was built from other inputs than this labctl has.", source=source),
+            details=Text(
+                "Expected inputs: {wanted!r}. Found: {found!r}, built by labctl {version!r}.",
+                wanted=current_inputs(family)[:16],
+                found=image.inputs[:16],
+                version=labels.get("labctl.version", "?"),
+            ),
+            fix=Text("use the labctl commit that built the image, or run {command}", command=rebuild),
+        )
+    return image

@@ -1,0 +1,93 @@
+"""The images in the store, and which of them can be removed."""
+
+from __future__ import annotations
+
+import datetime as dt
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from labctl.image.base_image import BASES
+from labctl.image.build import node_tag
+from labctl.image.bundle import BUNDLES
+from labctl.image.family import families
+from labctl.image.identity import FAMILY_LABEL, current_inputs
+from labctl.image.store import ImageStore
+
+OURS = "localhost/labctl/"
+Kind = Literal["current", "outdated", "base", "vm", "custom", "cache", "other"]
+_KINDS: Mapping[str, Kind] = {BASES: "base", BUNDLES: "base", f"{OURS}vm": "vm", f"{OURS}own": "custom"}
+
+
+@dataclass(frozen=True)
+class StoredImage:
+    """kind: see docs/portable-images.md.  size: bytes, shared layers included.  layers: ids, bottom first."""
+
+    id: str
+    names: tuple[str, ...]
+    family: str
+    kind: Kind
+    size: int
+    created: str
+    used_by: tuple[str, ...]
+    layers: tuple[str, ...]
+
+    def document(self) -> dict[str, object]:
+        """For --json."""
+        return {key: value for key, value in vars(self).items() if key != "layers"}
+
+    def is_based_on(self, other: StoredImage) -> bool:
+        return self.layers[: len(other.layers)] == other.layers
+
+
+def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[StoredImage]:
+    """All images, each before its parents. users: the ids that each lab or snapshot refers to."""
+    records = store.records("images")
+    if not records:
+        return []
+    answer = store.podman("images", "--all", "--format", "json", timeout=300).stdout
+    listed, chains = {raw["Id"]: raw for raw in json.loads(answer)}, store.layer_chains()
+    return [
+        StoredImage(
+            id=raw["Id"],
+            names=tuple(record.get("names", ())),
+            family=(raw.get("Labels") or {}).get(FAMILY_LABEL, ""),
+            kind=_kind(record.get("names", ()), raw.get("Labels") or {}, record.get("names-history", ())),
+            size=raw["Size"],
+            created=dt.datetime.fromtimestamp(max(raw["Created"], 0), dt.UTC).isoformat(),
+            used_by=tuple(sorted(user for user, ids in users.items() if raw["Id"] in ids)),
+            layers=tuple(layer["id"] for layer in chains.get(record.get("layer", ""), ())),
+        )
+        for record in reversed(records)
+        if (raw := listed.get(record["id"]))
+    ]
+
+
+def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequence[str]) -> Kind:
+    family = labels.get(FAMILY_LABEL, "")
+    if node_tag(family) in names and family in families():
+        return "current" if labels.get("labctl.inputs") == current_inputs(family) else "outdated"
+    if tags := [name for name in names if "@" not in name or not family]:
+        return _KINDS.get(tags[0].partition(":")[0], "other")
+    return "outdated" if node_tag(family) in former_names else "cache"
+
+
+def removable(images: Sequence[StoredImage], *, everything: bool) -> list[StoredImage]:
+    """The images that prune removes, in the order of removal.
+
+    everything: also current node images and those that labctl did not make, unless they are in use.
+    """
+    kept = [one for one in images if one.used_by or (not everything and one.kind in ("current", "other"))]
+    nodes = [one for one in kept if one.family]
+    kept += [one for one in images if one.kind == "vm" and any(map(one.is_based_on, nodes))]
+    # An ancestor of a kept image takes no space of its own, and speeds up the next build.
+    unused = [one for one in images if not any(user.is_based_on(one) for user in kept)]
+    return sorted(unused, key=lambda one: (len(one.layers), one.created), reverse=True)
+
+
+def freed_bytes(store: ImageStore, images: Sequence[StoredImage], removed: Sequence[StoredImage]) -> int:
+    """The size of the layers that only the removed images have."""
+    gone = {layer for one in removed for layer in one.layers}
+    gone -= {layer for one in images if one not in removed for layer in one.layers}
+    return sum(layer.get("diff-size", 0) for layer in store.records("layers") if layer["id"] in gone)

@@ -1,0 +1,161 @@
+"""Node images in a container registry: push, pull, and the repository that `up` asks before it builds."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections.abc import Iterator
+
+from labctl.errors import ActionFailed, CommandFailed, LabError, NotPermitted, TimedOut, UsageError
+from labctl.image.base_image import pull_reason
+from labctl.image.build import BuiltImage, find_image
+from labctl.image.family import auto_families
+from labctl.image.identity import published_tag, require_image, require_usable
+from labctl.image.reference import Reference, login_environment, parse
+from labctl.image.store import ImageStore
+from labctl.image.transaction import Transaction, transaction
+from labctl.image.transfer import drain, transfer
+from labctl.text import Say, Text
+
+REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
+IDLE_SECONDS = 60
+# podman exits with 125 for every failure, so the registry's error code has to be read from the message.
+_MISSING = re.compile(r"manifest unknown|name unknown|reading manifest .*not found")
+_REFUSED = re.compile(r"unauthorized|authentication required|: denied|is denied|invalid username|\b40[13] ")
+
+
+class NotPublished(ActionFailed):
+    """The registry answered, and has no such image."""
+
+
+def push(family: str, target: str, store: ImageStore, say: Say) -> tuple[BuiltImage, str]:
+    """Push a family's image; without a tag in target, under the one that `up` asks for.
+
+    Returns the image and its name there. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
+    """
+    reference, idle = parse(target), _idle_seconds()
+    if reference.version.startswith("@"):
+        raise UsageError(
+            Text("An image cannot be pushed to a digest."), fix=f"labctl image push {reference.repository}"
+        )
+    with transaction(store, say) as current:
+        image = require_image(family, store)
+        name = reference.name(published_tag(image.family))
+        current.begin_changes(name)
+        store.podman("tag", image.id, name, timeout=60)
+        with _explained(reference, name):
+            transfer(
+                current,
+                lambda images: drain(images.push(name, stream_logs=True)),
+                Text("pushing {image}", image=name),
+                say,
+                env=login_environment(reference),
+                idle_seconds=idle,
+            )
+    return image, name
+
+
+def pull(family: str, source: str, store: ImageStore, say: Say) -> tuple[BuiltImage, str]:
+    """Pull an image and make it its family's node image; without a tag in source, the matching one.
+
+    Returns the image and its name there. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
+    """
+    reference, idle = parse(source), _idle_seconds()
+    with transaction(store, say) as current:
+        return _pull_first(family, reference, current, say, idle)
+
+
+def pull_matching(family: str, store: ImageStore, say: Say) -> BuiltImage | None:
+    """The image with this labctl's inputs from the configured repository; None if it has to be built.
+
+    A failed pull is reported through say. The caller must not hold the store's lock.
+    Raises UsageError for an invalid setting, OSError for a full disk.
+    """
+    configured = os.environ.get(REPOSITORY)
+    if not configured:
+        return None
+    try:
+        reference = parse(configured)
+    except UsageError as error:
+        error.details = f"{REPOSITORY}={configured}"
+        raise
+    idle = _idle_seconds()
+    with transaction(store, say) as current:
+        if found := find_image(family, store=store):  # by the labctl that had the lock
+            return found
+        try:
+            return _pull_first(family, reference, current, say, idle)[0]
+        except LabError as error:
+            say(Text("{failure} The image is built instead.", failure=error.message))
+            return None
+
+
+def _pull_first(
+    family: str, reference: Reference, current: Transaction, say: Say, idle: int
+) -> tuple[BuiltImage, str]:
+    """With auto, the first family in auto's order that the repository has."""
+    store = current.store
+    candidates = auto_families() if family == "auto" else [family]
+    *preferred, last = dict.fromkeys(reference.name(published_tag(one)) for one in candidates)
+    current.begin_changes(*preferred, last)
+
+    def fetch(name: str) -> tuple[BuiltImage, str]:
+        with _explained(reference, name):
+            transfer(
+                current,
+                lambda images: drain(images.pull(name, stream_logs=True)),
+                Text("pulling {image}", image=name),
+                say,
+                env=login_environment(reference),
+                idle_seconds=idle,
+            )
+        image = require_usable(store.inspect(name) or {}, name, family)
+        store.podman("tag", image.id, image.tag, timeout=60)
+        return image, name
+
+    for name in preferred:
+        with contextlib.suppress(NotPublished):
+            return fetch(name)
+    return fetch(last)
+
+
+def _idle_seconds() -> int:
+    value = os.environ.get(TIMEOUT) or str(IDLE_SECONDS)
+    if not re.fullmatch(r"[1-9][0-9]{0,5}", value):
+        raise UsageError(
+            Text("{variable} must be a positive number of seconds: {value!r}", variable=TIMEOUT, value=value),
+            fix=f"export {TIMEOUT}={IDLE_SECONDS}",
+        )
+    return int(value)
+
+
+@contextlib.contextmanager
+def _explained(reference: Reference, name: str) -> Iterator[None]:
+    """Turns podman's failures into errors with a fix."""
+    host = reference.host
+    try:
+        yield
+    except TimedOut as error:
+        raise TimedOut(
+            Text("The registry {host} does not respond.", host=host),
+            details=error.message,
+            fix=Text("try again, or allow more seconds in {variable}", variable=TIMEOUT),
+        ) from None
+    except CommandFailed as error:
+        last = error.details.lower().rpartition("error: ")[2]
+        if _REFUSED.search(last):
+            raise NotPermitted(
+                Text("Access to {image} was refused: it needs a login, or does not exist.", image=name),
+                details=error.details,
+                fix=f"podman login {host}",
+            ) from None
+        if _MISSING.search(last):
+            raise NotPublished(
+                Text("The registry has no image {image}.", image=name), fix="labctl build"
+            ) from None
+        raise ActionFailed(
+            Text("The transfer of {image} failed: {reason}.", image=name, reason=pull_reason(error.details)),
+            details=error.details,
+            fix=Text("check the address, the proxy settings and /etc/containers/registries.conf"),
+        ) from None

@@ -1,0 +1,92 @@
+"""Shows an image build as a few stages, and writes the output of its tools to a log file."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime as dt
+import re
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+from labctl.errors import LabError
+from labctl.image.store import ImageStore
+from labctl.text import Joined, Measured, Say, Text, without_colours
+
+KEPT_LOGS = 10
+DOWNLOADING, UNPACKING = Text("downloading packages"), Text("unpacking packages")
+CONFIGURING, INSTALLING = Text("configuring packages"), Text("installing packages")
+# podman and dnf number their lines.
+_NUMBERED = {
+    Text("running build steps"): re.compile(r"(?:\[\d+/\d+\] )?STEP (\d+)/(\d+):"),
+    DOWNLOADING: re.compile(r"\((\d+)/(\d+)\): "),
+    INSTALLING: re.compile(r"\s+(?:Installing|Upgrading)\s*: .* (\d+)/(\d+)\s*$"),
+}
+# apt announces a total, and then prints one line per package and phase.
+_APT_TOTAL = re.compile(r"(\d+) upgraded, (\d+) newly installed")
+_APT_PHASES = {"Get:": DOWNLOADING, "Unpacking ": UNPACKING, "Setting up ": CONFIGURING}
+_LEFT_OUT = re.compile(r"labctl: optional package (\S+): not available")
+
+
+@contextlib.contextmanager
+def staged(store: ImageStore, say: Say) -> Iterator[Say]:
+    """Yields the on_line for builds. A LabError that leaves the block names the log, if there is one.
+
+    labctl's own messages (Text) go to say. Any other line is a tool's output, and only moves a progress bar.
+    """
+    stages = _Stages(store.root / "logs", say)
+    try:
+        yield stages.line
+    except LabError as error:
+        if stages.log:
+            error.details = Joined("\n", filter(None, (error.details, _full_log(stages.log))))
+        raise
+
+
+def _full_log(path: Path) -> Text:
+    return Text("Full log: {path}", path=path)
+
+
+class _Stages:
+    def __init__(self, directory: Path, say: Say) -> None:
+        self.log: Path | None = None  # created for the first line of a tool
+        self._directory = directory
+        self._say = say
+        self._total = 0
+        self._done: Counter[str] = Counter()
+
+    def line(self, text: str) -> None:
+        own = isinstance(text, Text)
+        with contextlib.suppress(OSError):  # the build itself reports a full disk
+            if not own and self.log is None:
+                self.log = self._new_log()
+                self._say(_full_log(self.log))
+            if self.log and not isinstance(text, Measured):
+                with self.log.open("a", encoding="utf-8", errors="replace") as file:
+                    file.write(f"{text}\n")
+        if shown := text if own else self._progress(without_colours(text)):
+            self._say(shown)
+
+    def _new_log(self) -> Path:
+        self._directory.mkdir(parents=True, exist_ok=True)
+        path = self._directory / f"build-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S-%f}.log"
+        for old in sorted(self._directory.glob("build-*.log"))[: 1 - KEPT_LOGS]:
+            old.unlink(missing_ok=True)
+        path.touch()
+        return path
+
+    def _progress(self, line: str) -> Text | None:
+        if found := _LEFT_OUT.match(line):
+            return Text("The optional package {package} is not available.", package=found[1])
+        if found := _APT_TOTAL.match(line):
+            self._total, self._done = int(found[1]) + int(found[2]), Counter()
+        for step, pattern in _NUMBERED.items():
+            if found := pattern.match(line):
+                return Measured(step, int(found[1]), int(found[2]), in_bytes=False)
+        for prefix, step in _APT_PHASES.items():
+            if line.startswith(prefix) and self._done[step] < self._total:
+                self._done[step] += 1
+                # apt configures pre-dependencies while it is still unpacking.
+                if step != CONFIGURING or self._done[UNPACKING] == self._total:
+                    return Measured(step, self._done[step], self._total, in_bytes=False)
+        return None

@@ -1,0 +1,116 @@
+"""Makes a transfer to or from the image store leave nothing behind, however it ends (docs/adr/0027).
+
+A journal records the images of the store and the names that the transfer borrows. The same cleanup reads it
+after success, after an error, in a separate process after kill -9, and at the next transfer after a crash.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shutil
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl import files, run
+from labctl.errors import LabError
+from labctl.image.layer import write_manifest
+from labctl.image.store import ImageStore
+from labctl.text import Say
+
+FORMAT = 1
+PODMAN_SECONDS = 300.0
+
+
+@dataclass(frozen=True)
+class Transaction:
+    store: ImageStore
+
+    @property
+    def scratch(self) -> Path:
+        """The directory for temporary files, podman's included."""
+        return self.store.run_root / "transfer"
+
+    @property
+    def journal(self) -> Path:
+        return self.store.run_root / "transfer.json"
+
+    def begin_changes(self, *borrowed: str) -> None:
+        """Call this before podman changes the store.
+
+        borrowed: names that are restored at the end. A new image that has no other name by then is removed.
+        """
+        journal = {"format": FORMAT, "borrowed": borrowed, "images": _names_by_id(self.store)}
+        files.write(self.journal, json.dumps(journal))
+
+    def clean_up(self) -> None:
+        """The caller must hold the store's lock. Raises LabError or OSError, and then keeps the journal."""
+        shutil.rmtree(self.scratch, ignore_errors=True)  # first, because podman needs some free space
+        if not self.journal.exists():
+            return
+        journal = json.loads(self.journal.read_text())
+        # podman deletes half-written layers when it opens the store.
+        self.store.podman("images", "--quiet", timeout=PODMAN_SECONDS)
+        if journal["format"] == FORMAT:
+            for name in journal["borrowed"]:
+                self._restore(name, journal["images"])
+        self._remove_orphan_layers()
+        self.journal.unlink()
+
+    def _restore(self, name: str, before: dict[str, list[str]]) -> None:
+        after = _names_by_id(self.store)
+        old, new = (next((one for one in known if name in known[one]), "") for known in (before, after))
+        if new in ("", old):
+            return
+        if new not in before and after[new] == [name]:
+            self.store.podman("rmi", "--no-prune", new, timeout=PODMAN_SECONDS)
+        elif "@" not in name:  # podman cannot remove a name with a digest
+            self.store.podman("untag", new, name, timeout=PODMAN_SECONDS)
+        if old in after:
+            self.store.podman("tag", old, name, timeout=PODMAN_SECONDS)
+
+    def _remove_orphan_layers(self) -> None:
+        """Remove the complete layers of an incomplete pull.
+
+        podman 4 removes layers only with an image, so each chain becomes an image for a moment.
+        """
+        store = self.store
+        used = {record.get("layer") for record in (*store.records("images"), *store.records("containers"))}
+        used |= {layer.get("parent") for layer in store.records("layers")}
+        for top, chain in store.layer_chains().items():
+            if top in used or not all("diff-digest" in layer for layer in chain):
+                continue
+            self.scratch.mkdir()
+            sizes = [(layer["diff-digest"].partition(":")[2], layer["diff-size"]) for layer in chain]
+            write_manifest(self.scratch, sizes)
+            pulled = store.podman("pull", "--quiet", f"dir:{self.scratch}", timeout=PODMAN_SECONDS)
+            store.podman("rmi", "--no-prune", pulled.stdout.split()[-1], timeout=PODMAN_SECONDS)
+            shutil.rmtree(self.scratch)
+
+
+@contextlib.contextmanager
+def transaction(store: ImageStore, say: Say) -> Iterator[Transaction]:
+    """Lock the store for a transfer, and clean up after it. Raises NotPermitted, TimedOut."""
+    current = Transaction(store)
+    with run.leashed([sys.executable, "-m", __name__, str(store.root)]), store.locked(say):
+        current.clean_up()
+        current.scratch.mkdir(exist_ok=True)
+        try:
+            yield current
+        except BaseException:
+            with contextlib.suppress(LabError, OSError):  # the first error is the one to report
+                current.clean_up()
+            raise
+        current.clean_up()
+
+
+def _names_by_id(store: ImageStore) -> dict[str, list[str]]:
+    return {image["id"]: image.get("names", []) for image in store.records("images")}
+
+
+if __name__ == "__main__":
+    abandoned = Transaction(ImageStore(Path(sys.argv[1])))
+    with abandoned.store.locked(print, timeout=0):  # a transfer that has the lock has cleaned up itself
+        abandoned.clean_up()

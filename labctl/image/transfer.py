@@ -1,0 +1,156 @@
+"""Runs podman's image copies through python-on-whales, with progress and timeouts (docs/adr/0005)."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import math
+import os
+import re
+import select
+import termios
+import time
+from collections.abc import Callable, Iterable, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import TYPE_CHECKING, cast
+
+from labctl import run
+from labctl.errors import CommandFailed, TimedOut
+from labctl.image.transaction import Transaction
+from labctl.text import Measured, Say, Text, without_colours
+
+if TYPE_CHECKING:
+    import psutil
+    from python_on_whales.components.image.cli_wrapper import ImageCLI
+
+DEADLINE_SECONDS = 4 * 3600
+DEADLINE_REACHED = 124  # timeout(1)
+POLL_SECONDS = 0.1
+IDLE_BYTES = 16 * 1024  # Go's runtime reads a few bytes to wake its threads, even while it waits
+_BAR = re.compile(r"Copying blob (\w+) (?:.*?([\d.]+) ?(\w+) / ([\d.]+) ?(\w+)|done|skipped)")
+_UNITS = {"KiB": 1024, "MiB": 1024**2, "GiB": 1024**3}
+_ROUTINE = ("Copying ", "Getting image source", "Writing manifest", "Storing signatures", "Trying to pull")
+
+
+class Output:
+    """Parses what podman writes to a terminal, the only place where it reports bytes."""
+
+    def __init__(self) -> None:
+        self.messages: list[str] = []
+        self._blobs: dict[str, tuple[float, float]] = {}
+        self._rest = b""
+
+    def feed(self, data: bytes) -> None:
+        *lines, self._rest = (self._rest + data).split(b"\n")
+        for line in (without_colours(raw.decode(errors="replace")).strip() for raw in lines):
+            if bar := _BAR.match(line):
+                done = total = self._blobs.get(bar[1], (0, 0))[1]
+                if bar[2]:
+                    done, total = (float(bar[at]) * _UNITS.get(bar[at + 1], 1) for at in (2, 4))
+                self._blobs[bar[1]] = (done, total)
+            elif line and not line.startswith(_ROUTINE):
+                self.messages = [*self.messages[-19:], line]
+
+    def progress(self, step: str) -> Measured:
+        done, total = (int(sum(blob[at] for blob in self._blobs.values())) for at in (0, 1))
+        # After the last byte podman unpacks the layers, for which it reports no progress.
+        return Measured(step, done, total if done < total else 0)
+
+
+def transfer(
+    current: Transaction,
+    call: Callable[[ImageCLI], object],
+    step: str,
+    say: Say,
+    *,
+    env: Mapping[str, str] | None = None,
+    idle_seconds: float = math.inf,
+) -> None:
+    """Run call with python-on-whales' image commands for the store, and report its progress as step.
+
+    Raises TimedOut if podman reads no data for idle_seconds, OSError for a full disk, and CommandFailed
+    with podman's messages as details.
+    """
+    from python_on_whales import DockerClient, DockerException
+
+    store, output = current.store, Output()
+    marker = f"TMPDIR={current.scratch}"
+    variables = {**run.CLEAN_LOCALE, **store.environment, **(env or {})}
+    with contextlib.ExitStack() as stack:
+        ours, theirs = os.openpty()
+        for end in (ours, theirs):
+            stack.callback(os.close, end)
+        termios.tcsetwinsize(theirs, (200, 200))
+        prefix = store.isolated(
+            "env", *(f"{name}={value}" for name, value in variables.items()), marker,
+            "sh", "-c", 'exec "$@" </dev/null 2>"$0"', os.ttyname(theirs),
+            "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_words(),
+        )  # fmt: skip
+        client = DockerClient(client_call=prefix, client_type="podman")
+        copying = stack.enter_context(ThreadPoolExecutor(1)).submit(call, client.image)
+        stack.callback(_stop, copying, marker)
+        read, active = 0, time.monotonic()
+        while (readable := select.select([ours], [], [], POLL_SECONDS)[0]) or not copying.done():
+            if readable:
+                output.feed(os.read(ours, 1 << 16))
+            say(output.progress(step))
+            if time.monotonic() - active < 1:
+                continue
+            if abs((now_read := _bytes_read(marker)) - read) > IDLE_BYTES:
+                read, active = now_read, time.monotonic()
+            elif time.monotonic() - active > idle_seconds:
+                raise TimedOut(Text("No data was transferred for {seconds:g} s.", seconds=idle_seconds))
+        if select.select([ours], [], [], 0)[0]:  # written between the last poll and the exit
+            output.feed(os.read(ours, 1 << 16))
+    try:
+        copying.result()
+    except DockerException as error:
+        raise _failure(current, error.return_code, "\n".join(output.messages) or error.stderr or "") from None
+
+
+def drain(lines: object) -> None:
+    """Run a call with stream_logs=True to its end: the only form that neither prints nor passes --quiet."""
+    list(cast("Iterable[object]", lines))
+
+
+def _failure(current: Transaction, code: int, messages: str) -> Exception:
+    if code == DEADLINE_REACHED:
+        words = {"tool": "podman", "seconds": DEADLINE_SECONDS}
+        return TimedOut(Text("{tool} did not end within {seconds:.0f} s.", **words))
+    for number in (errno.ENOSPC, errno.EDQUOT):
+        if os.strerror(number).lower() in messages.lower():
+            return OSError(number, os.strerror(number), str(current.store.root))
+    return CommandFailed(Text("{tool} failed.", tool="podman"), details=messages)
+
+
+def _processes(marker: str) -> list[psutil.Process]:
+    """Our child with this argument, and its descendants: python-on-whales does not expose its processes."""
+    import psutil
+
+    for child in psutil.Process().children():
+        with contextlib.suppress(psutil.Error):
+            if marker in child.cmdline():
+                return [child, *child.children(recursive=True)]
+    return []
+
+
+def _bytes_read(marker: str) -> int:
+    """From sockets, pipes and files (rchar of proc_pid_io(5)), so that unpacking counts as activity."""
+    import psutil
+
+    total = 0
+    for process in _processes(marker):
+        with contextlib.suppress(psutil.Error):
+            total += process.io_counters().read_chars
+    return total
+
+
+def _stop(copying: Future[object], marker: str) -> None:
+    """Kill podman until the call has returned; it may be between two commands."""
+    import psutil
+
+    while not copying.done():
+        for process in _processes(marker):
+            with contextlib.suppress(psutil.Error):
+                process.kill()
+        time.sleep(POLL_SECONDS)

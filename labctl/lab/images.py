@@ -1,0 +1,73 @@
+"""Which labs and snapshots use which images, and the removal of the others.
+
+Each lab has a podman of its own, so the store's podman cannot see that an image has containers.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import shutil
+from pathlib import Path
+
+from labctl.errors import Busy
+from labctl.image.inventory import StoredImage, freed_bytes, removable, stored_images
+from labctl.image.store import ImageStore
+from labctl.image.transaction import transaction
+from labctl.image.transfer import transfer
+from labctl.lab import lock
+from labctl.places import labs_root
+from labctl.text import Say, Text
+
+# Searched as text, so that a damaged record, or one of another version, still protects its images.
+_RECORDS = ("lab.json", "meta.json", "storage/overlay-containers/*containers.json")
+_ID = re.compile(r"\b[0-9a-f]{64}\b")
+
+
+def image_users() -> dict[str, set[str]]:
+    """The ids in the records of each lab (LAB) and snapshot (LAB/SNAPSHOT)."""
+    users = {}
+    for lab in filter(Path.is_dir, labs_root().glob("*")):
+        users[lab.name] = _ids(lab)
+        for snapshot in lab.glob("snapshots/*"):
+            users[f"{lab.name}/{snapshot.name}"] = _ids(snapshot) | _ids(snapshot / "tree")
+    return users
+
+
+def _ids(directory: Path) -> set[str]:
+    found: set[str] = set()
+    for path in (path for pattern in _RECORDS for path in directory.glob(pattern)):
+        with contextlib.suppress(FileNotFoundError):
+            found.update(_ID.findall(path.read_text(errors="replace")))
+    return found
+
+
+def prune(store: ImageStore, say: Say, *, everything: bool, dry_run: bool) -> tuple[list[StoredImage], int]:
+    """Remove unused images; returns them and the bytes freed. Raises Busy while a lab is being changed."""
+    with transaction(store, say) as current:
+        _require_idle_labs()
+        users = image_users()
+        images = stored_images(store, users)
+        removed = removable(images, everything=everything)
+        freed = freed_bytes(store, images, removed)
+        if dry_run:
+            return removed, freed
+        store.clear_leftovers()
+        shutil.rmtree(store.archives())
+        _require_idle_labs()
+        ids, step = [one.id for one in removed], Text("removing images")
+        say(step)
+        transfer(current, lambda cli: cli.remove(ids, force=True, prune=False), step, lambda _: None)
+        current.begin_changes()  # the cleanup then removes the layers that no image has
+    return removed, freed
+
+
+def _require_idle_labs() -> None:
+    """A running `up` or restore may have chosen an image that is in no record yet."""
+    for path in labs_root().glob(".*.lock"):
+        try:
+            with lock.held(path.stem.removeprefix("."), "labctl image prune"):
+                pass
+        except Busy as error:
+            error.fix = Text("run labctl image prune again when that command has ended")
+            raise

@@ -8,8 +8,10 @@
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py vm [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
 
-Needs root and the node image (`labctl build`). Its labs are called bench-… and are always taken down.
+Needs root and, except for `image`, the node image (`labctl build`).
+Its labs are called bench-… and are always taken down.
 """
 
 from __future__ import annotations
@@ -23,6 +25,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +34,7 @@ sys.path.insert(0, str(ROOT))
 
 import bench_course  # noqa: E402
 import bench_failover  # noqa: E402
+import bench_image  # noqa: E402
 import bench_plain  # noqa: E402
 import bench_snapshot  # noqa: E402
 import bench_storage  # noqa: E402
@@ -44,10 +48,10 @@ from labctl.image.store import ImageStore  # noqa: E402
 from labctl.places import image_store  # noqa: E402
 from labctl.run import run  # noqa: E402
 
-COMMAND_SECONDS = 900
+COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
 PCSD = ("systemctl", "is-active", "pcsd")
-BENCHES = ("up", "start", "storage", "snapshot", "course", "vm", "failover")
+BENCHES = ("up", "start", "storage", "snapshot", "course", "vm", "failover", "image")
 PLAIN, UP = "bench-plain", "bench-up"
 
 
@@ -63,6 +67,7 @@ def main() -> int:
             "course": _bench_course,
             "vm": _bench_vm,
             "failover": _bench_failover,
+            "image": _bench_image,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -78,14 +83,16 @@ def main() -> int:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, default=5, help="how often each (default: 5)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
     parser.add_argument("--scale-rounds", type=int, default=1, help="how often each size (default: 1)")
     parser.add_argument("--no-plain", action="store_true", help="leave the plain sequence out")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
-    return parser.parse_args()
+    arguments = parser.parse_args()
+    arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
+    return arguments
 
 
 # -- labctl up against the plain sequence ---------------------------------------------------
@@ -220,6 +227,10 @@ def _bench_snapshot(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_course.measure, bench_course.table)
+
+
+def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
+    return _rounds(arguments, partial(bench_image.measure, timed=_timed), bench_image.table)
 
 
 def _bench_vm(arguments: argparse.Namespace) -> dict[str, Any]:

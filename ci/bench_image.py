@@ -1,0 +1,86 @@
+"""A first start from a saved image against one with a build, and the cost of the acceptance test.
+
+Both starts begin with an empty state directory, and both include the acceptance test.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from statistics import median
+from typing import Any
+from unittest import mock
+
+from bench_table import spread
+from bench_table import table as markdown
+
+from labctl.places import state_root
+
+LAB = "bench-image"
+GOALS = {
+    "load and up / up with a build": 0.4,
+    "archive (MB)": 400,
+    "acceptance / warm up": 3,
+    "acceptance in the warm up (s)": 0,
+}
+Timed = Callable[..., tuple[float, Any]]
+
+
+def measure(nodes: int, family: str, timed: Timed) -> dict[str, float]:
+    """One round. timed: runs labctl, and returns its seconds and its JSON. Raises LabError."""
+    up = ("up", "--lab", LAB, "--nodes", str(nodes), "--family", family, "--json")
+    state_root().mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=state_root(), prefix="b") as name:
+        archive = f"{name}/node.tar.zst"
+        with _empty_state(Path(name, "1"), timed):
+            built, with_build = timed(*up)
+            timed("down", "--lab", LAB, "--json")
+            save, saved = timed("image", "save", archive, "--family", family, "--json")
+        with _empty_state(Path(name, "2"), timed):
+            load, _ = timed("image", "load", archive, "--json")
+            first, after_load = timed(*up)
+            timed("down", "--lab", LAB, "--json")
+            warm, again = timed(*up)
+    return {
+        "up with a build (s)": built,
+        "the build in it (s)": _stages(with_build)["image"],
+        "image save (s)": save,
+        "image load (s)": load,
+        "up after the load (s)": first,
+        "acceptance in it (s)": _stages(after_load)["acceptance"],
+        "warm up (s)": warm,
+        "load and up / up with a build": (load + first) / built,
+        "the same without acceptance": (load + first - _stages(after_load)["acceptance"])
+        / (built - _stages(with_build)["acceptance"]),
+        "archive (MB)": saved["file_size"] / 1e6,
+        "acceptance / warm up": _stages(after_load)["acceptance"] / warm,
+        "acceptance in the warm up (s)": _stages(again).get("acceptance", 0.0),
+    }
+
+
+def table(rounds: Sequence[dict[str, float]]) -> str:
+    rows = []
+    for name in rounds[0]:
+        values, goal = [one[name] for one in rounds], GOALS.get(name)
+        verdict = ["", ""] if goal is None else [f"≤ {goal}", "yes" if median(values) <= goal else "**no**"]
+        rows.append([name, spread(values), *verdict])
+    return markdown(["", "median (range)", "goal", "met"], rows)
+
+
+def _stages(result: dict[str, Any]) -> dict[str, float]:
+    return {stage["name"]: stage["seconds"] for stage in result["stages"]}
+
+
+@contextlib.contextmanager
+def _empty_state(path: Path, timed: Timed) -> Iterator[None]:
+    os.sync()  # earlier writes must not slow this start down
+    with mock.patch.dict(
+        os.environ, LABCTL_STATE=str(path), LABCTL_ACCEPTANCE="", LABCTL_IMAGE_REPOSITORY=""
+    ):
+        try:
+            yield
+        finally:
+            timed("down", "--all", "--json")

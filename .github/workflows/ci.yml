@@ -27,8 +27,8 @@ jobs:
         with:
           python-version: "3.11"
       - run: ci/shellcheck.sh
-      - run: python -m pip install --editable '.[dev]' zizmor==1.33.1
-      - run: zizmor --offline .github
+      - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
+      - run: zizmor --offline .github action.yml
       - run: ruff check .
       - run: mypy --strict
       - name: the wheel needs no clone
@@ -56,7 +56,7 @@ jobs:
       - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
           python-version: ${{ matrix.python }}
-      - run: python -m pip install --editable '.[dev]'
+      - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
       - run: pytest tests/unit
 
   # From a fresh clone to a lab and back, on GitHub's own machines. Here and below, ci/hosts prints what failed.
@@ -72,10 +72,41 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: ci/hosts here
+      # A fallback to Debian gives users a working lab, but here it is a failure.
+      - run: ci/hosts --expect-family centos --expect-driver userspace here
 
-  # The same in other distributions, with the command that docs/hosts.md gives to those whose host is too old:
-  # Debian 13 runs on Ubuntu 22.04 here.
+  # The families that the job "test" leaves out.
+  families:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    continue-on-error: true # unproven: see docs/hosts.md
+    strategy:
+      fail-fast: false
+      matrix:
+        family: [alma9, rocky9, centos10]
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - env:
+          FAMILY: ${{ matrix.family }}
+        run: ci/hosts --expect-family "$FAMILY" --expect-driver userspace here -- --family "$FAMILY"
+
+  action:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./ # zizmor: ignore[self-repository] actionlint does not know the form $/
+        with:
+          family: debian
+          nodes: 2
+      - run: labctl validate
+
+  # The job "hosts" in other distributions, with the command that docs/hosts.md gives to those whose host is too old:
+  # Debian 13 runs on Ubuntu 22.04 here. All of them use Ubuntu's kernel, so none tests SELinux.
   containers:
     runs-on: ${{ matrix.runner || 'ubuntu-24.04' }}
     timeout-minutes: 45
@@ -101,7 +132,7 @@ jobs:
           PREPARE: ${{ matrix.install && format('{0} findutils', matrix.install) || 'true' }}
         run: |
           docker run --rm --privileged --volume /var/lib/labctl --volume "$PWD:/labctl" --workdir /labctl "$IMAGE" \
-            sh -c "$PREPARE && ci/hosts here -- --family debian"
+            sh -c "$PREPARE && ci/hosts --expect-family debian --expect-driver userspace here -- --family debian"
 
   # A push gets the quick tests, the weekly run all of them.
   test:
@@ -110,11 +141,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, centos]
+        family: [debian, debian13, centos]
     env:
       LABCTL_FAMILY: ${{ matrix.family }} # which family the tests take
-      # The runner's kernel may have iSCSI of its own: the job "lio" takes that, these tests the other driver.
-      LABCTL_STORAGE: ${{ matrix.family == 'debian' && 'userspace' || 'auto' }}
       WHICH: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || '' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -135,6 +164,10 @@ jobs:
   lio:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        family: [debian, centos]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -153,19 +186,21 @@ jobs:
             echo "::warning::LIO was not tested: $(uname -r) has no modules for it here"
           fi
       - if: steps.kernel.outputs.lio
-        run: ci/hosts here -- --family debian --nodes 2 --storage lio
+        env:
+          FAMILY: ${{ matrix.family }}
+        run: ci/hosts --expect-family "$FAMILY" --expect-driver lio here -- --family "$FAMILY" --nodes 2 --storage lio
 
-  vm: # the runner has KVM; both families' machines, four of them
+  vm: # the runner has KVM; four machines of each family
     runs-on: ubuntu-24.04
     timeout-minutes: 75
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, centos]
+        family: [debian, debian13, centos]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - env:
           FAMILY: ${{ matrix.family }}
-        run: ci/hosts here -- --mode vm --family "$FAMILY"
+        run: ci/hosts --expect-family "$FAMILY" here -- --mode vm --family "$FAMILY"

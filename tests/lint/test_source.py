@@ -13,7 +13,7 @@ ROOT = Path(__file__).parents[2]
 PROGRAMS = {
     "ruff": ("check", "."),
     "mypy": ("--strict",),
-    "zizmor": ("--offline", "--quiet", ".github/workflows"),
+    "zizmor": ("--offline", "--quiet", ".github/workflows", "action.yml"),
 }
 
 

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""The steps of action.yml: `ci/action.py prepare`, then `ci/action.py up`. INPUTS has the inputs as JSON.
+
+It runs before labctl is installed, on the runner's Python, so it uses the standard library only.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+LAUNCHER = Path(__file__).resolve().parents[1] / "lab"
+COMMAND_SECONDS = 3 * 3600
+USAGE = 2
+
+
+def prepare(options: list[str], archive: Path) -> None:
+    """Install labctl, put it on PATH, and compute the cache key."""
+    tags = lab("image", "ls")["tags"]
+    link = archive.parent / "bin" / "labctl"
+    link.parent.mkdir(parents=True, exist_ok=True)
+    for earlier in (link, archive):  # of another use of the action in this job
+        earlier.unlink(missing_ok=True)
+    link.symlink_to(LAUNCHER)
+    append("GITHUB_PATH", str(link.parent))
+    # Any option may select the family, so jobs with different options do not share an entry.
+    digest = hashlib.sha256(json.dumps([tags, options], sort_keys=True).encode()).hexdigest()
+    append("GITHUB_OUTPUT", f"key=labctl-{digest[:32]}", f"archive={archive}")
+
+
+def up(options: list[str], archive: Path, *, cache: bool) -> None:
+    """Load the cached image, start the lab, and save its image if that is another one."""
+    loaded = optional("image", "load", str(archive)) if archive.exists() else {}
+    name = lab("up", *options)["lab"]
+    family = next(one["family"] for one in lab("ls")["labs"] if one["lab"] == name)
+    hit = loaded.get("family") == family
+    saved = optional("image", "save", str(archive), "--family", family) if cache and not hit else {}
+    append(
+        "GITHUB_OUTPUT", f"family={family}", f"cache-hit={json.dumps(hit)}", f"saved={saved.get('id', '')}"
+    )
+
+
+def lab(*arguments: str) -> Any:
+    """The JSON result of a command; its progress and errors go to the job's log."""
+    return json.loads(subprocess.check_output([LAUNCHER, *arguments, "--json"], timeout=COMMAND_SECONDS))
+
+
+def optional(*arguments: str) -> Any:
+    """The same, or {} after a warning: a problem with the cache must not fail the job."""
+    try:
+        return lab(*arguments)
+    except subprocess.CalledProcessError:
+        print(f"::warning::labctl {' '.join(arguments[:2])} failed; continuing without the cache", flush=True)
+        return {}
+
+
+def append(variable: str, *lines: str) -> None:
+    with Path(os.environ[variable]).open("a", encoding="utf-8") as file:
+        file.writelines(f"{line}\n" for line in lines)
+
+
+def main(step: str) -> int:
+    inputs = json.loads(os.environ["INPUTS"])
+    options = [f"--{name}={inputs[name]}" for name in ("family", "nodes", "file") if inputs.get(name)]
+    try:
+        options += shlex.split(inputs.get("args") or "")
+    except ValueError as error:
+        print(f"::error::Input args: {error}")
+        return USAGE
+    cache = inputs["cache"].lower()
+    if cache not in ("true", "false"):
+        print("::error::Input cache must be true or false")
+        return USAGE
+    archive = Path(os.environ["RUNNER_TEMP"], "labctl", "node.tar.zst")
+    try:
+        if step == "prepare":
+            prepare(options, archive)
+        else:
+            up(options, archive, cache=cache == "true")
+    except subprocess.CalledProcessError as error:
+        print(error.stdout.decode(errors="replace"), end="")
+        return error.returncode
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]))

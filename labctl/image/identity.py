@@ -47,7 +47,7 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
     family = labels.get(FAMILY_LABEL, "")
     image = image_from_inspect(described, family)
     if image is None or not family:
-        raise BadFile(Text("{source} is not a labctl node image.", source=source), fix="labctl build")
+        raise BadFile(Text("{source} is not a node image of labctl.", source=source), fix="labctl build")
     if family not in families():
         raise BadFile(
             Text("{source} is an image of the unknown family {family!r}.", source=source, family=family),
@@ -65,13 +65,13 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
         raise BadFile(Text("{source} is for {found!r}, but this host is {wanted!r}.", **words), fix=rebuild)
     if image.inputs != current_inputs(family):
         raise BadFile(
-            Text("{source} was built from other inputs than this labctl has.", source=source),
+            Text("{source} was built from other inputs than those of this labctl.", source=source),
             details=Text(
                 "Expected inputs: {wanted!r}. Found: {found!r}, built by labctl {version!r}.",
                 wanted=current_inputs(family)[:16],
                 found=image.inputs[:16],
                 version=labels.get("labctl.version", "?"),
             ),
-            fix=Text("use the labctl commit that built the image, or run {command}", command=rebuild),
+            fix=Text("check out the commit that built the image, or run {command}", command=rebuild),
         )
     return image

@@ -160,7 +160,7 @@ class ImageStore:
             self.root / "build.lock",
             Text("the other build in {path}", path=self.root),
             timeout=timeout,
-            on_wait=lambda: on_line(Text("Another labctl is using {path}; waiting for it.", path=self.root)),
+            on_wait=lambda: on_line(Text("Another build or transfer is using {path}; waiting for it.", path=self.root)),
         )
 
     def archives(self) -> Path:

@@ -83,7 +83,8 @@ def transfer(
         termios.tcsetwinsize(theirs, (200, 200))
         prefix = store.isolated(
             "env", *(f"{name}={value}" for name, value in variables.items()), marker,
-            "sh", "-c", 'exec "$@" </dev/null 2>"$0"', os.ttyname(theirs),
+            # The shell stays as PID 1: recent versions of timeout(1) fail in that role.
+            "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(theirs),
             "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_words(),
         )  # fmt: skip
         client = DockerClient(client_call=prefix, client_type="podman")
@@ -120,7 +121,7 @@ def _failure(current: Transaction, code: int, messages: str) -> Exception:
     for number in (errno.ENOSPC, errno.EDQUOT):
         if os.strerror(number).lower() in messages.lower():
             return OSError(number, os.strerror(number), str(current.store.root))
-    return CommandFailed(Text("{tool} failed.", tool="podman"), details=messages)
+    return CommandFailed(Text("{tool} failed.", tool="podman"), details=messages or f"exit code {code}")
 
 
 def _processes(marker: str) -> list[psutil.Process]:

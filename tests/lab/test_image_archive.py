@@ -71,10 +71,11 @@ def test_the_archive_belongs_to_the_user_who_called_sudo(host, tmp_path):
 
 
 def test_a_terminal_shows_a_bar(host, tmp_path):
-    write_archive(tmp_path / "a", {"data": os.urandom(8 * MIB)})
+    image = write_archive(tmp_path / "a", {"data": os.urandom(8 * MIB)})
     terminal = "import pty, sys; pty.spawn(sys.argv[1:])"
     argv = [LABCTL[0], "-c", terminal, *LABCTL, "image", "load", tmp_path / "a"]
     assert "━" in run(argv, timeout=PATIENCE, env=host.env | {"TERM": "xterm", "NO_COLOR": ""}).stdout
+    assert host.current() == image
 
 
 DAMAGE = {

@@ -151,7 +151,7 @@ def test_the_lock_of_a_store_holds_off_a_second_build(tmp_path: Path) -> None:
         assert not inside.is_set()
     thread.join(30)
     assert inside.is_set()
-    assert said == [f"Another labctl is building in {store.root}; waiting for it."]
+    assert said == [f"Another build or transfer is using {store.root}; waiting for it."]
 
 
 @pytest.mark.parametrize(

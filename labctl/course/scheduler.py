@@ -4,13 +4,21 @@ from __future__ import annotations
 
 import copy
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.engine.base import Node
+from labctl.errors import ActionFailed
+from labctl.text import Text
 
 SIMULATE = ("crm_simulate", "--xml-pipe", "--simulate", "--show-scores", "--output-as=xml")
+# Pacemaker 3.0.0 omits everything after an injected event from its XML output. So a first run only applies
+# the events to the CIB, and the simulation starts from the result.
+INJECT = """
+cib=$(mktemp) && trap 'rm -f "$cib"' EXIT &&
+crm_simulate --xml-pipe --quiet --save-input "$cib" "$@" >/dev/null && cat "$cib"
+"""
 SECONDS = 20.0
 FAILURES = re.compile("fail-count-|last-failure-")
 GONE = frozenset({"stop", "migrate_to"})
@@ -53,15 +61,19 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) 
     return ""
 
 
-def forecast(node: Node, cib: ET.Element, options: Iterable[str] = ()) -> Forecast:
-    """Ask the scheduler of a node. Raises LabError."""
+def forecast(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Forecast:
+    """Ask the scheduler of a node. events: options of crm_simulate, e.g. --node-down. Raises LabError."""
     text = ET.tostring(cib, encoding="unicode")
-    return parsed(node.run([*SIMULATE, *options], timeout=SECONDS, stdin=text).stdout)
+    if events:
+        text = node.run(["sh", "-c", INJECT, "inject", *events], timeout=SECONDS, stdin=text).stdout
+    return parsed(node.run(SIMULATE, timeout=SECONDS, stdin=text).stdout)
 
 
 def parsed(xml: str) -> Forecast:
-    """What `crm_simulate --simulate --show-scores --output-as=xml` prints."""
+    """What `crm_simulate --simulate --show-scores --output-as=xml` prints. Raises ActionFailed."""
     root = ET.fromstring(xml)  # noqa: S314 - our own nodes' Pacemaker
+    if root.find("revised_cluster_status") is None:  # must not be read as "nothing would run"
+        raise ActionFailed(Text("crm_simulate did not report the resulting cluster status."))
     where: dict[str, set[str]] = {}
     for element in root.iterfind("revised_cluster_status/resources/*"):
         _places(element, where)

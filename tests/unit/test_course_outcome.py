@@ -291,3 +291,10 @@ def test_a_resource_dies_where_it_runs_and_not_where_it_was() -> None:
 
     cib = ET.fromstring(f"<cib><status>{ran('node1', 'stop')}{ran('node2', 'start')}</status></cib>")
     assert failure(cib, "vip") == ["--op-inject", "vip_monitor_10000@node2=7"]
+
+
+def test_an_incomplete_simulation_does_not_prove_that_nothing_runs(engine: FakeEngine) -> None:
+    engine.script(
+        ["crm_simulate"], Result((), 0, "<pacemaker-result><modifications/></pacemaker-result>", "")
+    )
+    assert asked(engine, where={"web": "nowhere"})

@@ -8,10 +8,12 @@ import shlex
 
 import pytest
 
+from labctl.errors import FAILED
+from labctl.guest.command import BUNDLE
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.rig import learner_target
-from tests.rig.driver import FAMILY, PATIENCE, Driver
+from tests.rig.driver import PATIENCE, Driver, refused
 from tests.rig.learner_target import (
     ADDRESS,
     BLOCKS,
@@ -30,8 +32,6 @@ from tests.rig.learner_target import (
 )  # fmt: skip
 
 pair, lab = learner_target.pair, learner_target.lab  # fixtures
-if FAMILY == "centos":
-    pytestmark = pytest.mark.skip(reason="CentOS Stream 9 has no tgtd: there the target is LIO's")
 
 # Logs in, asks for 30 MiB, and never reads a byte of it.
 TAKES_NOTHING = f"""\
@@ -239,3 +239,63 @@ def test_cutting_leaves_others_alone(lab: Driver) -> None:
     writer.await_progress()
     assert len(sessions(lab)) == 1
     assert cut(lab, "not-an-address").rc == 2
+
+
+@pytest.mark.parametrize("command", ["/usr/bin/targetcli", "sudo targetcli", "env PATH=/usr/bin targetcli"])
+def test_every_way_to_call_targetcli_reaches_the_nodes_own_target(lab: Driver, command: str) -> None:
+    sh(lab, "node1", f"{command} {TPG}/acls/ delete {NODE2}")
+    assert BLOCKS not in listing(lab).stdout
+
+
+def test_targetctl_saves_clears_and_restores_the_nodes_own_target(lab: Driver) -> None:
+    sh(lab, "node1", "targetctl save /etc/target/mine.json; targetctl clear")
+    assert BLOCKS not in listing(lab).stdout
+    for restore in ("targetctl restore /etc/target/mine.json", "targetctl restore"):
+        sh(lab, "node1", restore)
+        assert BLOCKS in listing(lab).stdout
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "python3 -sc 'import rtslib_fb'",
+        "python3 -Ic 'import rtslib.root'",
+        "/usr/lib/labctl/distribution/targetcli -v",
+    ],
+)
+def test_the_library_of_the_kernels_target_is_refused(pair: Driver, command: str) -> None:
+    done = sh(pair, "node1", command, check=False)
+    assert not done.ok
+    assert "labctl_rtslib_guard" in done.stderr
+
+
+def test_without_a_driver_targetcli_names_a_lab_that_has_one(make_lab) -> None:
+    bare = make_lab("t-no-driver")
+    bare.up("--nodes", "2", "--until", "nodes", "--storage", "none", "--no-snapshot")
+    for command in ("targetcli ls", "targetctl save"):
+        done = sh(bare, "node1", command, check=False)
+        assert done.rc == 1
+        assert "--storage userspace" in done.stderr
+
+
+def test_target_and_initiator_load_nothing_of_the_distribution(lab: Driver) -> None:
+    sh(lab, "node2", f"iscsiadm -m discovery -t st -p {ADDRESS['node1']}; iscsiadm -m node --login")
+    try:
+        for node, name in (("node1", "tgtd"), ("node2", "qemu-storage-da")):
+            maps = sh(lab, node, f"cat /proc/$(pgrep -ox {name})/maps").stdout
+            code = re.findall(r" r-xp .* (/\S+)", maps)
+            assert code
+            assert [path for path in code if not path.startswith(BUNDLE)] == []
+    finally:
+        sh(lab, "node2", "iscsiadm -m node --logout; iscsiadm -m node -o delete")
+
+
+def test_power_off_is_not_confirmed_while_a_target_cannot_confirm_it(lab: Driver) -> None:
+    """Fencing that did not find this tgtd would report success at once."""
+    sh(lab, "node1", "kill -STOP $(pgrep -ox tgtd)")
+    try:
+        refused(lab("power", "off", "node2", check=False), FAILED)
+    finally:
+        sh(lab, "node1", "kill -CONT $(pgrep -ox tgtd)")
+        lab("power", "off", "node2")
+        lab.up("--until", "nodes")

@@ -1,0 +1,77 @@
+"""Users' conditions that a host without internet can reproduce: EL's traits, and a base from a registry."""
+
+from __future__ import annotations
+
+import json
+import sys
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from labctl.image.base_image import from_packages
+from labctl.image.contents import promised, question
+from labctl.image.family import PATH_VARIABLE, load_family
+from labctl.image.store import ImageStore
+from labctl.run import run
+from tests.rig.driver import ROOT, labctl
+from tests.rig.registry import serving
+
+SECONDS = 3600
+pytestmark = pytest.mark.timeout(2 * SECONDS)
+
+
+@pytest.fixture
+def state():
+    """An empty state directory, with a short name for the sake of its sockets."""
+    with tempfile.TemporaryDirectory(prefix="t-", dir="/var/tmp") as folder:
+        Path(folder).chmod(0o755)
+        yield Path(folder)
+        labctl("down", "--all", env={"LABCTL_STATE": folder})
+
+
+def test_a_family_with_the_traits_of_el_keeps_the_main_promises(state):
+    """In a state directory of its own: this run may hold the lock and the names of the tests' labs."""
+    env = {
+        "LABCTL_STATE": str(state),
+        "LABCTL_FAMILY": "el-like",
+        PATH_VARIABLE: str(ROOT / "tests/families"),
+    }
+    done = run(
+        [sys.executable, "-m", "pytest", "tests/quick"], cwd=ROOT, env=env, timeout=SECONDS, check=False
+    )
+    if not done.ok:
+        pytest.fail(done.stdout + done.stderr, pytrace=False)
+
+
+def test_a_bare_base_from_a_registry_becomes_a_working_lab(state, tmp_path):
+    """podman build installs the node's packages and the bundle's, as on a host with internet."""
+    debian, scratch = load_family("debian"), ImageStore(state / "scratch")
+    scratch.prepare()
+    bare = from_packages(scratch, debian, debian.base_from_packages.suite, print, bare=True)
+    host, _, name = debian.base.partition("/")
+    with serving(tmp_path / "registry") as registry:
+        scratch.podman(
+            "push", "--tls-verify=false", bare.reference, f"{registry.address}/{name}", timeout=600
+        )
+        conf = tmp_path / "registries.conf"
+        conf.write_text(
+            f'[[registry]]\nprefix = "{host}"\nlocation = "{registry.address}"\ninsecure = true\n'
+        )
+        env = {"LABCTL_STATE": str(state), "CONTAINERS_REGISTRIES_CONF": str(conf)}
+        built = json.loads(labctl("build", "--family", "debian", "--json", env=env, timeout=SECONDS).stdout)
+    assert built["base"] == f"pulled {debian.base}"
+    store = ImageStore(state / "images")
+    assert store.names("localhost/labctl/base") == [], "mmdebstrap had no part in it"
+    assert "Package: pacemaker" not in store.read_files(debian.base, "/var/lib/dpkg/status", "/etc/passwd")[0]
+
+    store.podman(
+        "rmi", *store.names("localhost/labctl/iscsi"), timeout=120
+    )  # a lab needs the node image only
+    lab = ("--lab", "t-pulled")
+    labctl(
+        "up", *lab, "--family", "debian", "--storage", "userspace", "--nodes", "2", env=env, timeout=SECONDS
+    )
+    checks = json.loads(labctl("validate", *lab, "--json", env=env).stdout)["checks"]
+    assert {"storage.data", "login.password"} <= {one["id"] for one in checks if one["status"] == "passed"}
+    assert labctl("exec", *lab, "node1", "--", "sh", "-c", question(promised(debian)), env=env).stdout == ""

@@ -26,6 +26,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -50,11 +51,11 @@ def main(words: list[str]) -> int:
     rest = [word for word in rest if word != OWN_DISKS]
     config = rest[-1] if rest else CONFIG
     try:
-        unmask_configfs()
         if own and verb in ("serve", "apply"):
             make_disks(load(config))
         if verb == "serve":
             return serve(config)
+        unmask_configfs()
         if verb == "apply" and rest:
             with held():
                 bring(load(config), portals=False)
@@ -76,7 +77,7 @@ def main(words: list[str]) -> int:
 
 
 def unmask_configfs() -> None:
-    """Mount configfs over a container's mask, for this process only: a targetcli next to it finds none."""
+    """Mount configfs over a container's mask, for this thread only: a targetcli next to it finds none."""
     if f" {CONFIGFS} tmpfs " not in Path("/proc/self/mounts").read_text(encoding="utf-8"):
         return
     libc = ctypes.CDLL(None, use_errno=True)  # a container's mounts are private: nothing propagates back
@@ -115,13 +116,16 @@ def serve(config: str) -> int:
     # The last one is systemd's, which the node image has as its stop signal.
     stops = {signal.SIGTERM, signal.SIGINT, signal.SIGRTMIN + 3}
     signal.pthread_sigmask(signal.SIG_BLOCK, stops)
-    with held():
-        bring(load(config), portals=True)
-    sys.stderr.write("labctl-target: serving\n")
-    sys.stderr.flush()
-    signal.sigwait(stops)
-    with held():
-        rest(load(config))
+    # Not in the main thread: `podman exec` joins the mount namespace of PID 1.
+    with ThreadPoolExecutor(1) as worker:
+        worker.submit(unmask_configfs).result()
+        with held():
+            worker.submit(bring, load(config), portals=True).result()
+        sys.stderr.write("labctl-target: serving\n")
+        sys.stderr.flush()
+        signal.sigwait(stops)
+        with held():
+            worker.submit(rest, load(config)).result()
     return 0
 
 

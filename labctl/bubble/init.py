@@ -20,11 +20,11 @@ import socket
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from labctl import files
-from labctl.bubble import kernel
+from labctl.bubble import apparmor, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import lead_out, make_bridge, name_network, own_network
 from labctl.bubble.outside import NETNS
@@ -53,7 +53,9 @@ def main() -> int:
     try:
         host_mounts = own_mounts()
         connections = os.open(CONNECTIONS, os.O_RDONLY)
-        enter_cgroup(LabPlaces(settings.lab, Path(settings.root)).cgroup)
+        places = LabPlaces(settings.lab, Path(settings.root))
+        enter_cgroup(places.cgroup)
+        settings = replace(settings, podman=[*apparmor.create_namespace(places), *settings.podman])
         load_configfs()
         private_run(settings)
         private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.bubble import loops
+from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import Settings
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host.namespaces import PRIVATE, unshare
@@ -227,6 +227,7 @@ def stop(places: LabPlaces) -> bool:
             os.waitpid(bubble.outer, 0)
     remove_cgroups(places)
     loops.unhide(places)
+    apparmor.remove_namespace(places)
     return bubble is not None
 
 

@@ -17,6 +17,7 @@ sys.path.insert(0, str(ROOT))
 
 from system import USER  # noqa: E402
 
+from labctl.bubble.apparmor import APPARMOR  # noqa: E402
 from labctl.engine.base import Engine  # noqa: E402
 from labctl.errors import LabError  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
@@ -84,6 +85,7 @@ def kernel_state() -> dict[str, object]:
         "backstores": sorted(str(path) for path in target.glob("core/*/*/info")),
         "records": sorted(str(path) for root in RECORD_ROOTS for path in root.rglob("*")),
         "cgroup options": cgroup_options(),
+        "AppArmor namespaces": sorted(path.name for path in APPARMOR.glob("policy/namespaces/*")),
         "cgroups": sorted(str(path) for path in Path("/sys/fs/cgroup").glob("labctl*")),
         "loop devices": sorted(str(path) for path in Path("/sys/block").glob("loop*/loop")),
         "claims": sorted(str(path) for path in Path("/run/labctl-lio").glob("*")),

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import signal
 import sys
 import time
@@ -231,11 +232,20 @@ EXERCISES = " ".join(
     f"exercise:{path.stem}" for path in sorted(ROOT.glob("labctl/course/exercises/day2/iscsi-*"))
 )
 PARTS = {
-    "userspace": f"host up:userspace:el-like {EITHER_DRIVER} logins down",
+    "userspace": f"host up:userspace:el-like {EITHER_DRIVER} logins profiles down",
     "lio": f"host up:lio devices {EITHER_DRIVER} partitions reboot restart_target fence_without_target"
     " second_lab fence_scsi kill",
     "course": f"host nodes:lio {EXERCISES} down",
 }
+
+
+def _keep_logs(step: str) -> str:
+    """Copy the lab's logs, which a later `down` removes."""
+    logs, kept = lab_places(LAB).logs, Path("/var/log/labctl-proof", step)
+    if not logs.is_dir():
+        return "the lab has no logs"
+    shutil.copytree(logs, kept, dirs_exist_ok=True)
+    return f"the lab's logs are in {kept}"
 
 
 def main() -> int:
@@ -250,7 +260,7 @@ def main() -> int:
         try:
             word, text = "ok", STEPS[step](*arguments)
         except (NotShown, LabError) as error:
-            word, text, failed = "NOT OK", str(error), failed + 1
+            word, text, failed = "NOT OK", f"{error}\n{_keep_logs(name)}", failed + 1
         print(f"{number} {word} {name} ({time.monotonic() - began:.0f} s): {text}", flush=True)
     print(f"{failed} of {number} steps failed" if failed else f"all {number} steps are ok", flush=True)
     return 1 if failed else 0

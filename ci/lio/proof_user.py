@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
 
+from labctl.run import run
 from labctl.storage import lio_kernel
 from labctl.storage.lio_session import RECOVERY_SECONDS
 from labctl.wait import wait_until
@@ -22,6 +23,10 @@ FILE_SYSTEM = """\
 <nvpair id="data-directory" name="directory" value="/mnt/data"/>
 <nvpair id="data-fstype" name="fstype" value="xfs"/>
 </instance_attributes></primitive>"""
+# Like AppArmor 5's, it allows the entries of /sys/block only where sysfs itself has them.
+LSBLK_PROFILE = """profile lsblk /usr/bin/lsblk {
+  /usr/** mr, /{etc,proc,sys/devices}/** r, /sys/{,class/,dev/}block/ r,
+}"""
 SETTLE = "crm_resource --wait --timeout 280s"
 
 
@@ -66,6 +71,8 @@ def step_targetcli() -> str:
         said = node("node1", f"targetcli /iscsi create {LEARNER_TARGET} && targetcli ls").stdout
         show(LEARNER_TARGET in said, said)
         for machine in ("node1", "target"):
+            # Whatever guards an image has, the container's own must be in place.
+            node(machine, "mountpoint /sys/kernel/config && [ ! -e /sys/kernel/config/target ]")
             said += node(machine, "; ".join([*commands, "true"])).stdout
         node("node1", "targetcli clearconfig confirm=True")
         show(HOST_TARGET not in said, said)
@@ -136,6 +143,21 @@ def _failed_logins() -> list[str]:
     logins = [one for one in checks if "login" in one["id"] and one["status"] != "skipped"]
     show(logins, "validate did not log in")
     return sorted({one["id"] for one in logins if one["status"] == "failed"})
+
+
+def step_profiles() -> str:
+    """A host profile for lsblk breaks it in a running node, but not in a lab that starts with the profile."""
+    listed = "lsblk --noheadings --output NAME,SIZE | grep '^sdb *2G'"
+    node("node1", listed)
+    run(["apparmor_parser", "--replace"], stdin=LSBLK_PROFILE, timeout=120)
+    try:
+        show(not node("node1", listed, check=False).ok, "the profile has no effect in a node")
+        labctl("down", "--keep", "--lab", LAB)
+        up()
+        node("node1", listed)
+    finally:
+        run(["apparmor_parser", "--remove"], stdin=LSBLK_PROFILE, timeout=120)
+    return "lsblk lost the shared disks under the profile, and lists them after the lab's restart"
 
 
 def step_nodes(driver: str) -> str:

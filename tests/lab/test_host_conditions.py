@@ -10,11 +10,12 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.engine.guest_files import peer_files
+from labctl.wait import wait_until
 from tests.rig.driver import ALL, Driver
 from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this module's lab)
+    fault,
     inject,
     lab,
-    reaches,
     tables,
     test_a_link_fails_one_way_only,
     test_a_node_without_a_network_is_alone_there,
@@ -38,20 +39,23 @@ def main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Drive
     (programs / "nft").write_text(NFT.format(nft=shutil.which("nft")))
     (programs / "nft").chmod(0o755)
     made = Driver("t-netdev")
-    made.up(env={"PATH": f"{programs}:{os.environ['PATH']}"})
+    made.up("--storage", "userspace", env={"PATH": f"{programs}:{os.environ['PATH']}"})
     yield made
     made.down()
 
 
-def test_a_cut_covers_the_ports_of_a_node_that_starts_again(lab: Driver) -> None:  # noqa: F811
-    name = inject(lab, "cut", "node3", "--network", "storage")
+def test_a_fault_covers_a_port_that_appears_later(lab: Driver) -> None:  # noqa: F811
+    def answers() -> bool:
+        return lab.on("node1", "ping", "-c", "3", "-W", "1", "192.168.100.100", check=False).ok
+
+    lab.engine.stop("target", timeout=30)
+    name = inject(lab, "target-gone")
     assert tables(lab) == [f"table netdev labctl-{name}"]
-    before = lab.started("node3")
-    inject(lab, "crash", "node3")
-    lab.await_restart("node3", before)
-    lab.await_online(*ALL)
-    assert not reaches(lab, "node3", "node1", "storage")
-    assert not reaches(lab, "node1", "node3", "storage")
+    lab.engine.start("target")
+    wait_until("the rules on the new port", lambda: not answers(), timeout=60)
+    assert not answers()
+    fault(lab, "heal")
+    wait_until("the target", answers, timeout=60)
 
 
 def test_a_node_that_boots_late_is_not_fenced(main: Driver) -> None:

@@ -45,7 +45,7 @@ import labctl  # noqa: E402
 from labctl.errors import BUG, FAILED, LabError  # noqa: E402
 from labctl.image.build import find_image  # noqa: E402
 from labctl.image.store import ImageStore  # noqa: E402
-from labctl.places import image_store  # noqa: E402
+from labctl.paths import image_store  # noqa: E402
 from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800

@@ -27,7 +27,7 @@ from labctl.engine.base import Engine
 from labctl.errors import ActionFailed
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from labctl.run import run
 from labctl.wait import wait_until
 
@@ -80,7 +80,7 @@ def measure(rounds: int, nodes: int, family: str, scenario: str) -> list[dict[st
     try:
         words = ["--scenario", scenario] if scenario else []
         _labctl("up", "--nodes", str(nodes), "--family", family, "--storage", "none", "--json", *words)
-        engine = engine_of(lab_places(LAB))
+        engine = engine_of(lab_paths(LAB))
         try:
             return [_round(engine, on_dc=number % 2 == 1) for number in range(rounds)]
         finally:
@@ -112,8 +112,8 @@ def table(scenarios: Mapping[str, Sequence[Mapping[str, Any]]]) -> str:
 
 
 def _round(engine: Engine, *, on_dc: bool) -> dict[str, Any]:
-    places = lab_places(LAB)
-    lab = resolved.known(places).lab
+    paths = lab_paths(LAB)
+    lab = resolved.known(paths).lab
     names = {node.hostname: node.name for node in lab.nodes}
     dc = _settled(engine, names)
     victim = dc if on_dc else next(host for host in names if host != dc)
@@ -126,7 +126,7 @@ def _round(engine: Engine, *, on_dc: bool) -> dict[str, Any]:
         asked = pool.submit(run, client, timeout=AWAY_SECONDS + 10)
         time.sleep(1.0)  # it has asked some times
         began = time.time()
-        switch(places, "off", names[victim])
+        switch(paths, "off", names[victim])
         told = asked.result().stdout
     if not told:
         raise ActionFailed(f"The VIP did not answer within {AWAY_SECONDS} s.", fix=f"labctl why {VIP}")

@@ -23,7 +23,7 @@ from labctl.image.store import ImageStore
 from labctl.lab import bubble as lab_bubble
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
-from labctl.places import image_store, lab_places
+from labctl.paths import image_store, lab_paths
 from labctl.wait import wait_until
 
 BOOT_SECONDS = 120
@@ -60,11 +60,11 @@ def plain(lab_name: str, nodes: int, family: str) -> Steps:
     image = find_image(lab.family, store=store)
     if image is None:
         raise LabError("There is no up-to-date node image to measure with.", fix="labctl build")
-    places = lab_places(lab_name)
+    paths = lab_paths(lab_name)
     steps = Steps()
     with steps.step(APART):
-        bubble.start(places, lab_bubble.prepare(lab, places, store.graph_root))
-    engine = engine_of(places)
+        bubble.start(paths, lab_bubble.prepare(lab, paths, store.graph_root))
+    engine = engine_of(paths)
     try:
         with steps.step("start containers"):
             hosts = File("/etc/hosts", lab.hosts_table().encode())
@@ -124,7 +124,7 @@ def clear(lab_name: str) -> None:
     """Take a bench's lab down, whatever state it is in."""
     if not lab_name.startswith("bench-"):
         raise ValueError(f"{lab_name} is not a bench's lab")
-    take_down(lab_name, say=lambda _: None, patience=30)
+    take_down(lab_name, say=lambda _: None, lock_timeout=30)
 
 
 def cpus_and_memory() -> tuple[str, float]:

@@ -18,7 +18,7 @@ import bench_table
 
 from labctl.engine.base import Node
 from labctl.lab.engine import engine_of
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 
 LAB = "bench-storage"
 SIZE = "512m"
@@ -47,14 +47,14 @@ def disks(rounds: int, family: str, timed: Timed) -> dict[str, Any]:
     figures: dict[str, dict[str, list[dict[str, float]]]] = {}
     try:
         timed("up", "--lab", LAB, "--nodes", "2", "--family", family, "--json")
-        engine = engine_of(lab_places(LAB))
-        places = {"disk": (engine.node("node1"), DISK), "file": (engine.node("target"), RAW)}
-        places["file"][0].run(["truncate", "-s", SIZE, RAW], timeout=30)
-        for node, path in places.values():  # written once, so that no round pays for new blocks
+        engine = engine_of(lab_paths(LAB))
+        paths = {"disk": (engine.node("node1"), DISK), "file": (engine.node("target"), RAW)}
+        paths["file"][0].run(["truncate", "-s", SIZE, RAW], timeout=30)
+        for node, path in paths.values():  # written once, so that no round pays for new blocks
             _fio(node, path, ("--rw=write", "--bs=1m", "--iodepth=8"), 0)
         for number in range(rounds):
             for name, words in JOBS.items():
-                order = list(places.items()) if number % 2 == 0 else list(places.items())[::-1]
+                order = list(paths.items()) if number % 2 == 0 else list(paths.items())[::-1]
                 for where, (node, path) in order:
                     figures.setdefault(name, {}).setdefault(where, []).append(
                         _fio(node, path, words, SECONDS)

@@ -20,7 +20,7 @@ from labctl.image.build import find_image
 from labctl.image.store import ImageStore
 from labctl.image.vm import build_vm_image
 from labctl.lab import resolved
-from labctl.places import image_store, lab_places
+from labctl.paths import image_store, lab_paths
 from labctl.run import run
 
 LAB = "bench-vm"
@@ -52,7 +52,7 @@ def measure(nodes: int, family: str) -> dict[str, Any]:
         figures[TRIED] = stages["machines"]  # whose other part takes a tenth of a second
         figures[WHOLE] -= figures[TRIED]
         figures[FORMED] = figures[WHOLE] - stages.get("storage", 0.0) - stages.get("snapshot", 0.0)
-        known = resolved.known(lab_places(LAB))
+        known = resolved.known(lab_paths(LAB))
         figures["kind"] = known.machines.kind if known.machines else "none"
         figures["validate"], judged = _timed("validate", "--json")
         figures["passed"], figures["failed"] = judged["passed"], judged["failed"]

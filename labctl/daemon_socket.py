@@ -10,7 +10,7 @@ from socketserver import StreamRequestHandler, ThreadingUnixStreamServer
 from typing import TypeVar
 
 from labctl.errors import ActionFailed
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 
 T = TypeVar("T")
 
@@ -30,7 +30,7 @@ def serve(path: Path, answer: Callable[[str], str]) -> None:
 
 
 def ask(
-    places: LabPlaces, path: Path, line: str, *, read: Callable[[str], T], timeout: float, silent: str
+    paths: LabPaths, path: Path, line: str, *, read: Callable[[str], T], timeout: float, silent: str
 ) -> T:
     """The answer to a line.
 
@@ -44,7 +44,7 @@ def ask(
             caller.sendall(f"{line}\n".encode())
             return read(answer.read().decode())
     except (OSError, ValueError) as error:
-        flag = lab_flag(places.lab)
+        flag = lab_flag(paths.lab)
         raise ActionFailed(
             silent, details=str(error), fix=f"labctl down --keep{flag} && labctl up{flag}"
         ) from None

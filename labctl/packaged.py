@@ -29,12 +29,12 @@ def find(name: str, package: Path) -> Path:
     # A clone's own files first: a copy within it is what some build left.  Beside an installed
     # package stand other packages, whose files are none of ours.
     clone = (package.parent / "pyproject.toml").is_file()
-    places = [*([package.parent] if clone else []), package / "data"]
-    for place in places:
+    paths = [*([package.parent] if clone else []), package / "data"]
+    for place in paths:
         if (place / name).exists():
             return place / name
     raise HostLacks(
         Text("labctl's own file {name} is missing.", name=name),
-        details=Text("looked in: {places}", places=", ".join(map(str, places))),
+        details=Text("searched: {paths}", paths=", ".join(map(str, paths))),
         fix=Text("pip install --force-reinstall labctl, or from a clone: pip install --force-reinstall ."),
     )

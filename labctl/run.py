@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import IO
 
 from labctl.errors import CommandFailed, HostLacks, TimedOut
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 log = logging.getLogger(__name__)
 
@@ -101,8 +101,8 @@ def stream(
     argv: Sequence[str | Path],
     *,
     timeout: float | None,
-    on_line: Say,
-    on_error: Say | None = None,
+    on_line: ProgressCallback,
+    on_error: ProgressCallback | None = None,
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
 ) -> Result:
@@ -152,8 +152,8 @@ def stream(
 
 
 @dataclass
-class Leash:
-    """pulled: whether the endings run at the block's regular end, too (see leashed)."""
+class CleanupHandle:
+    """pulled: whether the endings run at the block's regular end, too (see cleanup_on_exit)."""
 
     pulled: bool = False
 
@@ -163,7 +163,7 @@ def attach(
     *,
     env: Mapping[str, str] | None = None,
     silent: bool = False,
-    leash: Leash | None = None,
+    leash: CleanupHandle | None = None,
 ) -> int:
     """Run a command on the caller's own terminal (ssh, a shell, a pager); its exit code.
 
@@ -171,7 +171,7 @@ def attach(
     itself, so Ctrl-C must not end labctl first.  silent: the command gets no input, and its end when we end.
     leash: is pulled when a signal has ended the command, or Ctrl-C came: it may be the client of another.
     """
-    words, leash = _words(argv), leash or Leash()
+    words, leash = _words(argv), leash or CleanupHandle()
 
     def interrupted(*_: object) -> None:
         leash.pulled = True
@@ -220,7 +220,7 @@ def hung_up(process: Process) -> int:
 
 
 @contextlib.contextmanager
-def leashed(*endings: Sequence[str]) -> Iterator[Leash]:
+def cleanup_on_exit(*endings: Sequence[str]) -> Iterator[CleanupHandle]:
     """Run these commands, side by side, when the block is left by an exception or by the end of this process.
 
     That may be killed: a shell in a session of its own waits for the end of a pipe, which the kernel closes.
@@ -229,7 +229,7 @@ def leashed(*endings: Sequence[str]) -> Iterator[Leash]:
     waiting = ["sh", "-c", AT_THE_END, "sh", *map(shlex.join, endings)]
     process = spawn(waiting, log_file=Path(os.devnull), stdin=reader)
     os.close(reader)
-    leash = Leash()
+    leash = CleanupHandle()
     try:
         yield leash
         if not leash.pulled:
@@ -285,7 +285,7 @@ def _last_words(process: subprocess.Popen[str]) -> tuple[str, str]:
         return "", ""
 
 
-def _hand_on(stream: IO[str], on_line: Say) -> None:
+def _hand_on(stream: IO[str], on_line: ProgressCallback) -> None:
     """Give each line of one stream away, while another thread reads the other."""
     with stream, contextlib.suppress(OSError):  # nobody reads what is said any more
         for line in stream:

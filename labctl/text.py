@@ -26,7 +26,7 @@ class Language:
 ENGLISH = Language("en", str)
 SEQUENCE = re.compile(r"\x1b[^@-Z\\-~]*[@-Z\\-~]?")
 
-Say = Callable[[str], object]  # hears, a line at a time, how a long action gets on
+ProgressCallback = Callable[[str], object]  # hears, a line at a time, how a long action gets on
 
 
 class Text(str):
@@ -55,14 +55,14 @@ def _made(template: str, values: Mapping[str, Any]) -> Text:
     return Text(template, **values)
 
 
-class Written(Text):
+class InlineTranslation(Text):
     """A text that brings its own translations, as those of an exercise's file do."""
 
     __slots__ = ("others",)
     others: Mapping[str, str]
 
-    def __new__(cls, english: str, **others: str) -> Written:
-        text: Written = str.__new__(cls, english)
+    def __new__(cls, english: str, **others: str) -> InlineTranslation:
+        text: InlineTranslation = str.__new__(cls, english)
         text.others = others
         return text
 
@@ -73,8 +73,8 @@ class Written(Text):
         return self.others.get(language.code, str(self))
 
 
-def _written(english: str, others: Mapping[str, str]) -> Written:
-    return Written(english, **others)
+def _written(english: str, others: Mapping[str, str]) -> InlineTranslation:
+    return InlineTranslation(english, **others)
 
 
 class Joined(Text):
@@ -107,20 +107,20 @@ def _join(between: str, parts: Iterable[str], end: str) -> str:
     return whole if whole.endswith("?") else whole + end
 
 
-class Changed(Text):
+class MappedText(Text):
     """A text with something done to it in whichever language it is shown, such as names filled in."""
 
     __slots__ = ("change", "text")
     text: str
     change: Callable[[str], str]
 
-    def __new__(cls, text: str, change: Callable[[str], str]) -> Changed:
-        changed: Changed = str.__new__(cls, change(str(text)))
+    def __new__(cls, text: str, change: Callable[[str], str]) -> MappedText:
+        changed: MappedText = str.__new__(cls, change(str(text)))
         changed.text, changed.change = text, change
         return changed
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Changed, (self.text, self.change)
+        return MappedText, (self.text, self.change)
 
     def told(self, language: Language) -> str:
         text: str = told(self.text, language)

@@ -26,8 +26,8 @@ from labctl import run
 from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.image.build import build
 from labctl.image.store import ImageStore
-from labctl.places import image_store
-from labctl.text import Say
+from labctl.paths import image_store
+from labctl.text import ProgressCallback
 from labctl.wait import wait_until
 
 FAMILIES = ("debian", "el-like")
@@ -45,7 +45,7 @@ class Bed:
     """A directory that holds the machine: tree, disk.img, images.img, key, port, pid."""
 
     folder: Path
-    say: Say
+    say: ProgressCallback
 
     def make(self, *, anew: bool = False) -> None:
         """Build the system's disk with this clone on it, and the disk with the node images. Raises LabError.

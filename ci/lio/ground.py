@@ -21,7 +21,7 @@ from labctl.bubble.apparmor import APPARMOR  # noqa: E402
 from labctl.engine.base import Engine  # noqa: E402
 from labctl.errors import LabError  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
-from labctl.places import lab_places  # noqa: E402
+from labctl.paths import lab_paths  # noqa: E402
 from labctl.run import Result, run  # noqa: E402
 from labctl.storage.lio_session import RECORD_ROOTS  # noqa: E402
 from labctl.wait import wait_until  # noqa: E402
@@ -30,7 +30,11 @@ LAB = "lio"
 UP_SECONDS = 1800.0
 PACE = 10
 # The steps do what the acceptance test does, which has a step of its own.
-SETTINGS = (f"LABCTL_PACE={PACE}", "LABCTL_ACCEPTANCE=skip", f"LABCTL_FAMILY_PATH={ROOT}/tests/families")
+SETTINGS = (
+    f"LABCTL_TIMEOUT_FACTOR={PACE}",
+    "LABCTL_ACCEPTANCE=skip",
+    f"LABCTL_FAMILY_PATH={ROOT}/tests/families",
+)
 DISKS = Path("/var/lib/labctl/labs", LAB, "disks")
 NOTE = Path("/run/labctl-proof.json")  # what the host was like before; the steps may be run in several calls
 DIRTY_SECONDS = 40.0  # the kernel writes dirty pages after 30 s, and looks every 5 (vm.dirty_*)
@@ -148,7 +152,7 @@ def back(name: str) -> None:
 @contextlib.contextmanager
 def machines() -> Iterator[Engine]:
     """The lab's own engine."""
-    handle = engine_of(lab_places(LAB))
+    handle = engine_of(lab_paths(LAB))
     try:
         yield handle
     finally:

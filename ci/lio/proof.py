@@ -39,7 +39,7 @@ from ground import (
 
 from labctl.bubble import start as bubble
 from labctl.errors import LabError
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from labctl.run import run
 from labctl.storage import lio_kernel
 from labctl.wait import wait_until
@@ -216,7 +216,7 @@ def step_kill() -> str:
     """kill -9 of the whole lab while its nodes write, then `down`."""
     node("node1", "nohup sh -c 'while :; do dd if=/dev/zero of=/dev/sdb bs=1M count=50 status=none; done'"
          " >/dev/null 2>&1 & sleep 2")  # fmt: skip
-    if running := bubble.find(lab_places(LAB)):
+    if running := bubble.find(lab_paths(LAB)):
         os.kill(running.init, signal.SIGKILL)
     show(kernel_state()["sessions"], "the sessions should have outlived the lab's processes")
     return step_down()
@@ -241,7 +241,7 @@ PARTS = {
 
 def _keep_logs(step: str) -> str:
     """Copy the lab's logs, which a later `down` removes."""
-    logs, kept = lab_places(LAB).logs, Path("/var/log/labctl-proof", step)
+    logs, kept = lab_paths(LAB).logs, Path("/var/log/labctl-proof", step)
     if not logs.is_dir():
         return "the lab has no logs"
     shutil.copytree(logs, kept, dirs_exist_ok=True)

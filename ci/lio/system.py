@@ -11,7 +11,7 @@ from pathlib import Path
 
 from labctl import run
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.text import Say
+from labctl.text import ProgressCallback
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -57,7 +57,7 @@ systemctl disable iscsid.service
 """
 
 
-def make(folder: Path, say: Say, *, anew: bool) -> Path:
+def make(folder: Path, say: ProgressCallback, *, anew: bool) -> Path:
     """Create or update folder/tree, and root's ssh key folder/key. Raises CommandFailed, TimedOut."""
     os.umask(0o022)
     tree, key = folder / "tree", folder / "key"
@@ -82,7 +82,7 @@ def copy_clone(destination: str, *options: str) -> None:
     run.run([*copy, f"{ROOT}/", destination], timeout=300)
 
 
-def _install_packages(tree: Path, say: Say, *, anew: bool) -> None:
+def _install_packages(tree: Path, say: ProgressCallback, *, anew: bool) -> None:
     packages = " ".join(shlex.split((HERE / "packages.txt").read_text(), comments=True))
     stamp, early = tree.with_name("system.of"), tree.with_name("early")
     if not anew and stamp.is_file() and stamp.read_text() == f"{SUITE} {packages}":

@@ -22,7 +22,7 @@ from labctl.host.needs import Finding
 from labctl.lab import resolved
 from labctl.lab.down import labs
 from labctl.lab.request import mode_of
-from labctl.places import LabPlaces, image_store, lab_places
+from labctl.paths import LabPaths, image_store, lab_paths
 
 FORMAT = 1
 LOG_BYTES = 32 * 1024
@@ -46,7 +46,7 @@ def bug_report(findings: Sequence[Finding]) -> dict[str, Any]:
         "verdicts": [verdict.model_dump() for verdict in verdicts.load_all()],
         "acceptance_logs": _logs(verdicts.directory() / "logs", "*/*.log"),
         "build_logs": _logs(image_store(), "logs/*.log"),
-        "labs": {name: _lab(lab_places(name)) for name in labs()},
+        "labs": {name: _lab(lab_paths(name)) for name in labs()},
     }
     return {key: _redacted(value, ()) for key, value in document.items()}
 
@@ -67,18 +67,18 @@ def _host() -> dict[str, Any]:
     }
 
 
-def _lab(places: LabPlaces) -> dict[str, Any]:
+def _lab(paths: LabPaths) -> dict[str, Any]:
     """A lab whose secrets cannot be read contributes no logs, because they could not be redacted."""
     try:
-        known = resolved.load(places)
-        keys = json.loads((places.secrets / "secrets.json").read_text())
+        known = resolved.load(paths)
+        keys = json.loads((paths.secrets / "secrets.json").read_text())
     except (LabError, OSError, ValueError) as error:
         return {"unreadable": type(error).__name__}
     if known is None:
         return {"unreadable": "no record"}
     return {
         "version": known.version,
-        "running": bubble.find(places) is not None,
+        "running": bubble.find(paths) is not None,
         "family": known.lab.family,
         "image": known.image,
         "driver": known.lab.storage.driver,
@@ -86,7 +86,7 @@ def _lab(places: LabPlaces) -> dict[str, Any]:
         "nodes": len(known.lab.nodes),
         "until": known.until.value,
         "pace": known.pace,
-        "logs": _redacted(_logs(places.logs, "*.log"), set(_secrets(known, keys))),
+        "logs": _redacted(_logs(paths.logs, "*.log"), set(_secrets(known, keys))),
     }
 
 

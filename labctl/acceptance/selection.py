@@ -18,7 +18,7 @@ from labctl.lab.options import Options, settled
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, mode_of
 from labctl.lab.settle import node_image
-from labctl.places import image_store
+from labctl.paths import image_store
 from labctl.text import Joined, Text
 
 VARIABLE = "LABCTL_ACCEPTANCE"

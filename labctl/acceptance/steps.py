@@ -26,10 +26,10 @@ from labctl.lab.snapshots import capture
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
 from labctl.lab.validate import validate_lab
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from labctl.storage.base import NONE
 from labctl.storage.saveconfig import stable_path
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 CONTENTS = "image.contents"
 # These describe the host at the moment, and no other image or driver would change them.
@@ -52,11 +52,11 @@ class Failure:
 class AcceptanceTest:
     """The caller must have reserved the temporary lab. request: the user's, for its VM options."""
 
-    def __init__(self, combination: Combination, request: Request, say: Say) -> None:
+    def __init__(self, combination: Combination, request: Request, say: ProgressCallback) -> None:
         self._combination = combination
         self._request = request
         self._say = say
-        self._places = lab_places(NAME)
+        self._paths = lab_paths(NAME)
         self._pattern = secrets.token_hex(16)
         self._has_disk = combination.driver != NONE
 
@@ -103,12 +103,12 @@ class AcceptanceTest:
             raise ActionFailed(Text("The image lacks: {missing}.", missing=", ".join(missing)))
 
     def _validate(self) -> Failure | None:
-        running = bubble.find(self._places)
+        running = bubble.find(self._paths)
         if running is None:
             raise ActionFailed(Text("Lab {lab} is not running.", lab=NAME))
         wrong = [
             result
-            for result in validate_lab(self._places, running)
+            for result in validate_lab(self._paths, running)
             if (result.failed and result.id not in IGNORED_CHECKS)
             or (result.id in LOGINS and result.status is Status.SKIPPED)
         ]
@@ -123,21 +123,21 @@ class AcceptanceTest:
             raise ActionFailed(Text("Data written to the shared disk did not reach the other node."))
 
     def _snapshot(self) -> None:
-        capture.create(self._places, SNAPSHOT, say=self._progress().say)
+        capture.create(self._paths, SNAPSHOT, say=self._progress().say)
         self._run(FIRST, "touch", MARKER)
         if self._has_disk:
             self._write("changed")
 
     def _fence(self) -> None:
-        victim = resolved.known(self._places).lab.node(SECOND)
-        with closing(engine_of(self._places)) as engine:
+        victim = resolved.known(self._paths).lab.node(SECOND)
+        with closing(engine_of(self._paths)) as engine:
             timeout = f"--timeout={COMMAND_SECONDS / 2 * engine.pace:.0f}"
             self._run(FIRST, "stonith_admin", timeout, "--fence", victim.hostname)
             if engine.is_on(SECOND):
                 raise ActionFailed(Text("Fencing reported success, but the node is still running."))
 
     def _restore(self) -> None:
-        restore(self._places, SNAPSHOT, self._progress(), pcsd=False, fencing=False)
+        restore(self._paths, SNAPSHOT, self._progress(), pcsd=False, fencing=False)
         marker = self._run(FIRST, "find", "/root", "-path", MARKER)
         if marker or (self._has_disk and self._read() != self._pattern):
             raise ActionFailed(Text("The restored lab differs from its snapshot."))
@@ -147,7 +147,7 @@ class AcceptanceTest:
         return Progress(self._say if self._combination.mode != "container" else lambda _: None)
 
     def _disk(self) -> str:
-        lab = resolved.known(self._places).lab
+        lab = resolved.known(self._paths).lab
         return stable_path(lab, lab.storage.disks[0].name)
 
     def _write(self, text: str) -> None:
@@ -157,5 +157,5 @@ class AcceptanceTest:
         return self._run(SECOND, "dd", f"if={self._disk()}", "iflag=direct", *BLOCK).rstrip("\0")
 
     def _run(self, node: str, *argv: str, stdin: str | None = None) -> str:
-        with closing(engine_of(self._places)) as engine:  # a restore ends the connection
+        with closing(engine_of(self._paths)) as engine:  # a restore ends the connection
             return engine.node(node).run(argv, timeout=COMMAND_SECONDS, stdin=stdin).stdout

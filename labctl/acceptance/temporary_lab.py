@@ -17,8 +17,8 @@ from labctl.bubble import start as bubble
 from labctl.errors import LabError
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
-from labctl.places import lab_places
-from labctl.text import Say, Text
+from labctl.paths import lab_paths
+from labctl.text import ProgressCallback, Text
 
 NAME = "labctl-test"
 LOCK_SECONDS = 3600.0  # the test of emulated machines takes many minutes
@@ -27,10 +27,10 @@ JOURNAL = ("journalctl", "--no-pager", "--lines=2000")
 
 
 @contextmanager
-def reserved(say: Say) -> Iterator[None]:
+def reserved(say: ProgressCallback) -> Iterator[None]:
     """Let the block create the lab NAME, and remove it afterwards. Raises TimedOut."""
     # Ctrl-C cancels every wait of this process, so another process has to clean up.
-    with run.leashed([sys.executable, "-m", __name__]), _locked(LOCK_SECONDS, say):
+    with run.cleanup_on_exit([sys.executable, "-m", __name__]), _locked(LOCK_SECONDS, say):
         _remove()  # left by a power failure
         yield
         _remove()
@@ -38,16 +38,16 @@ def reserved(say: Say) -> Iterator[None]:
 
 def save_logs(target: Path, error: str) -> None:
     """Replace target by the error, the lab's logs and its machines' journals, as far as possible."""
-    places = lab_places(NAME)
+    paths = lab_paths(NAME)
     shutil.rmtree(target, ignore_errors=True)
     with suppress(OSError, LabError):  # the failure may be a full disk
         target.mkdir(parents=True)
         (target / "error.log").write_text(f"{error}\n", encoding="utf-8")
-        for log in places.logs.glob("*.log"):
+        for log in paths.logs.glob("*.log"):
             shutil.copyfile(log, target / log.name)
-        if bubble.find(places) is None:
+        if bubble.find(paths) is None:
             return
-        with closing(engine_of(places)) as engine:
+        with closing(engine_of(paths)) as engine:
             for name in (*engine.observe(), *engine.appliances()):
                 text = engine.console(name)
                 with suppress(LabError):
@@ -55,7 +55,7 @@ def save_logs(target: Path, error: str) -> None:
                 (target / f"{name}.log").write_text(text, encoding="utf-8")
 
 
-def _locked(timeout: float, say: Say) -> AbstractContextManager[object]:
+def _locked(timeout: float, say: ProgressCallback) -> AbstractContextManager[object]:
     verdicts.directory().mkdir(parents=True, exist_ok=True)
     return files.locked(
         verdicts.directory() / "lock",
@@ -66,7 +66,7 @@ def _locked(timeout: float, say: Say) -> AbstractContextManager[object]:
 
 
 def _remove() -> None:
-    take_down(NAME, say=lambda _: None, patience=CLEANUP_LOCK_SECONDS)
+    take_down(NAME, say=lambda _: None, lock_timeout=CLEANUP_LOCK_SECONDS)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from pydantic import Field
 import labctl
 from labctl import files
 from labctl.description.sections import Frozen
-from labctl.places import state_root
+from labctl.paths import state_root
 
 
 def directory() -> Path:

@@ -11,7 +11,7 @@ import logging
 from pathlib import Path
 
 from labctl.errors import LabError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import run
 
 log = logging.getLogger("labctl.bubble")
@@ -24,14 +24,14 @@ HARMFUL = frozenset({"lsblk (enforce)", "curl (enforce)"})
 ENTER = 'printf "exec :%s:unconfined" "$0" >/proc/self/attr/apparmor/exec && exec "$@"'
 
 
-def create_namespace(places: LabPlaces) -> list[str]:
+def create_namespace(paths: LabPaths) -> list[str]:
     """A prefix that runs a command in an empty policy namespace; nothing if none is needed or possible."""
     try:
         if HARMFUL.isdisjoint((APPARMOR / "profiles").read_text().splitlines()):
             return []
     except OSError:  # no AppArmor
         return []
-    namespace = _namespace(places)
+    namespace = _namespace(paths)
     prefix = ["sh", "-c", ENTER, namespace.name]
     try:
         namespace.mkdir(exist_ok=True)
@@ -42,11 +42,11 @@ def create_namespace(places: LabPlaces) -> list[str]:
     return prefix
 
 
-def remove_namespace(places: LabPlaces) -> None:
+def remove_namespace(paths: LabPaths) -> None:
     """After the lab's processes have ended."""
     with contextlib.suppress(OSError):  # most labs have none
-        _namespace(places).rmdir()
+        _namespace(paths).rmdir()
 
 
-def _namespace(places: LabPlaces) -> Path:
-    return APPARMOR / "policy/namespaces" / "-".join(places.cgroup.parts)
+def _namespace(paths: LabPaths) -> Path:
+    return APPARMOR / "policy/namespaces" / "-".join(paths.cgroup.parts)

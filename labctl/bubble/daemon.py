@@ -10,7 +10,7 @@ from typing import Any
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import Settings
 from labctl.bubble.start import processes
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -18,23 +18,23 @@ MODULE = "labctl.bubble.labd"
 SECONDS = 30.0  # it imports for a second or more, on a busy host for longer
 
 
-def renew(places: LabPlaces, settings: Settings) -> None:
+def renew(paths: LabPaths, settings: Settings) -> None:
     """Have the daemon take over these settings, and wait until it has. Raises HostLacks for a port."""
-    path = places.conf / "bubble.json"
+    path = paths.conf / "bubble.json"
     had = Settings.load(path).forwards
     for forward in settings.forwards:
         if forward not in had:
             listen(forward.first, forward.last).close()
-    before = _since(places)
+    before = _since(paths)
     settings.save(path)
     for pid, words in processes():
         if MODULE in words and str(path) in words:
             os.kill(pid, signal.SIGHUP)
-    wait_until(Text("the lab's daemon"), lambda: _since(places) != before, timeout=SECONDS, every=0.05)
+    wait_until(Text("the lab's daemon"), lambda: _since(paths) != before, timeout=SECONDS, every=0.05)
 
 
-def _since(places: LabPlaces) -> Any:
+def _since(paths: LabPaths) -> Any:
     try:
-        return json.loads(places.ready.read_text()).get("since")
+        return json.loads(paths.ready.read_text()).get("since")
     except (OSError, ValueError):
         return None

@@ -19,8 +19,8 @@ from labctl.bubble import kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
 from labctl.errors import ActionFailed
-from labctl.host.callers import CONNECTIONS, Door, callers
-from labctl.places import lab_flag
+from labctl.host.callers import CONNECTIONS, PeerUidFilter, callers
+from labctl.paths import lab_flag
 from labctl.text import Text
 
 log = logging.getLogger("labctl.forward")
@@ -33,7 +33,7 @@ async def carry(
     listener: socket.socket,
     address: str,
     port: int,
-    door: Door,
+    door: PeerUidFilter,
     *,
     starts: Callable[[], bool] = lambda: False,
 ) -> asyncio.Server:
@@ -66,7 +66,7 @@ def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
     Raises HostLacks when the port is taken, ActionFailed when the lab ends.
     """
     listener = listen(host_port, host_port)
-    door = Door(os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC), frozenset(callers()))
+    door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC), frozenset(callers()))
     lab = os.pidfd_open(bubble.init)  # readable when it has ended
     kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
 

@@ -18,7 +18,7 @@ from types import TracebackType
 import labctl
 from labctl.bubble.start import cgroup2_mounts
 from labctl.errors import ActionFailed, HostLacks, TimedOut
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import kill_group, spawn
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -35,31 +35,31 @@ STILL = frozenset("DTtZX")  # states of proc_pid_stat(5) in which a thread runs 
 TRAPPED = frozenset({"do_freezer_trap", "get_signal"})  # the former is mostly inlined in the latter
 
 
-def cgroup(places: LabPlaces) -> Path | None:
+def cgroup(paths: LabPaths) -> Path | None:
     """The control group of a running lab as the host sees it; None if it is not running."""
-    folders = (root / places.cgroup for root in cgroup2_mounts())
+    folders = (root / paths.cgroup for root in cgroup2_mounts())
     return next((folder for folder in folders if (folder / "cgroup.freeze").exists()), None)
 
 
 class Freezer:
     """Freezes one lab, once or several times, while the guard watches. A context manager."""
 
-    def __init__(self, places: LabPlaces, *, longest: float = LONGEST) -> None:
+    def __init__(self, paths: LabPaths, *, longest: float = LONGEST) -> None:
         """longest: seconds after which the guard thaws the lab by itself."""
-        found = cgroup(places)
+        found = cgroup(paths)
         if found is None:
             raise HostLacks(
-                Text("The control group of lab {lab} cannot be reached.", lab=places.lab),
+                Text("The control group of lab {lab} cannot be reached.", lab=paths.lab),
                 fix="labctl doctor",
             )
         self._cgroup = found
-        places.logs.mkdir(mode=0o700, exist_ok=True)
+        paths.logs.mkdir(mode=0o700, exist_ok=True)
         commands, self._commands = os.pipe()
         self._answers, answers = os.pipe()
         try:
             self._guard = spawn(
                 [sys.executable, "-m", GUARD, str(found), str(longest), str(commands), str(answers)],
-                log_file=places.logs / "freeze.log",
+                log_file=paths.logs / "freeze.log",
                 env={"PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent)},
                 pass_fds=(commands, answers),
             )
@@ -133,12 +133,12 @@ class Freezer:
             )
 
 
-def thaw_if_left(places: LabPlaces) -> bool:
+def thaw_if_left(paths: LabPaths) -> bool:
     """Thaw a lab that a killed labctl left frozen. True if it was.
 
     The caller must hold the lab's lock: else the lab may be frozen for a good reason.
     """
-    found = cgroup(places)
+    found = cgroup(paths)
     if found is None or not _frozen(found):
         return False
     _write(found, "0")

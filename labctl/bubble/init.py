@@ -32,7 +32,7 @@ from labctl.bubble.settings import Forward, Settings, made_for_libvirt
 from labctl.errors import LabError
 from labctl.host.callers import CONNECTIONS
 from labctl.host.cgroups import REMOUNTED
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import run, spawn
 
 log = logging.getLogger("labctl.bubble")
@@ -53,9 +53,9 @@ def main() -> int:
     try:
         host_mounts = own_mounts()
         connections = os.open(CONNECTIONS, os.O_RDONLY)
-        places = LabPlaces(settings.lab, Path(settings.root))
-        enter_cgroup(places.cgroup)
-        settings = replace(settings, podman=[*apparmor.create_namespace(places), *settings.podman])
+        paths = LabPaths(settings.lab, Path(settings.root))
+        enter_cgroup(paths.cgroup)
+        settings = replace(settings, podman=[*apparmor.create_namespace(paths), *settings.podman])
         load_configfs()
         private_run(settings)
         private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)

@@ -30,8 +30,8 @@ from labctl.engine.podman import PodmanEngine
 from labctl.errors import LabError
 from labctl.faults.keeper import Keeper
 from labctl.faults.kind import Inside
-from labctl.host.callers import Door
-from labctl.places import LabPlaces
+from labctl.host.callers import PeerUidFilter
+from labctl.paths import LabPaths
 from labctl.storage.base import LIO
 from labctl.storage.cut import cut, cut_by_machine
 from labctl.storage.lio_daemon import LioKeeper
@@ -65,16 +65,16 @@ def main() -> int:
     threading.Thread(target=watch_resets, args=(containers, supply, stop), daemon=True).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(settings, supply, stop), daemon=True).start()
-    places = LabPlaces(settings.lab, Path(settings.root))
-    threading.Thread(target=switch.serve, args=(places.power, supply), daemon=True).start()
-    faults = Keeper(places, Inside(engine, supply, keeper))
+    paths = LabPaths(settings.lab, Path(settings.root))
+    threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
+    faults = Keeper(paths, Inside(engine, supply, keeper))
     threading.Thread(target=faults.serve, daemon=True).start()
     threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
-    door = Door(int(sys.argv[3]), frozenset(settings.callers))
+    door = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
-    files.write(places.ready, json.dumps(ready | {"since": time.time_ns()}))
-    asyncio.run(serve_forwards(forwards, door, pcsd_starts=places.pcsd_starts.exists))
+    files.write(paths.ready, json.dumps(ready | {"since": time.time_ns()}))
+    asyncio.run(serve_forwards(forwards, door, pcsd_starts=paths.pcsd_starts.exists))
     return 0
 
 
@@ -92,14 +92,14 @@ def engine_of(settings: Settings, containers: PodmanEngine) -> Engine:
     from labctl.engine.mixed import MixedEngine
     from labctl.engine.sites import site_of
 
-    machines = LibvirtEngine(site_of(LabPlaces(settings.lab, Path(settings.root))), pace=settings.pace)
+    machines = LibvirtEngine(site_of(LabPaths(settings.lab, Path(settings.root))), pace=settings.pace)
     if set(settings.addresses) <= set(settings.machines):
         return machines
     return MixedEngine(containers, machines, settings.machines)
 
 
 async def serve_forwards(
-    forwards: list[tuple[Forward, socket.socket]], door: Door, *, pcsd_starts: Callable[[], bool]
+    forwards: list[tuple[Forward, socket.socket]], door: PeerUidFilter, *, pcsd_starts: Callable[[], bool]
 ) -> None:
     """Carry bytes between the listeners, which belong to the host's network, and the lab's.
 

@@ -12,7 +12,7 @@ import os
 from pathlib import Path
 
 from labctl.host import udev
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 LOOP_CTL_REMOVE = 0x4C81  # linux/loop.h
 CONTROL = Path("/dev/loop-control")
@@ -27,18 +27,18 @@ SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-isc
 """
 
 
-def hide(places: LabPlaces) -> None:
+def hide(paths: LabPaths) -> None:
     """Keep the host's udev away from the nodes' loop devices until unhide()."""
-    udev.add_rule(_rule_name(places), RULE)
+    udev.add_rule(_rule_name(paths), RULE)
 
 
-def unhide(places: LabPlaces) -> None:
-    udev.remove_rule(_rule_name(places))
+def unhide(paths: LabPaths) -> None:
+    udev.remove_rule(_rule_name(paths))
 
 
-def _rule_name(places: LabPlaces) -> str:
+def _rule_name(paths: LabPaths) -> str:
     """Each lab has its own copy, so the rule lasts as long as any lab runs."""
-    return f"59-{'-'.join(places.cgroup.parts)}.rules"
+    return f"59-{'-'.join(paths.cgroup.parts)}.rules"
 
 
 def remember(labs: Path) -> None:

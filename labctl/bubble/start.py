@@ -20,7 +20,7 @@ from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import Settings
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import spawn
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -47,27 +47,27 @@ class Bubble:
         return ["sh", "-c", 'echo 0 >"$0" && exec "$@"', inside, *words]
 
 
-def find(places: LabPlaces) -> Bubble | None:
+def find(paths: LabPaths) -> Bubble | None:
     """The lab's running bubble, or None."""
-    mine = str(_settings_file(places))
+    mine = str(_settings_file(paths))
     outer = None
     for pid, argv in processes():
         if len(argv) >= 3 and argv[-1] == mine and argv[-2] == MODULE:
             if "--" in argv:  # the starter's own options end there (labctl.host.namespaces)
                 outer = pid
             elif outer_of(pid):
-                return Bubble(places.lab, outer_of(pid), pid)
+                return Bubble(paths.lab, outer_of(pid), pid)
     if outer is not None:
         # No child: it begins, or ends, at this moment.
         with contextlib.suppress(OSError, IndexError):
             child = int(Path(f"/proc/{outer}/task/{outer}/children").read_text().split()[0])
             if _is_ours(Path(f"/proc/{child}").stat()):
-                return Bubble(places.lab, outer, child)
+                return Bubble(paths.lab, outer, child)
     return None
 
 
-def _settings_file(places: LabPlaces) -> Path:
-    return places.conf / "bubble.json"
+def _settings_file(paths: LabPaths) -> Path:
+    return paths.conf / "bubble.json"
 
 
 def running(labs: Path) -> list[str]:
@@ -92,23 +92,23 @@ def outer_of(pid: int) -> int:
     return int(fields["PPid"]) if len(levels) == 2 and levels[1] == "1" else 0
 
 
-def start(places: LabPlaces, settings: Settings, *, timeout: float = 20.0, lasting: bool = True) -> Bubble:
+def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting: bool = True) -> Bubble:
     """Start the bubble and wait until its podman answers.
 
     lasting: it outlives labctl; else it ends with this thread, whatever ends that (setpriv(1)).
     Raises HostLacks when the host refuses a namespace, a mount or a port.
     """
-    for folder in (places.conf, places.logs, places.storage, places.networks):
+    for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(parents=True, exist_ok=True)
-    loops.remember(places.root.parent)
-    loops.hide(places)
-    places.ready.unlink(missing_ok=True)
-    clear_sockets(places, settings.libvirtd)
-    settings_file = _settings_file(places)
+    loops.remember(paths.root.parent)
+    loops.hide(paths)
+    paths.ready.unlink(missing_ok=True)
+    clear_sockets(paths, settings.libvirtd)
+    settings_file = _settings_file(paths)
     settings.save(settings_file)
-    log_file = places.logs / "bubble.log"
+    log_file = paths.logs / "bubble.log"
     log_file.unlink(missing_ok=True)
-    podman_log = places.logs / "podman.log"
+    podman_log = paths.logs / "podman.log"
     before = podman_log.stat().st_size if podman_log.exists() else 0
     ours = [] if lasting else ["setpriv", "--pdeathsig", "KILL"]
     process = spawn(
@@ -118,10 +118,10 @@ def start(places: LabPlaces, settings: Settings, *, timeout: float = 20.0, lasti
     )
 
     def answer() -> dict[str, object]:
-        if places.ready.exists():
-            ready: dict[str, object] = json.loads(places.ready.read_text())
-            there = not settings.libvirtd or places.libvirt_socket.exists()
-            if "error" in ready or (there and _accepts(places.socket)):
+        if paths.ready.exists():
+            ready: dict[str, object] = json.loads(paths.ready.read_text())
+            there = not settings.libvirtd or paths.libvirt_socket.exists()
+            if "error" in ready or (there and _accepts(paths.socket)):
                 return ready
         if process.poll() is not None:
             said = log_file.read_text()[-2000:].strip()
@@ -135,45 +135,45 @@ def start(places: LabPlaces, settings: Settings, *, timeout: float = 20.0, lasti
             Text("the lab's podman and libvirt"), answer, timeout=timeout * settings.pace, every=0.01
         )
     except BaseException:
-        stop(places)
+        stop(paths)
         raise
     if "podman" in ready:
-        stop(places)
+        stop(paths)
         raise HostLacks(
             Text("The lab's podman does not start."), details=str(ready["podman"]), fix="labctl doctor"
         )
     if "error" in ready:
-        stop(places)
+        stop(paths)
         reason = str(ready["error"])
         if fix := str(ready.get("fix", "")):
             raise HostLacks(reason, fix=fix)
         raise HostLacks(Text("The lab's namespaces could not be made."), details=reason, fix="labctl doctor")
-    bubble = find(places)
+    bubble = find(paths)
     if bubble is None:
         raise ActionFailed(Text("The lab ended while it started."), details=log_file.read_text()[-2000:])
-    _leave_session(places, bubble)
+    _leave_session(paths, bubble)
     process.returncode = 0  # it outlives us, or stop() collects it; Popen is not to ask
     return bubble
 
 
-def clear_sockets(places: LabPlaces, libvirtd: Sequence[str]) -> None:
+def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
     """Remove an earlier bubble's sockets. libvirtd: the command of the next one's, empty for none.
 
     libvirtd and virtqemud name theirs after themselves; the lab's is found under one name.
     """
-    for path in (places.socket, places.libvirt_socket, places.virtqemud_socket):
+    for path in (paths.socket, paths.libvirt_socket, paths.virtqemud_socket):
         path.unlink(missing_ok=True)
     if libvirtd and Path(libvirtd[0]).name == "virtqemud":
-        places.libvirt_socket.symlink_to(places.virtqemud_socket.name)
+        paths.libvirt_socket.symlink_to(paths.virtqemud_socket.name)
 
 
-def await_podman(places: LabPlaces, timeout: float = 10.0) -> None:
+def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
     """Wait until the podman of a running bubble answers: a labctl that was killed leaves it starting.
 
     It is no error if it does not; then the first call fails.
     """
     with contextlib.suppress(TimedOut):
-        wait_until(Text("the lab's podman"), lambda: _accepts(places.socket), timeout=timeout, every=0.01)
+        wait_until(Text("the lab's podman"), lambda: _accepts(paths.socket), timeout=timeout, every=0.01)
 
 
 def _accepts(path: Path) -> bool:
@@ -186,38 +186,38 @@ def _accepts(path: Path) -> bool:
     return True
 
 
-def _leave_session(places: LabPlaces, bubble: Bubble) -> None:
+def _leave_session(paths: LabPaths, bubble: Bubble) -> None:
     """Take unshare(1) itself out of the caller's cgroup, too: systemd ends a login's at its end."""
     for root in cgroup2_mounts():
         with contextlib.suppress(OSError):
-            (root / places.cgroup / "init" / "cgroup.procs").write_text(str(bubble.outer))
+            (root / paths.cgroup / "init" / "cgroup.procs").write_text(str(bubble.outer))
 
 
-def forwards(places: LabPlaces) -> list[tuple[int, int, str, int]]:
+def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
     """What the running bubble listens on: (host port, port asked for, address, port inside)."""
     try:
-        ready = json.loads(places.ready.read_text())
+        ready = json.loads(paths.ready.read_text())
         return [(int(a), int(b), str(c), int(d)) for a, b, c, d in ready["forwards"]]
     except (OSError, ValueError, KeyError, TypeError):
         return []
 
 
-def ssh_ports(places: LabPlaces) -> dict[str, int]:
+def ssh_ports(paths: LabPaths) -> dict[str, int]:
     """The port on the host's 127.0.0.1 that leads to each node's ssh server."""
     try:
-        return {str(name): int(port) for name, port in json.loads(places.ready.read_text())["ssh"].items()}
+        return {str(name): int(port) for name, port in json.loads(paths.ready.read_text())["ssh"].items()}
     except (OSError, ValueError, KeyError):  # an older labctl's
         return {}
 
 
-def callers_of(places: LabPlaces) -> list[int]:
+def callers_of(paths: LabPaths) -> list[int]:
     """The ids of the host's users whom the running bubble's ports let in."""
-    return Settings.load(_settings_file(places)).callers
+    return Settings.load(_settings_file(paths)).callers
 
 
-def stop(places: LabPlaces) -> bool:
+def stop(paths: LabPaths) -> bool:
     """End every process of the lab and remove its cgroups. True when something ran."""
-    bubble = find(places)
+    bubble = find(paths)
     if bubble is not None:
         for pid in (bubble.init, bubble.outer):
             with contextlib.suppress(ProcessLookupError):
@@ -225,9 +225,9 @@ def stop(places: LabPlaces) -> bool:
         wait_until(Text("the lab's processes to end"), lambda: _ended(bubble.init), timeout=20, every=0.01)
         with contextlib.suppress(ChildProcessError):
             os.waitpid(bubble.outer, 0)
-    remove_cgroups(places)
-    loops.unhide(places)
-    apparmor.remove_namespace(places)
+    remove_cgroups(paths)
+    loops.unhide(paths)
+    apparmor.remove_namespace(paths)
     return bubble is not None
 
 
@@ -239,13 +239,13 @@ def _ended(pid: int) -> bool:
         return True
 
 
-def remove_cgroups(places: LabPlaces) -> None:
+def remove_cgroups(paths: LabPaths) -> None:
     """Remove the lab's empty cgroups, and those above it when this was the last lab.
 
     The kernel empties a killed cgroup a moment after its last process is gone. Raises TimedOut.
     """
     for root in cgroup2_mounts()[:1]:  # any one shows the whole tree
-        ours = root / places.cgroup
+        ours = root / paths.cgroup
 
         def gone(top: Path = ours) -> bool:
             for folder, _, _ in os.walk(top, topdown=False):
@@ -253,7 +253,7 @@ def remove_cgroups(places: LabPlaces) -> None:
                     Path(folder).rmdir()
             return not top.exists()
 
-        wait_until(f"the cgroups of lab {places.lab} to empty", gone, timeout=10, every=0.02)
+        wait_until(f"the cgroups of lab {paths.lab} to empty", gone, timeout=10, every=0.02)
         with contextlib.suppress(OSError):
             ours.parent.rmdir()
             ours.parent.parent.rmdir()

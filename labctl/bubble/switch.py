@@ -11,7 +11,7 @@ from typing import Final, Protocol
 
 from labctl import daemon_socket
 from labctl.errors import ActionFailed, LabError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 log = logging.getLogger("labctl.power")
@@ -43,11 +43,11 @@ def serve(path: Path, supply: Supply) -> None:
     daemon_socket.serve(path, switched)
 
 
-def switch(places: LabPlaces, action: str, name: str) -> None:
+def switch(paths: LabPaths, action: str, name: str) -> None:
     """Have a node's power switched; after "off" and "cycle" its old life is over. Raises ActionFailed."""
-    silent = Text("The power switch of lab {lab} does not answer.", lab=places.lab)
+    silent = Text("The power switch of lab {lab} does not answer.", lab=paths.lab)
     refused = daemon_socket.ask(
-        places, places.power, f"{action} {name}", read=str, timeout=ANSWER_SECONDS, silent=silent
+        paths, paths.power, f"{action} {name}", read=str, timeout=ANSWER_SECONDS, silent=silent
     )
     if refused:
         raise ActionFailed(Text("The power of {node} cannot be switched.", node=name), details=refused)

@@ -9,7 +9,7 @@ from typing import Literal
 from labctl.checks import arbitration, cluster, disks, fencing, network, nodes, resources, settings
 from labctl.checks.result import CheckResult, skipped
 from labctl.description.model import Lab, NodeSpec
-from labctl.places import for_lab
+from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 from labctl.text import Text
 

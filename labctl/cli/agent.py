@@ -13,7 +13,7 @@ from labctl import console
 from labctl.cli.frame import JsonOption, LabOption, WaitOption, known_lab, require_root, require_running
 from labctl.cli.helping import Group, add
 from labctl.errors import FAILED, OK, UsageError
-from labctl.places import DEFAULT_LAB, lab_flag, require_place_for
+from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text
 
 
@@ -43,9 +43,9 @@ def try_agent(
     """
     require_root("agent test")
     if junit:
-        require_place_for(junit)
-    places, _ = require_running(lab)
-    known = known_lab(places)
+        require_output_path(junit)
+    paths, _ = require_running(lab)
+    known = known_lab(paths)
     if not file.is_file():
         raise UsageError(Text("There is no file {path}.", path=file))
     given = dict(_split(each) for each in options or ())
@@ -58,11 +58,11 @@ def try_agent(
 
     command = f"labctl agent test{lab_flag(lab)}"
     with (
-        lock.held(lab, command, patience=wait, on_wait=console.note),
+        lock.held(lab, command, lock_timeout=wait, on_wait=console.note),
         console.Steps(command, quiet=as_json) as steps,
-        closing(engine_of(places)) as engine,
+        closing(engine_of(paths)) as engine,
     ):
-        test = AgentTest(engine, known.clusters[0], places, Agent(file, given), steps.say)
+        test = AgentTest(engine, known.clusters[0], paths, Agent(file, given), steps.say)
         results = test.run()
     document = to_json(results)
     if junit:

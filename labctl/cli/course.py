@@ -32,8 +32,8 @@ from labctl.cli.frame import (
 )
 from labctl.cli.helping import add
 from labctl.errors import OK, BadFile, UsageError
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag, lab_places
-from labctl.text import Changed, Text
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
+from labctl.text import MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.course.catalog import Course
@@ -79,17 +79,17 @@ def exercise(
         raise UsageError(Text("One exercise at a time."), fix=f"labctl exercise {words[0]}")
     require_root("exercise")
     if words == [LIST] and not reset:
-        there = lab_places(lab) if lab_places(lab).root.is_dir() else None
+        there = lab_paths(lab) if lab_paths(lab).root.is_dir() else None
         known = open_record(there, lang)
         described = known_lab(there) if there else None
         return printed.listing(course_of(course), lab, described, known, as_json=as_json)
-    places = require_lab(lab)
-    known = open_record(places, lang)
+    paths = require_lab(lab)
+    known = open_record(paths, lang)
     ids = [] if words == [LIST] else words
     if words[0] in (LIST, known.active):
         course = folders_of(course, known)
     known_course = course_with(course, [*ids, known.active])
-    chosen = _chosen(known_course, known, known_lab(places), words[0], reset=reset)
+    chosen = _chosen(known_course, known, known_lab(paths), words[0], reset=reset)
     if chosen is None:
         return OK
     from labctl.course import cases
@@ -98,11 +98,11 @@ def exercise(
     is_under_way = known.active == chosen.id and here.case == known.cases.get(chosen.id, "")
     if is_under_way and not reset and not known.of(chosen.id).finished:
         require_running(lab)
-        printed.task(here, known_lab(places), carry_on=True)
+        printed.task(here, known_lab(paths), carry_on=True)
         return OK
     chosen = cases.to_begin(chosen, known)
-    _begin(known_course, chosen, places, day=words[0], anew=reset, wait=wait, folders=course or ())
-    printed.task(chosen, known_lab(places), carry_on=False)
+    _begin(known_course, chosen, paths, day=words[0], anew=reset, wait=wait, folders=course or ())
+    printed.task(chosen, known_lab(paths), carry_on=False)
     return OK
 
 
@@ -132,7 +132,7 @@ def _chosen(course: Course, known: CourseProgress, lab: Lab, word: str, *, reset
 def _begin(
     course: Course,
     chosen: Exercise,
-    places: LabPlaces,
+    paths: LabPaths,
     *,
     day: str,
     anew: bool,
@@ -143,18 +143,18 @@ def _begin(
     from labctl.cli.course_room import require_room
     from labctl.course import attempt, needs, progress
 
-    lab = known_lab(places)
-    require_room(chosen, lab, places)
+    lab = known_lab(paths)
+    require_room(chosen, lab, paths)
     needs.require(chosen, lab, existing_labs())
-    active = progress.load(places).active
+    active = progress.load(paths).active
     left = next((each for each in course.exercises if each.id == active), None)
     with console.Steps(f"labctl exercise {chosen.id}") as steps:
-        place = place_of(lab, places, say=steps.say, patience=wait)
-        kept = attempt.begin(place, places, chosen, left=left, anew=anew, folders=folders, say=steps.say)
+        place = place_of(lab, paths, say=steps.say, lock_timeout=wait)
+        kept = attempt.begin(place, paths, chosen, left=left, anew=anew, folders=folders, say=steps.say)
         place.moved()
     if anew and course.is_day(day):  # only now: a lab that is held by another labctl has not begun anew
         ids = {each.id for each in course.of_day(day)}
-        progress.change(places, lambda now: now.forgotten(ids, but=chosen.id))
+        progress.change(paths, lambda now: now.forgotten(ids, but=chosen.id))
         console.note(Text("The progress of {day} starts again.", day=day))
     if kept:
         restore = f"labctl snapshot restore {kept}{lab_flag(lab.name)}"
@@ -196,13 +196,15 @@ def hint(lab: LabOption = DEFAULT_LAB, lang: LangOption = None, course: CourseOp
     from labctl.course.judge import with_lab
     from labctl.course.variables import fill
 
-    places = require_lab(lab)
-    known = open_record(places, lang)
+    paths = require_lab(lab)
+    known = open_record(paths, lang)
     chosen = under_way(course, known, lab)
     given, count = known.of(chosen.id).shown, len(chosen.hints)
-    values = variables(known_lab(places))
+    values = variables(known_lab(paths))
     for number in range(min(given + 1, count)):
-        text = Changed(chosen.hints[number].text, lambda told: with_lab(fill(told, values, shell=False), lab))
+        text = MappedText(
+            chosen.hints[number].text, lambda told: with_lab(fill(told, values, shell=False), lab)
+        )
         console.prose(Text("Hint {number} of {count}: {text}", number=number + 1, count=count, text=text))
     if given >= count:
         solving = f"labctl solve{lab_flag(lab)}"
@@ -216,7 +218,7 @@ def hint(lab: LabOption = DEFAULT_LAB, lang: LangOption = None, course: CourseOp
         )
         return OK
     progress.change(
-        places,
+        paths,
         lambda now: now.with_record(chosen.id, **progress.helped(now.of(chosen.id), hints=given + 1)),
     )
     return OK
@@ -234,18 +236,18 @@ def solve(
     from labctl.course import attempt
     from labctl.course.steps import command_of
 
-    places, _ = require_running(lab)
-    known = open_record(places, lang)
+    paths, _ = require_running(lab)
+    known = open_record(paths, lang)
     chosen = under_way(course, known, lab)
-    place = place_of(known_lab(places), places)
+    place = place_of(known_lab(paths), paths)
     if show:
-        attempt.solution_seen(places, chosen)
+        attempt.solution_seen(paths, chosen)
         for step in chosen.solution:
             printed.announce(step, command_of(place, step), chosen)
         return OK
     attempt.solve(
         place,
-        places,
+        paths,
         chosen,
         tell=printed.outcome,
         before=lambda step, command: printed.announce(step, command, chosen),
@@ -265,12 +267,12 @@ def finish(
     from labctl.cli.course_host import place_of
     from labctl.course import attempt, next_exercise
 
-    places = require_lab(lab)
-    known = open_record(places, lang)
+    paths = require_lab(lab)
+    known = open_record(paths, lang)
     chosen = under_way(course, known, lab)
     with console.Steps(f"labctl finish, {chosen.id}") as steps:
-        attempt.finish(place_of(known_lab(places), places, say=steps.say, patience=wait), places, chosen)
-    words = next_exercise.following(course_of(folders_of(course, known)), known, known_lab(places), chosen)
+        attempt.finish(place_of(known_lab(paths), paths, say=steps.say, lock_timeout=wait), paths, chosen)
+    words = next_exercise.following(course_of(folders_of(course, known)), known, known_lab(paths), chosen)
     following = f"labctl exercise {(*words, chosen.day)[0]}{lab_flag(lab)}{course_flag(known)}"
     console.line(
         Text(

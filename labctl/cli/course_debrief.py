@@ -12,8 +12,8 @@ from labctl.cli import course_print as printed
 from labctl.cli.frame import LabOption, known_lab, require_lab, require_root
 from labctl.cli.helping import add
 from labctl.errors import OK, UsageError
-from labctl.places import DEFAULT_LAB, lab_flag
-from labctl.text import Changed, Text
+from labctl.paths import DEFAULT_LAB, lab_flag
+from labctl.text import MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.course.bilingual import Bilingual
@@ -68,8 +68,8 @@ def debrief(
     from labctl.course import cases
     from labctl.course.steps import command_of
 
-    places = require_lab(lab)
-    known = front.open_record(places, lang)
+    paths = require_lab(lab)
+    known = front.open_record(paths, lang)
     folders = front.folders_of(course, known)
     chosen = front.course_with(folders, [what]).find(what) if what else front.under_way(course, known, lab)
     chosen = cases.begun(chosen, known)
@@ -78,7 +78,7 @@ def debrief(
             Text("Exercise {id} is not done yet.", id=chosen.id),
             fix=f"labctl {'check' if known.active == chosen.id else f'exercise {chosen.id}'}{lab_flag(lab)}",
         )
-    place = place_of(known_lab(places), places)
+    place = place_of(known_lab(paths), paths)
     console.heading(Text("Exercise {id}: {title}", id=chosen.id, title=chosen.title.text))
     if lines := _typed(place, chosen, known):
         console.line("")
@@ -124,7 +124,7 @@ def _lesson(place: Place, chosen: Exercise, *, answered: bool) -> None:
     from labctl.course.judge import with_lab
 
     def text(words: Bilingual) -> Text:
-        return Changed(words.text, lambda told: with_lab(place.fill(told, shell=False), place.lab.name))
+        return MappedText(words.text, lambda told: with_lab(place.fill(told, shell=False), place.lab.name))
 
     console.line("")
     console.prose(Text("Remember: {text}", text=text(chosen.debrief.remember)), under=2)

@@ -16,9 +16,9 @@ from labctl.errors import BadFile, LabError
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import snapshot, swap
-from labctl.places import LabPlaces, lab_places, labs_root
+from labctl.paths import LabPaths, lab_paths, labs_root
 from labctl.storage import saveconfig
-from labctl.text import Say
+from labctl.text import ProgressCallback
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab
@@ -29,26 +29,26 @@ LABCTL_SECONDS = 600.0
 class LabHost:
     """labctl.course.place.LabControl for a lab of this machine."""
 
-    def __init__(self, lab: Lab, places: LabPlaces, say: Say, patience: float) -> None:
+    def __init__(self, lab: Lab, paths: LabPaths, say: ProgressCallback, lock_timeout: float) -> None:
         self._lab = lab
-        self._places = places
+        self._paths = paths
         self._say = say
-        self._patience = patience
+        self._lock_timeout = lock_timeout
 
     def engine(self) -> Engine:
-        return engine_of(self._places)
+        return engine_of(self._paths)
 
     def snapshots(self) -> Mapping[str, float]:
-        return {name: self._age(name) for name in snapshot.names(self._places)}
+        return {name: self._age(name) for name in snapshot.names(self._paths)}
 
     def _age(self, name: str) -> float:
         try:
-            return snapshot.load(self._places, name).age
+            return snapshot.load(self._paths, name).age
         except BadFile:
             return 0.0  # damaged: it is there, and nothing was ever restored from it
 
     def restored(self) -> tuple[str, float]:
-        return swap.last(self._places)
+        return swap.last(self._paths)
 
     def labctl(self, words: Sequence[str]) -> run.Result:
         argv = [sys.executable, "-m", "labctl", *words, "--lab", self._lab.name]
@@ -60,37 +60,39 @@ class LabHost:
         from labctl.lab.progress import Progress
         from labctl.lab.snapshots import starts
 
-        starts.go_to(self._places, start, Progress(say=self._say), fencing=fencing, patience=self._patience)
+        starts.go_to(
+            self._paths, start, Progress(say=self._say), fencing=fencing, lock_timeout=self._lock_timeout
+        )
 
     def keep(self, name: str, note: str) -> None:
         from labctl.lab.snapshots import capture
 
-        capture.create(self._places, name, note=note, say=self._say, patience=self._patience)
+        capture.create(self._paths, name, note=note, say=self._say, lock_timeout=self._lock_timeout)
 
     def restore(self, name: str) -> None:
         from labctl.lab.progress import Progress
         from labctl.lab.snapshots.restore import restore
 
         restore(
-            self._places,
+            self._paths,
             name,
             Progress(say=self._say),
             give_way=True,
             pcsd=False,
-            patience=self._patience,
+            lock_timeout=self._lock_timeout,
         )
 
 
 def place_of(
     lab: Lab,
-    places: LabPlaces,
+    paths: LabPaths,
     *,
-    say: Say = lambda _: None,
-    patience: float = 0.0,
+    say: ProgressCallback = lambda _: None,
+    lock_timeout: float = 0.0,
 ) -> Place:
     """The course's view of a lab."""
     units = family_words(lab.family)["unit"]
-    host = LabHost(lab, places, say, patience)
+    host = LabHost(lab, paths, say, lock_timeout)
     return Place(lab, host, variables(lab), units)
 
 
@@ -99,7 +101,7 @@ def existing_labs() -> dict[str, Lab | None]:
 
     def described(directory: Path) -> Lab | None:
         try:  # with a directory, load() leaves a record in an older format as it is
-            found = resolved.load(lab_places(directory.name), directory)
+            found = resolved.load(lab_paths(directory.name), directory)
         except (LabError, OSError):
             return None
         return found.lab if found else None
@@ -109,7 +111,7 @@ def existing_labs() -> dict[str, Lab | None]:
 
 def variables(lab: Lab) -> dict[str, str]:
     """What the course's commands may name in this lab. Raises BadFile."""
-    known = resolved.load(lab_places(lab.name))
+    known = resolved.load(lab_paths(lab.name))
     return of_lab(lab, family_words(lab.family), _machine_words(lab, Pace(known.pace if known else 1.0)))
 
 

@@ -12,7 +12,7 @@ import typer
 from labctl import console
 from labctl.cli.language import CODES
 from labctl.errors import UsageError
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ CourseOption = Annotated[
 ]
 
 
-def open_record(places: LabPlaces | None, chosen: str | None) -> CourseProgress:
+def open_record(paths: LabPaths | None, chosen: str | None) -> CourseProgress:
     """The lab's progress. A language that was chosen by the option is remembered in it.
 
     A damaged record is kept aside, with a warning. Raises UsageError for an unknown language.
@@ -42,15 +42,15 @@ def open_record(places: LabPlaces | None, chosen: str | None) -> CourseProgress:
             Text("There is no language {lang!r}.", lang=chosen), fix=Text("--lang en, or --lang ko")
         )
     aside: list[Path] = []
-    known = progress.load(places, damaged=aside.append) if places else progress.CourseProgress(lab="")
+    known = progress.load(paths, damaged=aside.append) if paths else progress.CourseProgress(lab="")
     for path in aside:
         console.warning(
             Text(
                 "The record of your progress was damaged. It is kept as {path}; a new one begins.", path=path
             )
         )
-    if places and chosen and chosen != known.lang:
-        known = progress.change(places, lambda now: now.model_copy(update={"lang": chosen}))
+    if paths and chosen and chosen != known.lang:
+        known = progress.change(paths, lambda now: now.model_copy(update={"lang": chosen}))
     return known
 
 

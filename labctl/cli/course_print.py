@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 from labctl import console
 from labctl.errors import OK
-from labctl.places import lab_flag
-from labctl.text import Changed, Joined, Text, Written
+from labctl.paths import lab_flag
+from labctl.text import InlineTranslation, Joined, MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.course.bilingual import Bilingual
@@ -135,7 +135,7 @@ def commands(page: str) -> str:
 def slide(words: str) -> Text:
     """Where an exercise comes from: Korean learners get the slides' own heading, where it is in there."""
     heading = HEADING.search(words)
-    return Written(words, ko=heading[1] if heading else words)
+    return InlineTranslation(words, ko=heading[1] if heading else words)
 
 
 def task(chosen: Exercise, lab: Lab, *, carry_on: bool) -> None:
@@ -149,7 +149,7 @@ def task(chosen: Exercise, lab: Lab, *, carry_on: bool) -> None:
     values, where = variables(lab), lab_flag(lab.name)
 
     def text(words: Bilingual) -> Text:
-        return Changed(words.text, lambda told: with_lab(fill(told, values, shell=False), lab.name))
+        return MappedText(words.text, lambda told: with_lab(fill(told, values, shell=False), lab.name))
 
     console.heading(Text("Exercise {id}: {title}", id=chosen.id, title=chosen.title.text))
     console.line("")

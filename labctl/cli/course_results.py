@@ -15,7 +15,7 @@ from labctl.cli.frame import JsonOption, LabOption, known_lab, require_lab, requ
 from labctl.cli.helping import add
 from labctl.cli.language import translated
 from labctl.errors import FAILED, OK, UsageError, is_full
-from labctl.places import DEFAULT_LAB, lab_flag, require_place_for
+from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from labctl.course.exercise import Exercise
     from labctl.course.place import Place
     from labctl.course.progress import CourseProgress
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
 WATCH_SECONDS = 1.0
 
@@ -63,23 +63,23 @@ def check(
         )
     require_root("check")
     if junit:
-        require_place_for(junit)
+        require_output_path(junit)
     from labctl.cli.course_host import place_of
     from labctl.course.grade import all_passed
 
-    places = require_lab(lab) if every else require_running(lab)[0]
-    known = front.open_record(places, lang)
+    paths = require_lab(lab) if every else require_running(lab)[0]
+    known = front.open_record(paths, lang)
     if every:
-        return _every(front.course_of(course), known, places, as_json=as_json, junit=junit)
+        return _every(front.course_of(course), known, paths, as_json=as_json, junit=junit)
     course = front.folders_of(course, known)
     chosen = front.under_way(course, known, lab)
     # Not next to a moving line of progress: on a terminal that and the results would get in each other's way.
-    results = watched(place_of(known_lab(places), places), places, chosen) if watch else None
+    results = watched(place_of(known_lab(paths), paths), paths, chosen) if watch else None
     with console.Steps(f"labctl check {chosen.id}", quiet=as_json) as steps:
-        place = place_of(known_lab(places), places, say=steps.say)
+        place = place_of(known_lab(paths), paths, say=steps.say)
         if results is None or not quick:
             results = _graded(place, chosen, proofs=not quick, say=steps)
-    known = remember(place, places, chosen, results)
+    known = remember(place, paths, chosen, results)
     if junit:
         _junit(translated(results), junit, f"labctl check {chosen.id}")
     if as_json:
@@ -102,7 +102,7 @@ def _graded(place: Place, chosen: Exercise, *, proofs: bool, say: console.Steps)
     return grade(place, chosen, proofs=proofs, say=say.say)
 
 
-def watched(place: Place, places: LabPlaces, chosen: Exercise) -> list[CheckResult]:
+def watched(place: Place, paths: LabPaths, chosen: Exercise) -> list[CheckResult]:
     """Grade without proofs until nothing is wrong; what changed is shown as it changes."""
     from labctl.course import progress as record
     from labctl.course.grade import grade
@@ -113,7 +113,7 @@ def watched(place: Place, places: LabPlaces, chosen: Exercise) -> list[CheckResu
     )
     while True:
         results = grade(place, chosen, proofs=False, patient=False)
-        _require_under_way(record.load(places), chosen)
+        _require_under_way(record.load(paths), chosen)
         if results != before:
             console.heading(f"\n{time.strftime('%H:%M:%S')}")
             show(results)
@@ -150,7 +150,7 @@ def _require_under_way(known: CourseProgress, chosen: Exercise) -> None:
         )
 
 
-def remember(place: Place, places: LabPlaces, chosen: Exercise, results: list[CheckResult]) -> CourseProgress:
+def remember(place: Place, paths: LabPaths, chosen: Exercise, results: list[CheckResult]) -> CourseProgress:
     """The record with this grading in it. Raises UsageError when the exercise is not under way any more."""
     from labctl.course import progress as record
     from labctl.course.grade import all_passed
@@ -166,7 +166,7 @@ def remember(place: Place, places: LabPlaces, chosen: Exercise, results: list[Ch
         return now.with_record(chosen.id, **record.graded(now.of(chosen.id), done=done, **counts))
 
     try:
-        return record.change(places, graded)
+        return record.change(paths, graded)
     except OSError as error:
         if not is_full(error):
             raise
@@ -179,22 +179,22 @@ def remember(place: Place, places: LabPlaces, chosen: Exercise, results: list[Ch
                 reset=reset,
             )
         )
-        return graded(record.load(places))
+        return graded(record.load(paths))
 
 
 def _every(
-    course: Course, known: CourseProgress, places: LabPlaces, *, as_json: bool, junit: Path | None
+    course: Course, known: CourseProgress, paths: LabPaths, *, as_json: bool, junit: Path | None
 ) -> int:
     """The whole course by the record: passed, failed at the last grading, or not done yet."""
     from labctl.checks.report import as_json as to_json
     from labctl.course.gradebook import of_record
 
-    results = translated(of_record(each.id, known.of(each.id), places.lab) for each in course.exercises)
+    results = translated(of_record(each.id, known.of(each.id), paths.lab) for each in course.exercises)
     if junit:
-        _junit(results, junit, f"labctl course {places.lab}")
+        _junit(results, junit, f"labctl course {paths.lab}")
     if as_json:
         done = all(str(one.status) == "passed" for one in results)
-        console.document({**to_json(results), "lab": places.lab, "exercise": None, "done": done})
+        console.document({**to_json(results), "lab": paths.lab, "exercise": None, "done": done})
     else:
         console.checks(results, every=True)
     return FAILED if any(one.failed for one in results) else OK

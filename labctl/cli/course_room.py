@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from labctl.errors import HostLacks
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from labctl.description.model import Lab
 
 
-def require_room(exercise: Exercise, lab: Lab, places: LabPlaces) -> None:
+def require_room(exercise: Exercise, lab: Lab, paths: LabPaths) -> None:
     """Raises HostLacks when the virtual machines for it do not fit into the host next to this lab."""
     from labctl.cli.course_host import existing_labs
     from labctl.course.needs import OF_A_VM, second_lab, unmet
@@ -24,8 +24,8 @@ def require_room(exercise: Exercise, lab: Lab, places: LabPlaces) -> None:
     machines = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in lab.nodes]
     shared = [capacity.target_guest()] if "block" in exercise.needs else []
     try:
-        host = capacity.read_host(places.root)
-        capacity.fit([*machines, *shared], host, "kvm", disk=places.root)  # emulated ones take more
+        host = capacity.read_host(paths.root)
+        capacity.fit([*machines, *shared], host, "kvm", disk=paths.root)  # emulated ones take more
     except HostLacks as error:
         raise HostLacks(
             Text(

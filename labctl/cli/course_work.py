@@ -18,8 +18,8 @@ from labctl.cli import course_print as printed
 from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
 from labctl.errors import FAILED, LabError, UsageError
-from labctl.places import DEFAULT_LAB, lab_flag
-from labctl.text import Changed, Joined, Text
+from labctl.paths import DEFAULT_LAB, lab_flag
+from labctl.text import Joined, MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult
@@ -50,15 +50,15 @@ def work(
     from labctl.cli.course_results import check, show
     from labctl.course.grade import grade
 
-    places, _ = require_running(lab)
-    known = front.open_record(places, lang)
+    paths, _ = require_running(lab)
+    known = front.open_record(paths, lang)
     chosen = front.under_way(course, known, lab)
-    described = known_lab(places)
+    described = known_lab(paths)
     where = described.node(node).name if node else chosen.workplace
     if not all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout)):
         raise UsageError(Text("This needs a terminal."), fix=f"labctl check{lab_flag(lab)}")
     wake = os.pipe()
-    place = place_of(described, places)
+    place = place_of(described, paths)
     grades = Grades(place, chosen, lambda: os.write(wake[1], b"g"))
     verb = printed.way_in(chosen, described, where)
     argv = [sys.executable, "-m", "labctl", verb, where, "--lab", lab]
@@ -133,7 +133,7 @@ class Grades:
         for number, task in enumerate(self._chosen.tasks, start=1):
             state = marks.get(number, "")
             mark, style = console.MARKS.get(state, (" ", ""))
-            text = Changed(task.text, lambda told: " ".join(self._place.fill(told, shell=False).split()))
+            text = MappedText(task.text, lambda told: " ".join(self._place.fill(told, shell=False).split()))
             rank = 0 if number == urgent else {"failed": 2, "passed": 5}.get(state, 3)
             lines.append((rank, 2 * number, [(f"{mark} ", style), (Joined("", [f"{number}. ", text]), "")]))
         for number, one in missing.items():
@@ -145,7 +145,7 @@ class Grades:
     def _found(self, number: int, one: CheckResult) -> str:
         """What was found, without the point, which the task above says already."""
         point = next(check.point for check in self._chosen.checks if check.id == one.id)
-        filled = Changed(point.missing, partial(self._place.fill, shell=False))
+        filled = MappedText(point.missing, partial(self._place.fill, shell=False))
         said = console.told(one.message).removeprefix(f"{number}. ")
         more = sum(other.failed and other.id == one.id for other in self._results) - 1
         where = f"{one.node}{f' (+{more})' if more else ''}: " if one.node else ""

@@ -12,7 +12,7 @@ import typer
 from labctl import console, files
 from labctl.cli.frame import FamilyOption, JsonOption, ModeOption, StorageOption, require_root
 from labctl.errors import HOST_LACKS, OK, ActionFailed, HostLacks, UsageError
-from labctl.places import labs_root, require_place_for, state_root
+from labctl.paths import labs_root, require_output_path, state_root
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ def doctor(
         if given:
             require_root(f"doctor {option}")
     if report:
-        require_place_for(report)
+        require_output_path(report)
     findings = _findings()
     if fix:
         with console.Steps("labctl doctor --fix", quiet=as_json) as steps:

@@ -19,7 +19,7 @@ from labctl import console
 from labctl.cli.frame import JsonOption, LabOption, WaitOption, require_root, require_running
 from labctl.cli.helping import Group, add
 from labctl.errors import FAILED, INTERRUPTED, OK, UsageError
-from labctl.places import DEFAULT_LAB, lab_flag, require_place_for
+from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -160,8 +160,8 @@ def _drill(
     command = f"labctl drill {name}{lab_flag(lab)}"
     words = _words(probe, resource)
     if junit:
-        require_place_for(junit)
-    places, bubble = require_running(lab)
+        require_output_path(junit)
+    paths, bubble = require_running(lab)
     from labctl.checks.report import write_junit
     from labctl.drills import drill, report, sound
     from labctl.drills.judge import verdict
@@ -170,17 +170,17 @@ def _drill(
     from labctl.lab import lock, resolved
     from labctl.lab.engine import engine_of
 
-    known = resolved.known(places)
+    known = resolved.known(paths)
     with (
-        lock.held(lab, command, patience=wait, on_wait=console.note),
+        lock.held(lab, command, lock_timeout=wait, on_wait=console.note),
         console.Steps(command) as shown,
-        closing(engine_of(places, known)) as engine,
+        closing(engine_of(paths, known)) as engine,
     ):
         if seed is not None:
             console.note(Text("seed {seed}", seed=seed))
         members = Members(engine, known.lab)
-        sound.claim(members, places, known, shown.say)
-        one = drill.Drill(members, places, bubble, shown.say, resource or "", words)
+        sound.claim(members, paths, known, shown.say)
+        one = drill.Drill(members, paths, bubble, shown.say, resource or "", words)
         end = one.run(steps or (lambda _: [Step(1, name, at_service=True)]))
     results = verdict(end)
     if junit:

@@ -20,7 +20,7 @@ from labctl.cluster.pcs import asks_pcsd
 from labctl.errors import ActionFailed, LabError, TimedOut, UsageError
 from labctl.guest import scripts
 from labctl.lab.ssh import root_at, ssh_options
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -56,25 +56,25 @@ def execute(
     the worst exit code counts. Virtual machines are reached by ssh, or else by their guest agent.
     """
     require_root("exec")
-    places, bubble = require_running(lab)
-    known = known_lab(places)
+    paths, bubble = require_running(lab)
+    known = known_lab(paths)
     given = [*(command or []), *context.args]
     if node == ALL:
         if not given:
             raise UsageError(Text("{option} needs a command.", option=ALL), fix="labctl exec --all -- uptime")
-        _await_pcsd(places, known, given)
-        ways = {spec.name: Way(places, bubble, known, spec) for spec in known.nodes}
+        _await_pcsd(paths, known, given)
+        ways = {spec.name: Way(paths, bubble, known, spec) for spec in known.nodes}
         marked, ending = _marked(given)
         commands = {name: way.words(marked, stdin=False) for name, way in ways.items()}
         ended = side_by_side(commands, [way.words(ending, stdin=False) for way in ways.values()])
         if ended >= PODMAN_FAILED:
-            tell_who_rests(places, ways)
+            tell_who_rests(paths, ways)
         return ended
     spec = known.node(node)
     words = given or ["bash", "-l"]
-    _await_pcsd(places, known, words)
+    _await_pcsd(paths, known, words)
     terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None: it is closed
-    way = Way(places, bubble, known, spec)
+    way = Way(paths, bubble, known, spec)
     marked, ending = _marked(words)
     if spec.mode == "vm" and not _ssh_answers(way.ssh, way.where):
         if terminal and not given:
@@ -89,11 +89,11 @@ def execute(
                     lab_flag=lab_flag(lab),
                 ),
             )
-        return _by_agent(places, spec.name, marked, ending)
-    with run.leashed(way.words(ending, stdin=False)) as leash:
+        return _by_agent(paths, spec.name, marked, ending)
+    with run.cleanup_on_exit(way.words(ending, stdin=False)) as leash:
         ended = run.attach(way.words(marked, terminal=terminal), leash=leash)
     if ended == PODMAN_FAILED and spec.mode == "container":
-        tell_who_rests(places, [spec.name])
+        tell_who_rests(paths, [spec.name])
     return ended
 
 
@@ -104,17 +104,17 @@ def _marked(words: Sequence[str]) -> tuple[list[str], list[str]]:
     return ["sh", "-c", MARKED, "sh", mark, *words], ending
 
 
-def _await_pcsd(places: LabPlaces, known: Lab, words: Sequence[str]) -> None:
+def _await_pcsd(paths: LabPaths, known: Lab, words: Sequence[str]) -> None:
     """`up` returns before pcsd answers: the first command that asks it waits."""
-    if not places.pcsd_starts.exists() or not asks_pcsd(shlex.join(words)):
+    if not paths.pcsd_starts.exists() or not asks_pcsd(shlex.join(words)):
         return
     from labctl.lab import pcsd
     from labctl.lab.engine import engine_of
 
     console.note(Text("waiting for pcsd, which starts last"))
     try:
-        with closing(engine_of(places)) as engine:
-            pcsd.settle(places, known, engine)
+        with closing(engine_of(paths)) as engine:
+            pcsd.settle(paths, known, engine)
     except LabError as error:  # the command itself will show what does not work
         console.note(error.message)
 
@@ -132,7 +132,7 @@ def _ssh_answers(ssh: Sequence[str], where: str) -> bool:
         return False
 
 
-def _by_agent(places: LabPlaces, name: str, words: list[str], ending: list[str]) -> int:
+def _by_agent(paths: LabPaths, name: str, words: list[str], ending: list[str]) -> int:
     """One command through QEMU's guest agent: text in, text out, at its end."""
     from labctl.lab.engine import engine_of
 
@@ -142,7 +142,7 @@ def _by_agent(places: LabPlaces, name: str, words: list[str], ending: list[str])
         )
     )
     given = None if sys.stdin is None or sys.stdin.isatty() else sys.stdin.read()
-    with closing(engine_of(places)) as engine:
+    with closing(engine_of(paths)) as engine:
         try:
             done = engine.node(name).run(words, timeout=AGENT_SECONDS, check=False, stdin=given)
         except KeyboardInterrupt:
@@ -162,12 +162,12 @@ def ssh(
 ) -> int:
     """Log in to a node over ssh, as root, with the lab's own key."""
     require_root("ssh")
-    places, bubble = require_running(lab)
-    known = known_lab(places)
+    paths, bubble = require_running(lab)
+    known = known_lab(paths)
     where = root_at(known, known.node(node))
     words = [*(command or []), *context.args]
-    _await_pcsd(places, known, words)
-    ended = run.attach([*bubble.enter("--net"), "ssh", *ssh_options(places), where, *words])
+    _await_pcsd(paths, known, words)
+    ended = run.attach([*bubble.enter("--net"), "ssh", *ssh_options(paths), where, *words])
     if ended == SSH_FAILED:  # or the command itself ended so
         console.note(
             Text(

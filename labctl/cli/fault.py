@@ -12,7 +12,7 @@ from labctl import console
 from labctl.cli.frame import JsonOption, LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import Group, add
 from labctl.errors import OK, Busy, LabError
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag, lab_places
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -47,8 +47,8 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     require_root("fault list")
     from labctl.faults.kinds import ALL
 
-    places = lab_places(lab)
-    there, lacks = _there(places), _lacks(places)
+    paths = lab_paths(lab)
+    there, lacks = _there(paths), _lacks(paths)
     if as_json:
         kinds = [_kind_document(kind, lacks.get(kind.name)) for kind in ALL]
         console.document({"lab": lab, "active": [document(one) for one in there], "kinds": kinds})
@@ -63,7 +63,7 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
             command=f"labctl fault heal{lab_flag(lab)}",
         )
     )
-    if not tell(places):
+    if not tell(paths):
         console.line(Text("Lab {lab} has no fault.", lab=lab))
     return OK
 
@@ -97,15 +97,15 @@ def inject(
         amount=amount,
         seconds=seconds(lasting) if lasting else None,
     )
-    places, _ = require_running(lab)
-    place = place_of(places)
-    with faults.turn(places, place.engine.pace):
-        require_no_drill(places)
+    paths, _ = require_running(lab)
+    place = place_of(paths)
+    with faults.turn(paths, place.engine.pace):
+        require_no_drill(paths)
         begun = faults.inject(place, wanted)
     if as_json:
         console.document({"lab": lab, "fault": document(begun)})
     else:
-        console.line(sentence(places, begun))
+        console.line(sentence(paths, begun))
     return OK
 
 
@@ -121,10 +121,10 @@ def heal(
     require_root("fault heal")
     from labctl import faults
 
-    places, _ = require_running(lab)
-    require_no_drill(places)
-    ended = [one.id for one in faults.heal(places, ids or (), pace=place_of(places).engine.pace)]
-    if not ids and places.drill.exists():
+    paths, _ = require_running(lab)
+    require_no_drill(paths)
+    ended = [one.id for one in faults.heal(paths, ids or (), pace=place_of(paths).engine.pace)]
+    if not ids and paths.drill.exists():
         from labctl.drills import leftovers
 
         if leftovers.clear_killed(lab):
@@ -138,54 +138,54 @@ def heal(
     return OK
 
 
-def require_no_drill(places: LabPlaces) -> None:
+def require_no_drill(paths: LabPaths) -> None:
     """Raises Busy while a drill is under way: it would judge the cluster by faults that it does not know."""
-    if not places.drill.exists():  # or one that was killed has left it
+    if not paths.drill.exists():  # or one that was killed has left it
         return
     from labctl.lab import lock
 
     try:
-        with lock.held(places.lab, "labctl fault"):
+        with lock.held(paths.lab, "labctl fault"):
             pass
     except Busy as busy:
         raise Busy(busy.message, fix=Text("wait for it to end, or end it with Ctrl-C")) from None
 
 
-def place_of(places: LabPlaces) -> Place:
+def place_of(paths: LabPaths) -> Place:
     """A running lab as labctl.faults takes it."""
     from labctl.faults import Place
     from labctl.lab.engine import engine_of
 
-    return Place(places, known_lab(places), engine_of(places))
+    return Place(paths, known_lab(paths), engine_of(paths))
 
 
-def tell(places: LabPlaces) -> bool:
+def tell(paths: LabPaths) -> bool:
     """Name the faults that the lab has, so that nobody looks for their cause. Whether there are any."""
-    said = lines(places)
+    said = lines(paths)
     for line in said:
         console.line(line)
     return bool(said)
 
 
-def lines(places: LabPlaces) -> list[str]:
+def lines(paths: LabPaths) -> list[str]:
     """The same as texts."""
-    return [Text("broken on purpose: {fault}", fault=sentence(places, one)) for one in _there(places)]
+    return [Text("broken on purpose: {fault}", fault=sentence(paths, one)) for one in _there(paths)]
 
 
-def documents(places: LabPlaces) -> list[dict[str, Any]]:
+def documents(paths: LabPaths) -> list[dict[str, Any]]:
     """The same for programs."""
-    return [document(one) for one in _there(places)]
+    return [document(one) for one in _there(paths)]
 
 
-def _there(places: LabPlaces) -> tuple[Active, ...]:
+def _there(paths: LabPaths) -> tuple[Active, ...]:
     """The faults of a lab; with a lab that is off, they are over."""
     from labctl.bubble import start as bubble
     from labctl.faults.record import active
 
-    return active(places) if places.faults.exists() and bubble.find(places) else ()
+    return active(paths) if paths.faults.exists() and bubble.find(paths) else ()
 
 
-def sentence(places: LabPlaces, one: Active) -> str:
+def sentence(paths: LabPaths, one: Active) -> str:
     """A fault, and how it ends."""
     from labctl.faults.kinds import KINDS
 
@@ -195,7 +195,7 @@ def sentence(places: LabPlaces, one: Active) -> str:
     if one.trouble:
         return Text("{id}: {fault}, cannot be ended yet: {trouble}", trouble=one.trouble, **words)
     if one.left is None:
-        command = f"labctl fault heal {one.id}{lab_flag(places.lab)}"
+        command = f"labctl fault heal {one.id}{lab_flag(paths.lab)}"
         return Text("{id}: {fault}, until {command}", command=command, **words)
     return Text("{id}: {fault}, {seconds:.0f} s left", seconds=one.left, **words)
 
@@ -232,15 +232,15 @@ def _about(kind: Kind, lack: Lack | None) -> str:
     return Text("{about} Not here: {reason}.", about=kind.about, reason=lack.reason) if lack else kind.about
 
 
-def _lacks(places: LabPlaces) -> dict[str, Lack]:
+def _lacks(paths: LabPaths) -> dict[str, Lack]:
     """Which kinds are not possible in a lab that is running, and why."""
     from labctl.bubble import start as bubble
     from labctl.engine.base import State
     from labctl.faults.kinds import ALL
 
-    if bubble.find(places) is None:
+    if bubble.find(paths) is None:
         return {}
-    place = place_of(places)
+    place = place_of(paths)
     machines = place.engine.observe()
     on = [node for node in place.lab.nodes if node.name in machines and machines[node.name].state is State.ON]
     found = {}

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Literal
 import typer
 
 from labctl.errors import ActionFailed, NotPermitted, UsageError
-from labctl.places import LabPlaces, lab_flag, lab_places
+from labctl.paths import LabPaths, lab_flag, lab_paths
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -88,30 +88,30 @@ def require_root(what: str) -> None:
         )
 
 
-def require_lab(name: str) -> LabPlaces:
-    """The places of a lab that exists. Raises UsageError."""
-    places = lab_places(name)
-    if not places.root.is_dir():
+def require_lab(name: str) -> LabPaths:
+    """The paths of a lab that exists. Raises UsageError."""
+    paths = lab_paths(name)
+    if not paths.root.is_dir():
         raise UsageError(
             Text("There is no lab {lab!r}.", lab=name),
             fix=Text("labctl up{lab_flag}   (labctl ls shows the labs)", lab_flag=lab_flag(name)),
         )
-    return places
+    return paths
 
 
-def require_running(name: str) -> tuple[LabPlaces, Bubble]:
-    """The places and the bubble of a lab that runs. Raises UsageError, ActionFailed."""
+def require_running(name: str) -> tuple[LabPaths, Bubble]:
+    """The paths and the bubble of a lab that runs. Raises UsageError, ActionFailed."""
     from labctl.bubble import start as bubble
 
-    places = require_lab(name)
-    found = bubble.find(places)
+    paths = require_lab(name)
+    found = bubble.find(paths)
     if found is None:
         raise ActionFailed(Text("Lab {lab} is not running.", lab=name), fix=f"labctl up{lab_flag(name)}")
-    return places, found
+    return paths, found
 
 
-def known_lab(places: LabPlaces) -> Lab:
+def known_lab(paths: LabPaths) -> Lab:
     """The lab as `up` was last called for it. Raises BadFile."""
     from labctl.lab import resolved
 
-    return resolved.known(places).lab
+    return resolved.known(paths).lab

@@ -11,7 +11,7 @@ from labctl.cli.doctor import doctor
 from labctl.cli.frame import FamilyOption, JsonOption, require_root
 from labctl.cli.helping import add
 from labctl.errors import OK, UsageError
-from labctl.places import image_store
+from labctl.paths import image_store
 from labctl.text import Text
 
 SHELLS = ("bash", "zsh", "fish", "powershell")

@@ -14,8 +14,8 @@ from labctl import console
 from labctl.cli.frame import FamilyOption, JsonOption, require_root
 from labctl.cli.helping import Group, add
 from labctl.errors import OK, HostLacks, is_full
-from labctl.places import image_store
-from labctl.text import Say, Text
+from labctl.paths import image_store
+from labctl.text import ProgressCallback, Text
 
 if TYPE_CHECKING:
     from labctl.image.build import BuiltImage
@@ -129,7 +129,7 @@ def prune(
 
 
 @contextlib.contextmanager
-def _using_store(command: str) -> Iterator[tuple[ImageStore, Say]]:
+def _using_store(command: str) -> Iterator[tuple[ImageStore, ProgressCallback]]:
     from labctl.host.needs import require_podman
     from labctl.image.store import ImageStore
 

@@ -15,7 +15,7 @@ from labctl.cli.reach import PASS_ON, NodeArgument, is_target, remote, tell_who_
 from labctl.cli.side_by_side import side_by_side
 from labctl.errors import OK, UsageError
 from labctl.lab.ssh import root_at, ssh_options
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.storage.base import TARGET
 from labctl.text import Text
 
@@ -45,23 +45,23 @@ def copy(
 ) -> int:
     """Copy files between the host and a node, or between nodes."""
     require_root("cp")
-    places, bubble = require_running(lab)
-    known = known_lab(places)
+    paths, bubble = require_running(lab)
+    known = known_lab(paths)
     if everywhere:
         if not target.startswith(":"):
             raise UsageError(
                 Text("{word!r} is not a path in all nodes.", word=target), fix="labctl cp --all FILE :/root/"
             )
         ended = side_by_side(
-            {spec.name: _copying(places, bubble, known, source, spec.name + target) for spec in known.nodes}
+            {spec.name: _copying(paths, bubble, known, source, spec.name + target) for spec in known.nodes}
         )
         if ended and known.has_machines:  # podman also copies into a container that is off
-            tell_who_rests(places, [spec.name for spec in known.nodes])
+            tell_who_rests(paths, [spec.name for spec in known.nodes])
         return ended
-    return run.attach(_copying(places, bubble, known, source, target))
+    return run.attach(_copying(paths, bubble, known, source, target))
 
 
-def _copying(places: LabPlaces, bubble: Bubble, known: Lab, source: str, target: str) -> list[str]:
+def _copying(paths: LabPaths, bubble: Bubble, known: Lab, source: str, target: str) -> list[str]:
     """The host's command that copies."""
     plain, by_ssh = [], []
     for end in (source, target):
@@ -73,33 +73,33 @@ def _copying(places: LabPlaces, bubble: Bubble, known: Lab, source: str, target:
         raise UsageError(Text("Neither end is in a node."), fix="labctl cp FILE node1:/root/")
     if known.has_machines:
         # Between two nodes the bytes go through here; the nodes need not trust each other.
-        words = ["scp", "-3", "-r", "-p", *ssh_options(places), *by_ssh]
+        words = ["scp", "-3", "-r", "-p", *ssh_options(paths), *by_ssh]
         return [*bubble.enter("--net"), *words]
     there = Path(target)
     if there.exists() and not (there.is_file() or there.is_dir()):  # podman cp refuses a device or a pipe
         node, _, path = plain[0].partition(":")
-        show = remote(places, "exec", node, "cat", "--", path)
+        show = remote(paths, "exec", node, "cat", "--", path)
         return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target, *show]
-    return remote(places, "cp", *plain)
+    return remote(paths, "cp", *plain)
 
 
 def podman(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
     """The lab's own podman, with whatever arguments: labctl podman -- ps -a."""
     require_root("podman")
-    places, bubble = require_running(lab)
+    paths, bubble = require_running(lab)
     words = [*bubble.enter("--mount", "--net", "--pid", "--cgroup"), "podman", *context.args]
     from labctl.lab import bubble as lab_bubble
 
     publishes = any(word == "-P" or word.startswith(("-p", "--publish")) for word in context.args)
     environment = lab_bubble.publishing_environment if publishes else lab_bubble.podman_environment
-    return run.attach(words, env=environment(places))
+    return run.attach(words, env=environment(paths))
 
 
 def console_(node: NodeArgument, lab: LabOption = DEFAULT_LAB) -> int:
     """A virtual machine's serial console: works without network or ssh. Ctrl-] leaves it."""
     require_root("console")
-    places, _ = require_running(lab)
-    known = known_lab(places)
+    paths, _ = require_running(lab)
+    known = known_lab(paths)
     target = is_target(known, node)
     name = TARGET if target else known.node(node).name
     if not (known.has_machines if target else known.node(node).mode == "vm"):
@@ -110,7 +110,7 @@ def console_(node: NodeArgument, lab: LabOption = DEFAULT_LAB) -> int:
         )
     from labctl.engine.sites import site_of
 
-    site = site_of(places)
+    site = site_of(paths)
     return run.attach(["virsh", "--connect", site.address, "console", "--force", site.title(name)])
 
 
@@ -120,8 +120,8 @@ def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
     A word that is a machine's name means that machine, also where libvirt calls it labctl-LAB-NAME.
     """
     require_root("virsh")
-    places, _ = require_running(lab)
-    known = known_lab(places)
+    paths, _ = require_running(lab)
+    known = known_lab(paths)
     if not known.has_machines:
         raise UsageError(
             Text("Lab {lab} has no virtual machines.", lab=lab), fix=f"labctl podman{lab_flag(lab)} -- ps -a"
@@ -129,7 +129,7 @@ def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
     names = {node.name for node in known.nodes} | {TARGET}
     from labctl.engine.sites import site_of
 
-    site = site_of(places)
+    site = site_of(paths)
     words = [site.title(word) if word in names else word for word in context.args]
     return run.attach(["virsh", "--connect", site.address, *words])
 
@@ -142,7 +142,7 @@ def forward(
 ) -> int:
     """Make an address of the lab reachable at 127.0.0.1, until Ctrl-C."""
     require_root("forward")
-    places, bubble = require_running(lab)
+    paths, bubble = require_running(lab)
     match = FORWARD.fullmatch(where)
     if not match:
         raise UsageError(
@@ -153,7 +153,7 @@ def forward(
     host_port = int(match["host"] or port)
     if not (0 < port < 65536 and 0 < host_port < 65536):
         raise UsageError(Text("A port is a number from 1 to 65535."))
-    address = _address(known_lab(places), match["address"])
+    address = _address(known_lab(paths), match["address"])
     from labctl.bubble.forward import serve
 
     console.note(

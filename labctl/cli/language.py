@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from labctl import console
 from labctl.errors import LabError
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.text import ENGLISH, Language
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ def speak(lab: str | None = None, chosen: str | None = None) -> Code:
     remembered = None
     if lab:
         with suppress(LabError):
-            remembered = last_asked(lab_places(lab))
+            remembered = last_asked(lab_paths(lab))
     code = known(chosen or os.environ.get(ENVIRONMENT)) or remembered or from_locale()
     if code != console.language().code:
         console.speak(load(code))
@@ -62,10 +62,10 @@ def from_locale(environment: Mapping[str, str] | None = None) -> Code:
     return "ko" if chosen.partition("_")[0].partition(".")[0] == "ko" else "en"
 
 
-def last_asked(places: LabPlaces) -> Code | None:
+def last_asked(paths: LabPaths) -> Code | None:
     """The language last asked for in a lab; None when none was, or its record cannot be read."""
     try:
-        record = json.loads(places.course.read_text(encoding="utf-8"))
+        record = json.loads(paths.course.read_text(encoding="utf-8"))
         return known(record["lang"])
     except (OSError, ValueError, RecursionError, KeyError, TypeError):
         return None

@@ -23,7 +23,7 @@ from labctl.cli.frame import (
 from labctl.cli.helping import add
 from labctl.errors import OK, BadFile, HostLacks, LabError
 from labctl.lab.plan import Until
-from labctl.places import DEFAULT_LAB, lab_flag, lab_places
+from labctl.paths import DEFAULT_LAB, lab_flag, lab_paths
 from labctl.text import Text
 
 
@@ -111,7 +111,7 @@ def up(
         label=snapshot,
         check=True,
         repair=not exercise,  # what is broken may be its task
-        patience=wait,
+        lock_timeout=wait,
         select=select,
     )
     _require_programs()
@@ -149,7 +149,7 @@ def up(
 
 def _clear_drill(lab: str, *, dry_run: bool) -> None:
     """Remove what a killed drill has left, as far as the nodes that are on allow it."""
-    if dry_run or not lab_places(lab).drill.exists():
+    if dry_run or not lab_paths(lab).drill.exists():
         return
     from labctl.drills import leftovers
 
@@ -162,9 +162,9 @@ def exercise_under_way(lab: str) -> str:
     """Its id, "" when there is none."""
     from labctl.course import progress
 
-    places = lab_places(lab)
+    paths = lab_paths(lab)
     with suppress(BadFile):  # of a newer labctl
-        return progress.load(places).active if places.course.exists() else ""
+        return progress.load(paths).active if paths.course.exists() else ""
     return ""
 
 
@@ -175,7 +175,7 @@ def as_far_as_the_exercise(lab: str) -> Until:
     """
     from labctl.lab import resolved
 
-    before = resolved.load(lab_places(lab))
+    before = resolved.load(lab_paths(lab))
     if before is None or before.until == Until.ALL or not (active := exercise_under_way(lab)):
         return Until.ALL
     whole = f"labctl up --until all{lab_flag(lab)}"
@@ -227,7 +227,7 @@ def down(
         for name in names:
             steps.stage(name)
             try:
-                ended = (switch_off if keep else take_down)(name, say=steps.say, patience=wait)
+                ended = (switch_off if keep else take_down)(name, say=steps.say, lock_timeout=wait)
             except LabError as error:  # the others' way is not barred by one whose host does not answer
                 failed.append(error)
                 continue

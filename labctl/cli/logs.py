@@ -14,7 +14,7 @@ from labctl.cli.helping import add
 from labctl.cli.reach import is_target, remote
 from labctl.errors import FAILED, OK, LabError, UsageError
 from labctl.lab.ssh import root_at, ssh_options
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.storage.base import TARGET
 from labctl.text import Text
 
@@ -45,8 +45,8 @@ def logs(
 ) -> int:
     """A node's journal; of a node that is off, its console. Without a node: all, and the lab's own."""
     require_root("logs")
-    places = require_lab(lab)
-    known = known_lab(places)
+    paths = require_lab(lab)
+    known = known_lab(paths)
     target = bool(node and is_target(known, node))
     # A container that serves the disks has no journal: its console is all that it writes.
     bare = target and not known.has_machines
@@ -58,17 +58,17 @@ def logs(
     names = [TARGET] if target else [known.node(node).name] if node else [each.name for each in known.nodes]
     journal = ["journalctl", "--no-pager", "-n", str(lines), *(["--unit", unit] if unit else [])]
     if node and follow:
-        return _follow(places, known, known.node(node), [*journal, "-f"])
+        return _follow(paths, known, known.node(node), [*journal, "-f"])
     if follow:
         raise UsageError(Text("--follow goes with one node."), fix=f"labctl logs {names[0]} --follow")
     if not node:
-        for file in sorted(places.logs.glob("*.log")):
+        for file in sorted(paths.logs.glob("*.log")):
             console.heading(f"== {file.name}")
             console.line("\n".join(file.read_text(errors="replace").splitlines()[-lines:]))
     from labctl.lab.engine import engine_of
 
     worst = OK
-    with closing(engine_of(places)) as engine:
+    with closing(engine_of(paths)) as engine:
         for name in names:
             if not node:
                 console.heading(f"== {name}")
@@ -93,11 +93,11 @@ def logs(
     return worst
 
 
-def _follow(places: LabPlaces, lab: Lab, node: NodeSpec, words: list[str]) -> int:
+def _follow(paths: LabPaths, lab: Lab, node: NodeSpec, words: list[str]) -> int:
     _, bubble = require_running(lab.name)
     if node.mode == "vm":
-        login = [*ssh_options(places), root_at(lab, node)]
+        login = [*ssh_options(paths), root_at(lab, node)]
         return run.attach([*bubble.enter("--net"), "ssh", *login, shlex.join(words)])
     # podman leaves running what it ran in a node whose reader has gone.
-    ours = remote(places, "exec", "--interactive", node.name, "sh", "-c", UNTIL_END_OF_INPUT, "sh")
+    ours = remote(paths, "exec", "--interactive", node.name, "sh", "-c", UNTIL_END_OF_INPUT, "sh")
     return run.attach([*ours, *words], silent=True)

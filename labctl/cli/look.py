@@ -27,7 +27,7 @@ from labctl.cli.status_words import (
 from labctl.cli.why import HOURS, event_documents, show_events
 from labctl.cluster.pcs import PCSD_PORT
 from labctl.errors import FAILED, OK, LabError
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_places, require_place_for
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_paths, require_output_path
 from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
@@ -55,28 +55,28 @@ def status(
     from labctl.bubble import start as bubble
 
     require_root("status")
-    places = require_lab(lab)
+    paths = require_lab(lab)
     if watch and not as_json:
         with console.watch() as show:
             while True:
-                document, _ = _status(places)
+                document, _ = _status(paths)
                 told = (cluster_lines, planned, problem_lines)
                 lines = [
                     headline(document),
-                    *fault.lines(places),
+                    *fault.lines(paths),
                     *(line for words in told for line in words(document)),
                 ]
                 show(*node_table(document), Joined("\n", lines))
                 time.sleep(WATCH_SECONDS)  # a pace for the reader, not a wait for anything
-    document, happened = _status(places, since=HOURS * 3600 if events else 0)
+    document, happened = _status(paths, since=HOURS * 3600 if events else 0)
     if events:
         document["events"] = event_documents(happened)
-    document["faults"] = fault.documents(places)
+    document["faults"] = fault.documents(paths)
     if as_json:
         console.document(document)
         return OK
     console.heading(headline(document))
-    fault.tell(places)
+    fault.tell(paths)
     for text in cluster_lines(document):
         console.line(text)
     columns, rows = node_table(document)
@@ -91,7 +91,7 @@ def status(
     if document["problems"]:
         console.heading(Text("What is not as it should be:"))
         console.checks([SimpleNamespace(**problem) for problem in document["problems"]])
-    for port, _, address, inside in bubble.forwards(places) if document["state"] != "stopped" else ():
+    for port, _, address, inside in bubble.forwards(paths) if document["state"] != "stopped" else ():
         console.line(
             Text(
                 "from this host: 127.0.0.1:{port} leads to {address}:{inside}",
@@ -104,7 +104,7 @@ def status(
     return OK
 
 
-def _status(places: LabPlaces, *, since: float = 0.0) -> tuple[dict[str, Any], Sequence[Event]]:
+def _status(paths: LabPaths, *, since: float = 0.0) -> tuple[dict[str, Any], Sequence[Event]]:
     from labctl.bubble import start as bubble
     from labctl.engine.base import Machine, State
     from labctl.lab import resolved, storage
@@ -112,12 +112,12 @@ def _status(places: LabPlaces, *, since: float = 0.0) -> tuple[dict[str, Any], S
     from labctl.lab.examine import examine
     from labctl.lab.status import status_document
 
-    known = resolved.known(places)
+    known = resolved.known(paths)
     lab = known.lab
-    if bubble.find(places) is None:
+    if bubble.find(paths) is None:
         off = {node.name: Machine(node.name, State.OFF) for node in lab.nodes}
         return status_document(lab, off, {}), ()
-    engine = engine_of(places, known)
+    engine = engine_of(paths, known)
     seen = examine(engine, known, try_it=False, since=since)
     disks = storage.status(lab, seen.storage, seen.facts)
     return status_document(lab, seen.machines, seen.facts, disks, seen.wrong), seen.events
@@ -133,13 +133,13 @@ def ls(as_json: JsonOption = False) -> int:
     found: list[dict[str, Any]] = []
     pcsd: dict[str, list[str]] = {}  # where it is: a lab may have other ports, too
     for name in labs():
-        places = lab_places(name)
+        paths = lab_paths(name)
         try:
-            made, nodes, family = resolved.glance(places) or ("?", 0, "?")
+            made, nodes, family = resolved.glance(paths) or ("?", 0, "?")
         except LabError:
             made, nodes, family = UNREADABLE, 0, "?"
-        running = bubble.find(places) is not None
-        forwards = bubble.forwards(places) if running else []
+        running = bubble.find(paths) is not None
+        forwards = bubble.forwards(paths) if running else []
         pcsd[name] = [f"127.0.0.1:{port}" for port, _, _, inside in forwards if inside == PCSD_PORT]
         found.append(
             {
@@ -185,21 +185,21 @@ def validate(
     """Prove that the lab works: nodes, names, time, networks, cluster, fencing, shared disks, logins."""
     require_root("validate")
     if junit:
-        require_place_for(junit)
-    places, bubble = require_running(lab)
+        require_output_path(junit)
+    paths, bubble = require_running(lab)
     from labctl.checks.report import as_json as to_json
     from labctl.checks.report import write_junit
     from labctl.lab.validate import validate_lab
 
-    results = validate_lab(places, bubble)
+    results = validate_lab(paths, bubble)
     document = to_json(results)
     if junit:
         write_junit(results, junit, f"labctl validate {lab}")
     if as_json:
-        console.document({**document, "faults": fault.documents(places)})
+        console.document({**document, "faults": fault.documents(paths)})
     else:
         console.checks(results, every=verbose)
-        fault.tell(places)
+        fault.tell(paths)
         counts = {name: document[name] for name in ("passed", "failed", "skipped")}
         console.heading(Text("{passed} passed, {failed} failed, {skipped} skipped", **counts))
     return FAILED if document["failed"] else OK

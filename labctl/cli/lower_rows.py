@@ -47,7 +47,7 @@ REACHING: Final = re.compile(
 )
 
 
-class Below(Protocol):
+class _RelativePath(Protocol):
     """What is shown in the lower rows."""
 
     def height(self, rows: int) -> int:
@@ -99,7 +99,7 @@ class Upper:
         return b"\x1b[%d;%dr" % (int(found["top"] or 1), bottom)
 
 
-def share(argv: Sequence[str], below: Below, wake: tuple[int, int]) -> int:
+def share(argv: Sequence[str], below: _RelativePath, wake: tuple[int, int]) -> int:
     """Run a program on this terminal, above these rows; its exit code.
 
     wake: a pipe; a byte in it has the rows drawn again.  However this ends, the terminal is as before.
@@ -110,7 +110,7 @@ def share(argv: Sequence[str], below: Below, wake: tuple[int, int]) -> int:
     saved = run.run(["stty", "-F", name, "-g"], timeout=10).stdout.strip()
     before = termios.tcgetattr(screen)
     program, inside = pty.openpty()
-    with run.leashed(["sh", "-c", END, name, saved, AS_BEFORE]), _resized(wake[1]):
+    with run.cleanup_on_exit(["sh", "-c", END, name, saved, AS_BEFORE]), _resized(wake[1]):
         tty.setraw(0, termios.TCSADRAIN)
         shared = _Shared(screen, program, below)
         shared.resize()
@@ -129,7 +129,7 @@ def share(argv: Sequence[str], below: Below, wake: tuple[int, int]) -> int:
 class _Shared:
     """The terminal, between the program and our rows."""
 
-    def __init__(self, screen: int, program: int, below: Below) -> None:
+    def __init__(self, screen: int, program: int, below: _RelativePath) -> None:
         self._screen = screen
         self._program = program
         self._below = below

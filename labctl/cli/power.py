@@ -11,7 +11,7 @@ from labctl.cli.frame import JsonOption, LabOption, known_lab, require_root, req
 from labctl.cli.helping import add
 from labctl.cli.reach import states, tell_who_rests
 from labctl.errors import OK, ActionFailed
-from labctl.places import DEFAULT_LAB, lab_flag
+from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
 
 
@@ -32,14 +32,14 @@ def power(
     stopped before stays off.
     """
     require_root("power")
-    places, _ = require_running(lab)
+    paths, _ = require_running(lab)
     from labctl.bubble.switch import switch
     from labctl.engine.base import State
     from labctl.faults import active
 
-    spec = known_lab(places).node(node)
+    spec = known_lab(paths).node(node)
     held = next(
-        (one for one in active(places) if one.fault.kind == "power-off" and spec.name in one.fault.nodes),
+        (one for one in active(paths) if one.fault.kind == "power-off" and spec.name in one.fault.nodes),
         None,
     )
     if held and action != "off":
@@ -47,12 +47,12 @@ def power(
             Text("{node} does not boot: {fault} keeps it off.", node=spec.name, fault=held.id),
             fix=f"labctl fault heal {held.id}{lab_flag(lab)}",
         )
-    before = states(places, [spec.name]).get(spec.name)
+    before = states(paths, [spec.name]).get(spec.name)
     if action != "off" and before is State.MISSING:
         raise ActionFailed(
             Text("There is no machine {node}.", node=spec.name), fix=f"labctl up{lab_flag(lab)}"
         )
-    switch(places, action, spec.name)
+    switch(paths, action, spec.name)
     state = "off" if action == "off" else "on"
     if as_json:
         console.document({"lab": lab, "node": spec.name, "power": state})
@@ -61,5 +61,5 @@ def power(
             Text("{node} is off", node=spec.name) if state == "off" else Text("{node} is on", node=spec.name)
         )
     if action == "on" and before is State.FROZEN:  # its power was on all the time
-        tell_who_rests(places, [spec.name])
+        tell_who_rests(paths, [spec.name])
     return OK

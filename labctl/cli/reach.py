@@ -13,7 +13,7 @@ import typer
 from labctl import console
 from labctl.errors import LabError
 from labctl.lab.ssh import root_at, ssh_options
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.storage.base import NONE, TARGET
 from labctl.text import Text
 
@@ -27,16 +27,16 @@ PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
 NodeArgument = Annotated[str, typer.Argument(metavar="NODE", help="node1, node2, …")]
 
 
-def remote(places: LabPlaces, *words: str) -> list[str]:
+def remote(paths: LabPaths, *words: str) -> list[str]:
     """The host's podman as a client of the lab's service."""
-    return ["podman", "--remote", "--url", f"unix://{places.socket}", *words]
+    return ["podman", "--remote", "--url", f"unix://{paths.socket}", *words]
 
 
 @dataclass(frozen=True)
 class Way:
     """Into one node: by podman's client, or by ssh over a connection that is shared."""
 
-    places: LabPlaces
+    paths: LabPaths
     bubble: Bubble
     lab: Lab
     node: NodeSpec
@@ -48,7 +48,7 @@ class Way:
     @property
     def ssh(self) -> list[str]:
         """ssh with its options, in the lab's network."""
-        return [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.places, shared=True)]
+        return [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.paths, shared=True)]
 
     def words(self, command: Sequence[str], *, terminal: bool = False, stdin: bool = True) -> list[str]:
         """The host's command that runs this one in the node."""
@@ -57,28 +57,28 @@ class Way:
             closed = [] if stdin else ["-n"]
             return [*self.ssh, *closed, "-tt" if terminal else "-T", self.where, shlex.join(command)]
         options = [*(["--interactive"] if stdin else []), *(["--tty"] if terminal else [])]
-        return remote(self.places, "exec", *options, "--workdir", "/root", self.node.name, *command)
+        return remote(self.paths, "exec", *options, "--workdir", "/root", self.node.name, *command)
 
 
-def states(places: LabPlaces, names: Iterable[str]) -> dict[str, State]:
+def states(paths: LabPaths, names: Iterable[str]) -> dict[str, State]:
     """The state of each machine; none when the engine does not answer."""
     from labctl.engine.base import State
     from labctl.lab.engine import engine_of
 
     try:
-        with closing(engine_of(places)) as engine:
+        with closing(engine_of(paths)) as engine:
             machines = engine.observe()
     except LabError:  # whoever asks has more to say
         return {}
     return {name: machines[name].state if name in machines else State.MISSING for name in names}
 
 
-def tell_who_rests(places: LabPlaces, names: Iterable[str]) -> None:
+def tell_who_rests(paths: LabPaths, names: Iterable[str]) -> None:
     """Which of these nodes do not run, after a command that failed: podman and ssh do not say what helps."""
     from labctl.engine.base import State
 
-    for name, state in states(places, names).items():
-        words = {"node": name, "up": f"labctl up{lab_flag(places.lab)}"}
+    for name, state in states(paths, names).items():
+        words = {"node": name, "up": f"labctl up{lab_flag(paths.lab)}"}
         if state is State.OFF:
             console.note(Text("{node} is switched off: {up} switches it on.", **words))
         elif state is not State.ON:

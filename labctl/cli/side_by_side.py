@@ -21,7 +21,7 @@ def side_by_side(commands: Mapping[str, Sequence[str]], endings: Iterable[Sequen
     from concurrent.futures import ThreadPoolExecutor, as_completed
 
     pool = ThreadPoolExecutor(len(commands))
-    with run.leashed(*endings) as leash:
+    with run.cleanup_on_exit(*endings) as leash:
         begun = [pool.submit(_one, name, words) for name, words in commands.items()]
         pool.shutdown(wait=False)
         codes = [each.result() for each in as_completed(begun)]

@@ -11,7 +11,7 @@ from labctl import console
 from labctl.cli.frame import JsonOption, LabOption, WaitOption, require_lab, require_root
 from labctl.cli.helping import Group, add
 from labctl.errors import OK, LabError
-from labctl.places import DEFAULT_LAB, lab_flag
+from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text, recognised
 
 if TYPE_CHECKING:
@@ -41,10 +41,10 @@ def create(
     require_root("snapshot create")
     from labctl.lab.snapshots import capture, copying
 
-    places = require_lab(lab)
+    paths = require_lab(lab)
     began = time.monotonic()
     with _steps("create", lab, quiet=as_json) as steps:
-        made = capture.create(places, name, note=note, say=steps.say, patience=wait)
+        made = capture.create(paths, name, note=note, say=steps.say, lock_timeout=wait)
     seconds = time.monotonic() - began
     if as_json:
         console.document({"snapshot": made.document(), "seconds": round(seconds, 3)})
@@ -71,11 +71,11 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     require_root("snapshot list")
     from labctl.lab.snapshots import copying, snapshot
 
-    places = require_lab(lab)
+    paths = require_lab(lab)
     found, damaged = [], []
-    for name in snapshot.names(places):
+    for name in snapshot.names(paths):
         try:
-            found.append(snapshot.load(places, name))
+            found.append(snapshot.load(paths, name))
         except LabError as error:
             damaged.append({"name": name, "problem": error.message})
     found.sort(key=lambda one: one.created, reverse=True)
@@ -113,9 +113,9 @@ def restore(
     from labctl.lab.progress import Progress
     from labctl.lab.snapshots.restore import restore as bring_back
 
-    places = require_lab(lab)
+    paths = require_lab(lab)
     with _steps("restore", lab, quiet=as_json) as steps:
-        done = bring_back(places, name, Progress(steps.say, steps.stage), patience=wait)
+        done = bring_back(paths, name, Progress(steps.say, steps.stage), lock_timeout=wait)
     if as_json:
         console.document(done.document())
         return OK
@@ -147,9 +147,9 @@ def delete(
     require_root("snapshot delete")
     from labctl.lab.snapshots import snapshot
 
-    places = require_lab(lab)
+    paths = require_lab(lab)
     with _steps("delete", lab, quiet=as_json) as steps:
-        snapshot.delete(places, name, say=steps.say, patience=wait)
+        snapshot.delete(paths, name, say=steps.say, lock_timeout=wait)
     if as_json:
         console.document({"lab": lab, "deleted": name})
     else:

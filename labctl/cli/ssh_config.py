@@ -14,7 +14,7 @@ from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
 from labctl.errors import OK, NotPermitted
 from labctl.lab.ssh import UNKNOWN_HOSTS
-from labctl.places import DEFAULT_LAB, LabPlaces, lab_flag
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -122,11 +122,11 @@ def _ways_in(name: str) -> tuple[Lab, dict[str, int], str]:
     from labctl.bubble import start as bubble
     from labctl.host.callers import caller
 
-    places, _ = require_running(name)
-    known, ports = known_lab(places), bubble.ssh_ports(places)
+    paths, _ = require_running(name)
+    known, ports = known_lab(paths), bubble.ssh_ports(paths)
     again = f"labctl down --keep{lab_flag(name)} && labctl up{lab_flag(name)}"
     user = caller()
-    if user not in bubble.callers_of(places):
+    if user not in bubble.callers_of(paths):
         raise NotPermitted(
             Text("Lab {lab} is open to root and to the user who started it.", lab=name), fix=again
         )
@@ -135,10 +135,10 @@ def _ways_in(name: str) -> tuple[Lab, dict[str, int], str]:
         console.warning(
             Text("No port leads to {nodes} yet. For one: {command}", nodes=", ".join(without), command=again)
         )
-    return known, ports, _key(places, user)
+    return known, ports, _key(paths, user)
 
 
-def _key(places: LabPlaces, user: int) -> str:
+def _key(paths: LabPaths, user: int) -> str:
     from labctl.lab import lent_key
 
-    return str(lent_key.lend(places, user))
+    return str(lent_key.lend(paths, user))

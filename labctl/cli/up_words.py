@@ -8,7 +8,7 @@ from labctl.description.values import ANY_PORTS
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
 from labctl.lab.storage import why_none
-from labctl.places import lab_flag
+from labctl.paths import lab_flag
 from labctl.text import Text
 
 

@@ -14,7 +14,7 @@ from labctl.cli import fault
 from labctl.cli.frame import JsonOption, LabOption, require_root, require_running
 from labctl.cli.helping import add
 from labctl.errors import OK, unknown
-from labctl.places import DEFAULT_LAB, for_lab, lab_flag
+from labctl.paths import DEFAULT_LAB, for_lab, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -39,14 +39,14 @@ def why(
 ) -> int:
     """Why something runs where it runs, or not at all, and what has happened to it."""
     require_root("why")
-    places, _ = require_running(lab)
+    paths, _ = require_running(lab)
     from labctl.checks import explain
     from labctl.lab import resolved
     from labctl.lab.engine import engine_of
     from labctl.lab.examine import examine
 
-    known = resolved.known(places)
-    seen = examine(engine_of(places, known), known, try_it=False, since=HOURS * 3600)
+    known = resolved.known(paths)
+    seen = examine(engine_of(paths, known), known, try_it=False, since=HOURS * 3600)
     found = (explain.of_resource(each, seen.facts, name, seen.events) for each in known.lab.clusters)
     answer = next((one for one in found if one), None)
     if answer is None:
@@ -61,9 +61,9 @@ def why(
         cluster = known.lab.cluster_of(node) if node.is_member else known.lab
         answer = explain.of_node(cluster, seen.facts, node, seen.results, seen.events)
     if as_json:
-        console.document({**_document(lab, answer), "faults": fault.documents(places)})
+        console.document({**_document(lab, answer), "faults": fault.documents(paths)})
         return OK
-    fault.tell(places)
+    fault.tell(paths)
     for text, command in answer.lines:
         console.line(text)
         if command:

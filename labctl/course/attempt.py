@@ -16,8 +16,8 @@ from labctl.course.place import Place
 from labctl.course.progress import CourseProgress
 from labctl.course.steps import StepDone, await_boot, run_steps
 from labctl.errors import BadFile, Busy, UsageError, is_full
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 BEFORE = "before-course"
 
@@ -30,13 +30,13 @@ def kept_name(exercise: Exercise) -> str:
 
 def begin(
     place: Place,
-    places: LabPlaces,
+    paths: LabPaths,
     exercise: Exercise,
     *,
     left: Exercise | None = None,
     anew: bool = False,
     folders: Iterable[Path] = (),
-    say: Say = lambda _: None,
+    say: ProgressCallback = lambda _: None,
 ) -> str:
     """Bring the lab to the exercise's start, whatever state it is in, and remember that.
 
@@ -47,13 +47,13 @@ def begin(
     made now. Raises LabError.
     """
     require(exercise, place.lab)
-    known = progress.load(places)
+    known = progress.load(paths)
     before = ""
     if not known.exercises and BEFORE not in place.host.snapshots():
         say(Text("keeping the lab as it is in snapshot {name}, before the course changes it", name=BEFORE))
         place.host.keep(BEFORE, Text("the lab before the course"))
         before = BEFORE
-    _on_the_way(places)
+    _on_the_way(paths)
     say(Text("bringing the lab to the start of {id}", id=exercise.id))
     if left is not None:
         run_steps(place, left, left.cleanup, keep_going=True)
@@ -71,7 +71,7 @@ def begin(
                 place.moved()
     except Busy:  # another labctl holds the lab: it is as it was, and so is what was under way
         as_before = {"active": known.active, "at": known.at, "rest": known.rest}
-        progress.change(places, lambda now: now.model_copy(update=as_before))
+        progress.change(paths, lambda now: now.model_copy(update=as_before))
         raise
     if not restored:
         _prepare(place, exercise, say)
@@ -83,15 +83,15 @@ def begin(
 
     def begun(now: CourseProgress) -> CourseProgress:
         started = now.with_record(exercise.id, **progress.begun(now.of(exercise.id)))
-        paths = tuple(str(folder.resolve()) for folder in folders)
-        active = started.model_copy(update={"active": exercise.id, "folders": paths})
+        resolved = tuple(str(folder.resolve()) for folder in folders)
+        active = started.model_copy(update={"active": exercise.id, "folders": resolved})
         return active.with_case(exercise.id, exercise.case)
 
-    progress.change(places, begun)
+    progress.change(paths, begun)
     return before
 
 
-def _prepare(place: Place, exercise: Exercise, say: Say) -> None:
+def _prepare(place: Place, exercise: Exercise, say: ProgressCallback) -> None:
     """Run the preparation. pcsd starts last, and takes seconds; only what needs it waits for it."""
     if exercise.prepare:
         say(
@@ -116,10 +116,10 @@ def wants_pcsd(exercise: Exercise) -> bool:
     return not ended and any(asks_pcsd(step.run) for step in exercise.solution)
 
 
-def _on_the_way(places: LabPlaces) -> None:
+def _on_the_way(paths: LabPaths) -> None:
     """Until its start the lab is no exercise's. A full disk is no obstacle: the start makes room."""
     try:
-        progress.change(places, lambda now: now.model_copy(update={"active": "", "at": "", "rest": ""}))
+        progress.change(paths, lambda now: now.model_copy(update={"active": "", "at": "", "rest": ""}))
     except OSError as error:
         if not is_full(error):
             raise
@@ -155,25 +155,25 @@ def _digest(place: Place) -> str:
 
 def solve(
     place: Place,
-    places: LabPlaces,
+    paths: LabPaths,
     exercise: Exercise,
     *,
     tell: Callable[[StepDone], None],
     before: Callable[..., None],
 ) -> None:
     """Run the reference solution, from wherever the lab is. Raises LabError."""
-    solution_seen(places, exercise)
+    solution_seen(paths, exercise)
     run_steps(place, exercise, exercise.solution, tell=tell, before=before)
 
 
-def solution_seen(places: LabPlaces, exercise: Exercise) -> None:
+def solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     """Remember that the learner has seen the solution. Raises UsageError when the lab is gone."""
     progress.change(
-        places, lambda now: now.with_record(exercise.id, **progress.helped(now.of(exercise.id), solved=True))
+        paths, lambda now: now.with_record(exercise.id, **progress.helped(now.of(exercise.id), solved=True))
     )
 
 
-def finish(place: Place, places: LabPlaces, exercise: Exercise) -> None:
+def finish(place: Place, paths: LabPaths, exercise: Exercise) -> None:
     """Clean the exercise up: its own cleanup for what is outside of the nodes, then its start state.
 
     Raises LabError; called again it finishes what is left.
@@ -189,4 +189,4 @@ def finish(place: Place, places: LabPlaces, exercise: Exercise) -> None:
         ended = now.with_record(exercise.id, finished=progress.now())
         return ended.model_copy(update={"active": "", "at": exercise.start, "rest": rest})
 
-    progress.change(places, over)
+    progress.change(paths, over)

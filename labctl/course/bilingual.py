@@ -10,7 +10,7 @@ from pydantic import AfterValidator
 
 from labctl.course.korean import should
 from labctl.description.sections import Frozen
-from labctl.text import Text, Written
+from labctl.text import InlineTranslation, Text
 
 HANGUL = re.compile(r"[\uac00-\ud7a3]")
 
@@ -39,9 +39,9 @@ class Bilingual(Frozen):
     @property
     def missing(self) -> Text:
         """The statement where it is not true: what a learner sees behind a cross."""
-        return Text("Not yet: {point}", point=Written(self.en, ko=should(self.ko)))
+        return Text("Not yet: {point}", point=InlineTranslation(self.en, ko=should(self.ko)))
 
     @property
-    def text(self) -> Written:
+    def text(self) -> InlineTranslation:
         """For a learner, in either language."""
-        return Written(self.en, ko=self.ko)
+        return InlineTranslation(self.en, ko=self.ko)

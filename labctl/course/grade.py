@@ -17,7 +17,7 @@ from labctl.course.place import Place
 from labctl.course.prove import prove
 from labctl.course.rest import recovered, too_slow, unsettled
 from labctl.errors import TimedOut
-from labctl.text import Changed, Joined, Say, Text
+from labctl.text import Joined, MappedText, ProgressCallback, Text
 from labctl.wait import wait_until
 
 SETTLE_SECONDS, SETTLE_AT_MOST = 150.0, 600.0
@@ -28,7 +28,12 @@ AGAIN = 3
 
 
 def grade(
-    place: Place, exercise: Exercise, *, proofs: bool = True, patient: bool = True, say: Say = lambda _: None
+    place: Place,
+    exercise: Exercise,
+    *,
+    proofs: bool = True,
+    patient: bool = True,
+    say: ProgressCallback = lambda _: None,
 ) -> list[CheckResult]:
     """Every check's results, in the exercise's order.
 
@@ -64,7 +69,7 @@ def grade(
 
 def _told(place: Place, one: CheckResult, task: int | None) -> CheckResult:
     """The result with the number of its task. Point, `found` and `look` may name variables."""
-    message = Changed(one.message, lambda words: with_lab(place.fill(words, shell=False), place.lab.name))
+    message = MappedText(one.message, lambda words: with_lab(place.fill(words, shell=False), place.lab.name))
     numbered = Joined("", [f"{task}. ", message]) if task else message
     return replace(one, message=numbered, hint=place.fill(one.hint, shell=False))
 
@@ -108,7 +113,7 @@ def _one(place: Place, scene: Scene, check: Check, known: list[CheckResult]) -> 
 
 
 def _settled(
-    place: Place, exercise: Exercise, checks: Sequence[Check], say: Say
+    place: Place, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
 ) -> tuple[Scene, list[CheckResult]]:
     """Judge until all is right, or until nothing is changing any more."""
     scene = Scene(place.lab, exercise.nodes, {}, place.units)

@@ -12,7 +12,7 @@ from labctl import files
 from labctl.checks.result import CheckResult, failed, passed, skipped
 from labctl.course.catalog import Course
 from labctl.course.progress import FORMAT, CourseProgress, ExerciseRecord, now
-from labctl.places import require_place_for
+from labctl.paths import require_output_path
 from labctl.text import Text
 
 COLUMNS: Final = (Text("exercise"), Text("state"), Text("checks"), Text("hints"), Text("solved"))
@@ -42,7 +42,7 @@ def export(course: Course, known: CourseProgress, *, student: str | None) -> dic
 
 def write(document: dict[str, Any], path: Path) -> None:
     """Write an export atomically. Raises UsageError if path cannot be a file."""
-    require_place_for(path)
+    require_output_path(path)
     text = json.dumps(document, indent=1, ensure_ascii=False) + "\n"
     if path.is_symlink() or (path.exists() and not path.is_file()):
         path.write_text(text, encoding="utf-8")  # replacing /dev/null would break the host

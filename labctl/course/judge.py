@@ -24,7 +24,7 @@ from labctl.course.kinds import (
     UnitCheck,
 )
 from labctl.description.model import Lab, NodeSpec
-from labctl.places import for_lab
+from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 from labctl.text import Joined, Text
 

@@ -21,13 +21,13 @@ CheckId = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["web
 Nodes = Annotated[tuple[str, ...], Field(min_length=1)]
 
 
-def _places(value: object) -> object:
+def _paths(value: object) -> object:
     """`on: node1` is short for a list of one."""
     return [value] if isinstance(value, str) else value
 
 
-On = Annotated[Nodes, BeforeValidator(_places)]
-Names = Annotated[tuple[str, ...], BeforeValidator(_places)]
+On = Annotated[Nodes, BeforeValidator(_paths)]
+Names = Annotated[tuple[str, ...], BeforeValidator(_paths)]
 Seconds = Annotated[int, Field(strict=True, ge=1, le=600)]
 PortNumber = Annotated[int, Field(strict=True, ge=1, le=65535)]
 

@@ -17,7 +17,7 @@ from pydantic import Field
 from labctl import files
 from labctl.description.sections import Frozen
 from labctl.errors import BadFile, UsageError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 FORMAT: Final = 1
@@ -114,42 +114,42 @@ def now() -> str:
     return dt.datetime.now(dt.UTC).isoformat(timespec="seconds")
 
 
-def load(places: LabPlaces, *, damaged: Callable[[Path], None] = lambda _: None) -> CourseProgress:
+def load(paths: LabPaths, *, damaged: Callable[[Path], None] = lambda _: None) -> CourseProgress:
     """The lab's progress, empty when there is none.
 
     A damaged file is kept under another name, which damaged() gets. Raises BadFile for
     one of another format, which a newer labctl wrote.
     """
     try:
-        return _read(places)
+        return _read(paths)
     except DAMAGE:
-        with _alone(places):  # another call may have put it aside already, and written a new one
-            return _whole(places, damaged)
+        with _alone(paths):  # another call may have put it aside already, and written a new one
+            return _whole(paths, damaged)
 
 
-def change(places: LabPlaces, how: Callable[[CourseProgress], CourseProgress]) -> CourseProgress:
+def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress]) -> CourseProgress:
     """Read, change and write the progress, alone among all calls of labctl. Returns the changed one.
 
     Raises UsageError when the lab was taken down meanwhile.
     """
     try:
-        with _alone(places):
-            changed = how(_whole(places, lambda _: None))
+        with _alone(paths):
+            changed = how(_whole(paths, lambda _: None))
             document = changed.model_dump(mode="json", exclude=None if changed.cases else {"cases"})
-            files.write(places.course, json.dumps(document, indent=1, ensure_ascii=False) + "\n")
+            files.write(paths.course, json.dumps(document, indent=1, ensure_ascii=False) + "\n")
             return changed
     except (FileNotFoundError, FileExistsError):  # the latter of mkdir(), when it went in between
         raise UsageError(
-            Text("There is no lab {lab!r}.", lab=places.lab), fix=f"labctl up --lab {places.lab}"
+            Text("There is no lab {lab!r}.", lab=paths.lab), fix=f"labctl up --lab {paths.lab}"
         ) from None
 
 
-def _read(places: LabPlaces) -> CourseProgress:
-    path = places.course
+def _read(paths: LabPaths) -> CourseProgress:
+    path = paths.course
     try:
         raw = json.loads(path.read_text(encoding="utf-8"))
     except FileNotFoundError:
-        return CourseProgress(lab=places.lab)
+        return CourseProgress(lab=paths.lab)
     if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > WITH_CASES:
         raise BadFile(
             Text("The record of your progress, {path}, was written by a newer labctl.", path=path),
@@ -158,18 +158,18 @@ def _read(places: LabPlaces) -> CourseProgress:
     return CourseProgress.model_validate(raw)
 
 
-def _whole(places: LabPlaces, damaged: Callable[[Path], None]) -> CourseProgress:
+def _whole(paths: LabPaths, damaged: Callable[[Path], None]) -> CourseProgress:
     """The progress, a damaged file put aside. The caller must hold the lock."""
     try:
-        return _read(places)
+        return _read(paths)
     except DAMAGE:
-        aside = places.course.with_name(f"course.damaged-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S}.json")
-        places.course.replace(aside)
+        aside = paths.course.with_name(f"course.damaged-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S}.json")
+        paths.course.replace(aside)
         damaged(aside)
-        return CourseProgress(lab=places.lab)
+        return CourseProgress(lab=paths.lab)
 
 
-def _alone(places: LabPlaces) -> AbstractContextManager[object]:
-    places.logs.mkdir(mode=0o700, exist_ok=True)  # not the lab's own folder: `down` may have removed it
-    lock = places.logs / f".{places.course.name}.lock"
+def _alone(paths: LabPaths) -> AbstractContextManager[object]:
+    paths.logs.mkdir(mode=0o700, exist_ok=True)  # not the lab's own folder: `down` may have removed it
+    lock = paths.logs / f".{paths.course.name}.lock"
     return files.locked(lock, Text("the record of your progress"), timeout=LOCK_SECONDS)

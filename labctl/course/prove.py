@@ -18,7 +18,7 @@ from labctl.course.place import Place
 from labctl.course.tour import tour
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
-from labctl.text import Joined, Say, Text, Written
+from labctl.text import InlineTranslation, Joined, ProgressCallback, Text
 from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
@@ -33,7 +33,7 @@ def prove(
     exercise: Exercise,
     check: Proof,
     again: Callable[[Sequence[Check]], list[CheckResult]],
-    say: Say,
+    say: ProgressCallback,
 ) -> CheckResult:
     """again: judges checks once more, as soon as the lab has come to rest."""
     wanted = [each for each in exercise.checks if each.id in check.checks]
@@ -56,7 +56,7 @@ def prove(
     return result(scene, check, None, list(dict.fromkeys(problems)))
 
 
-def _disturb_all(place: Place, check: Proof, nodes: Sequence[str], say: Say) -> str:
+def _disturb_all(place: Place, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:
     """One node after the other, or all together; the first thing that went wrong."""
     if not check.together:
         return next(filter(None, (_disturb(place, check, node, say) for node in nodes)), "")
@@ -75,7 +75,7 @@ def _alike(results: Iterable[CheckResult]) -> list[str]:
     ]
 
 
-def _disturb(place: Place, check: Proof, node: str, say: Say) -> str:
+def _disturb(place: Place, check: Proof, node: str, say: ProgressCallback) -> str:
     """Reboot the node, or run the proof's command there; what went wrong."""
     if check.reboot:
         say(Text("proof: rebooting {node}", node=node))
@@ -118,7 +118,7 @@ def _disturb(place: Place, check: Proof, node: str, say: Say) -> str:
 def reason(stderr: str) -> str:
     """What a command said with `problem`, else the end of what it wrote."""
     said = SAID.search(stderr)
-    return Written(said[1], ko=said[2]) if said else stderr.strip()[-300:]
+    return InlineTranslation(said[1], ko=said[2]) if said else stderr.strip()[-300:]
 
 
 def _short(command: str) -> str:

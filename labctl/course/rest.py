@@ -16,7 +16,7 @@ from labctl.course.look import observe, pause
 from labctl.course.place import Place
 from labctl.errors import TimedOut
 from labctl.probe.facts import TIMED_OUT, NodeFacts
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 from labctl.wait import wait_until
 
 # How long after its start a thing may still change by itself, where nothing is emulated.
@@ -27,7 +27,7 @@ RETURN_SECONDS = 90.0  # the power supply waits for the others, 75 at most; then
 RECOVERY_SECONDS, RECOVERY_AT_MOST = 180.0, 600.0
 
 
-def recovered(place: Place, exercise: Exercise, before: Scene, proof: Proof, say: Say) -> None:
+def recovered(place: Place, exercise: Exercise, before: Scene, proof: Proof, say: ProgressCallback) -> None:
     """Wait, for a time, until the lab has got over a proof: the next one would meet nodes that are away.
 
     before: the lab as it was before the first proof.  proof: the next one.

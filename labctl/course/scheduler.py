@@ -76,7 +76,7 @@ def parsed(xml: str) -> Forecast:
         raise ActionFailed(Text("crm_simulate did not report the resulting cluster status."))
     where: dict[str, set[str]] = {}
     for element in root.iterfind("revised_cluster_status/resources/*"):
-        _places(element, where)
+        _paths(element, where)
     scores: dict[str, dict[str, str]] = {}
     for one in root.iterfind("allocations/node_weight"):
         scores.setdefault(_plain(one), {})[one.get("node", "")] = one.get("score", "")
@@ -99,9 +99,9 @@ def _action(element: ET.Element) -> str:
     return "probe" if name == "monitor" and element.get("interval", "0") == "0" else name
 
 
-def _places(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
+def _paths(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
     """The nodes of one entry of the status, and of all in it."""
-    inner = [_places(each, found) for each in element if each.tag in ("resource", "group", "clone")]
+    inner = [_paths(each, found) for each in element if each.tag in ("resource", "group", "clone")]
     if element.tag == "resource":
         active = element.get("role") in ACTIVE
         nodes = {one.get("name", "") for one in element.iterfind("node")} if active else set()

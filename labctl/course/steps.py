@@ -14,7 +14,7 @@ from labctl.course.place import Place
 from labctl.course.prove import BOOT_SECONDS, booted
 from labctl.course.settle import settle
 from labctl.errors import ActionFailed, LabError
-from labctl.places import lab_flag
+from labctl.paths import lab_flag
 from labctl.run import Result
 from labctl.text import Text
 

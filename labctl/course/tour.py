@@ -12,7 +12,7 @@ from labctl.course.scheduler import FAILURES, configuration, forecast, forget, r
 from labctl.course.settle import settle
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 SECONDS = 15.0
 # Its node goes into standby until the next boot, so nothing stays if labctl is ended meanwhile. The scheduler
@@ -23,7 +23,9 @@ until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {n
 """
 
 
-def tour(place: Place, on: str, service: str, judged: Callable[[], list[str]], say: Say) -> Iterator[str]:
+def tour(
+    place: Place, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
+) -> Iterator[str]:
     """What is wrong on any of the nodes.
 
     on: the node whose commands ask the cluster.  service: a resource's id, or an address that one holds.

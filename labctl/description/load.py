@@ -27,7 +27,7 @@ from labctl.description.model import Interface, Lab, Network, NodeSpec, PortForw
 from labctl.description.sections import MIN_NODES
 from labctl.errors import UsageError, unknown
 from labctl.packaged import data_file
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 from labctl.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
 from labctl.yamlfile.read import read_tree
 from labctl.yamlfile.tree import Data, Item
@@ -46,7 +46,7 @@ def load_lab(
     overrides: Sequence[Path] = (),
     nodes: int | None = None,
     environment: Mapping[str, str] | None = None,
-    say: Say = lambda _: None,
+    say: ProgressCallback = lambda _: None,
 ) -> Lab:
     """Read a lab's description.
 

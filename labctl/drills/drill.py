@@ -17,8 +17,8 @@ from labctl.drills.rounds import Round
 from labctl.drills.stage import Stage, prepared
 from labctl.drills.steps import STEPS
 from labctl.errors import LabError
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 MACHINES_DOUBT = 1.0  # s between the clocks of virtual machines
 
@@ -34,9 +34,9 @@ class Drill:
     """
 
     members: Members
-    places: LabPlaces
+    paths: LabPaths
     bubble: Bubble
-    say: Say
+    say: ProgressCallback
     own: str = ""
     probe: Sequence[str] = ()
 
@@ -48,7 +48,7 @@ class Drill:
         """
         try:
             with prepared(
-                self.members, self.places, self.bubble, self.say, own=self.own, probe=self.probe
+                self.members, self.paths, self.bubble, self.say, own=self.own, probe=self.probe
             ) as stage:
                 end = self._faults(stage, steps)
         except BaseException as error:
@@ -61,13 +61,13 @@ class Drill:
     def _clear(self) -> str:
         """Remove everything; what could not be removed."""
         try:
-            leftovers.clear(self.members, self.places)
+            leftovers.clear(self.members, self.paths)
         except LabError as error:
             return error.text
         return ""
 
     def _faults(self, stage: Stage, steps: Callable[[Field], Iterable[Step]]) -> End:
-        end = End(self.places.lab)
+        end = End(self.paths.lab)
         try:
             for step in steps(stage.field):
                 try:
@@ -80,7 +80,7 @@ class Drill:
                     break  # the next fault would hit something else than a cluster that serves
         except KeyboardInterrupt:
             self.say(INTERRUPTED)
-            leftovers.end_fault(self.members, self.places)
+            leftovers.end_fault(self.members, self.paths)
             end = replace(end, interrupted=True)
         return stage.compare(end)
 
@@ -95,7 +95,7 @@ class Drill:
         try:
             STEPS[step.test](field, step)
         except LabError as error:
-            trouble = "; ".join([error.message, *leftovers.end_fault(self.members, self.places)])
+            trouble = "; ".join([error.message, *leftovers.end_fault(self.members, self.paths)])
         whole = watch.await_whole(stage.running, timeout=BACK_SECONDS, meanwhile=field.rescue())
         silent = whole is not None and not stage.is_answered()
         began = field.began

@@ -16,7 +16,7 @@ from labctl.drills.witness import Witness, quorate, recovered
 from labctl.errors import ActionFailed, TimedOut, UsageError
 from labctl.faults import Fault
 from labctl.faults.kinds import KINDS
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.storage.base import NONE
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -39,7 +39,7 @@ class Field:
     """
 
     members: Members
-    places: LabPlaces
+    paths: LabPaths
     watch: Watch
     service: str
     runner: str = ""
@@ -59,7 +59,7 @@ class Field:
 
     @property
     def _place(self) -> faults.Place:
-        return faults.Place(self.places, self.members.lab, self.members.engine)
+        return faults.Place(self.paths, self.members.lab, self.members.engine)
 
     def possible(self) -> list[str]:
         """Of the faults that a drill has a use for, those that this lab and its kernel can have."""
@@ -95,11 +95,11 @@ class Field:
         if ids := self._ids_of(fault):
             # It has just ended by itself, or cannot be ended yet, and the lab keeps trying.
             with contextlib.suppress(UsageError, ActionFailed):
-                faults.heal(self.places, ids, pace=pace)
+                faults.heal(self.paths, ids, pace=pace)
             wait_until(Text("the fault to end"), is_over, timeout=BACK_SECONDS * pace, every=0.5)
 
     def _ids_of(self, fault: Fault) -> list[str]:
-        return [one.id for one in faults.active(self.places) if one.fault == fault]
+        return [one.id for one in faults.active(self.paths) if one.fault == fault]
 
     def await_recovery(self, *, timeout: float) -> None:
         """Wait until the cluster has got on without a node; at most for so many seconds: it may miss none."""
@@ -133,16 +133,16 @@ class Field:
 
     def rescue(self) -> Rescue:
         """To be called during a wait for all nodes."""
-        return Rescue(self.members, self.places, self.switched_on)
+        return Rescue(self.members, self.paths, self.switched_on)
 
     def stopping(self, *nodes: str) -> contextlib.AbstractContextManager[None]:
         """For a block that stops the cluster's daemons on these nodes and starts them again."""
-        return undone_within(self.places, *(Undo(node, START) for node in nodes))
+        return undone_within(self.paths, *(Undo(node, START) for node in nodes))
 
     @contextlib.contextmanager
     def setting(self, change: Sequence[str], undo: Sequence[str]) -> Iterator[None]:
         """The cluster has this setting while the block runs."""
-        with undone_within(self.places, Undo("", tuple(undo))):
+        with undone_within(self.paths, Undo("", tuple(undo))):
             self.members.run(*change)
             yield
             self.members.run(*undo)

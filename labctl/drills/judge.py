@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from labctl.checks.result import CheckResult, failed, judged, passed, skipped
 from labctl.drills.ledger import Run
 from labctl.drills.rounds import Round
-from labctl.places import lab_flag
+from labctl.paths import lab_flag
 from labctl.text import Joined, Text
 
 SHOWN = 5  # of a list that may have thousands

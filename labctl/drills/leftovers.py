@@ -18,7 +18,7 @@ from labctl.drills.members import Members
 from labctl.errors import ActionFailed, Busy, LabError
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
-from labctl.places import LabPlaces, lab_flag, lab_places
+from labctl.paths import LabPaths, lab_flag, lab_paths
 from labctl.text import Joined, Text
 
 FORMAT = 1
@@ -40,14 +40,14 @@ class Record:
     disk: str = ""
     undo: tuple[Undo, ...] = ()
 
-    def save(self, places: LabPlaces) -> None:
-        files.write(places.drill, json.dumps({"format": FORMAT, **asdict(self)}), mode=0o600)
+    def save(self, paths: LabPaths) -> None:
+        files.write(paths.drill, json.dumps({"format": FORMAT, **asdict(self)}), mode=0o600)
 
 
-def load(places: LabPlaces) -> Record | None:
+def load(paths: LabPaths) -> Record | None:
     """None where no drill has left anything."""
     try:
-        raw = json.loads(places.drill.read_text())
+        raw = json.loads(paths.drill.read_text())
         undo = tuple(Undo(each["node"], tuple(each["argv"])) for each in raw["undo"])
         return Record(raw["drill"], raw["disk"], undo)
     except FileNotFoundError:
@@ -57,17 +57,17 @@ def load(places: LabPlaces) -> Record | None:
 
 
 @contextlib.contextmanager
-def undone_within(places: LabPlaces, *undo: Undo) -> Iterator[None]:
+def undone_within(paths: LabPaths, *undo: Undo) -> Iterator[None]:
     """The block changes something and undoes it; if it does not come to its end, these commands do."""
-    record = load(places) or Record()
-    replace(record, undo=(*undo, *record.undo)).save(places)
+    record = load(paths) or Record()
+    replace(record, undo=(*undo, *record.undo)).save(paths)
     yield
-    record.save(places)
+    record.save(paths)
 
 
-def end_fault(members: Members, places: LabPlaces) -> list[str]:
+def end_fault(members: Members, paths: LabPaths) -> list[str]:
     """Undo what a fault that was interrupted has changed, first on the nodes; what went wrong."""
-    record = load(places)
+    record = load(paths)
     undos = record.undo if record else ()
     steps: list[Callable[[], object]] = [
         partial(members.on, each.node, *each.argv) for each in undos if each.node
@@ -82,7 +82,7 @@ def end_fault(members: Members, places: LabPlaces) -> list[str]:
         except LabError as error:
             troubles.append(error.text)
     if record and not troubles:
-        replace(record, undo=()).save(places)
+        replace(record, undo=()).save(paths)
     return troubles
 
 
@@ -91,30 +91,30 @@ def clear_killed(lab: str) -> bool:
 
     Raises ActionFailed.
     """
-    places = lab_places(lab)
-    if not places.drill.exists():
+    paths = lab_paths(lab)
+    if not paths.drill.exists():
         return False
     with contextlib.suppress(Busy), lock.held(lab, Text("labctl, clearing away after a drill")):
-        known = resolved.known(places)
-        with contextlib.closing(engine_of(places, known)) as engine:
-            return finish_killed(Members(engine, known.lab), places)
+        known = resolved.known(paths)
+        with contextlib.closing(engine_of(paths, known)) as engine:
+            return finish_killed(Members(engine, known.lab), paths)
     return False
 
 
-def finish_killed(members: Members, places: LabPlaces) -> bool:
+def finish_killed(members: Members, paths: LabPaths) -> bool:
     """The same; the caller must hold the lab's lock."""
-    if not places.drill.exists():
+    if not paths.drill.exists():
         return False
-    faults.heal(places, pace=members.engine.pace)
-    return clear(members, places)
+    faults.heal(paths, pace=members.engine.pace)
+    return clear(members, paths)
 
 
-def clear(members: Members, places: LabPlaces) -> bool:
+def clear(members: Members, paths: LabPaths) -> bool:
     """Remove everything of a drill; False where there was nothing. The caller must hold the lab's lock.
 
     Raises ActionFailed, naming what is still there; calling it again continues.
     """
-    record = load(places)
+    record = load(paths)
     if record is None:
         return False
     steps: list[Callable[[], None]] = [
@@ -122,7 +122,7 @@ def clear(members: Members, places: LabPlaces) -> bool:
         lambda: service.wipe(members, record.drill, record.disk),
         lambda: service.uninstall(members),
     ]
-    troubles = end_fault(members, places)
+    troubles = end_fault(members, paths)
     for step in steps:
         try:
             step()
@@ -130,9 +130,9 @@ def clear(members: Members, places: LabPlaces) -> bool:
             troubles.append(error.text)
     if troubles:
         raise ActionFailed(
-            Text("Not everything of a drill could be removed from lab {lab}.", lab=places.lab),
+            Text("Not everything of a drill could be removed from lab {lab}.", lab=paths.lab),
             details=Joined("\n", troubles),
-            fix=f"labctl up{lab_flag(places.lab)}",
+            fix=f"labctl up{lab_flag(paths.lab)}",
         )
-    places.drill.unlink(missing_ok=True)
+    paths.drill.unlink(missing_ok=True)
     return True

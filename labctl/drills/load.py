@@ -14,7 +14,7 @@ from labctl.bubble.start import Bubble
 from labctl.drills import ledger
 from labctl.drills.ledger import Answer
 from labctl.errors import TimedOut
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import kill_group, spawn
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -26,9 +26,9 @@ END_SECONDS = 10.0  # at pace 1
 class Load:
     """words: what the client is to do, after its ledger and the pace (labctl.drills.client)."""
 
-    def __init__(self, places: LabPlaces, bubble: Bubble, pace: float, action: str, *words: str) -> None:
+    def __init__(self, paths: LabPaths, bubble: Bubble, pace: float, action: str, *words: str) -> None:
         self._pace = pace
-        self._ledger, self._log = places.logs / "drill.ledger", places.logs / "drill.log"
+        self._ledger, self._log = paths.logs / "drill.ledger", paths.logs / "drill.log"
         for former in (self._ledger, self._log):
             former.unlink(missing_ok=True)
         reader, self._writer = os.pipe()

@@ -13,7 +13,7 @@ from labctl.cluster import state
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
-from labctl.places import lab_flag
+from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView, parse_crm_mon
 from labctl.run import Result
 from labctl.text import Text

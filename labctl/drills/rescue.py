@@ -8,7 +8,7 @@ import time
 from labctl.bubble.switch import switch
 from labctl.drills.members import Members
 from labctl.errors import LabError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 # At pace 1; the power supply starts a fenced node after 75 at the latest, and asks the others before.
 OFF_SECONDS = 80.0
@@ -22,8 +22,8 @@ class Rescue:
     switches off (stonith_device_execute() in daemons/fenced/fenced_commands.c).
     """
 
-    def __init__(self, members: Members, places: LabPlaces, switched_on: list[str]) -> None:
-        self._members, self._places, self._switched_on = members, places, switched_on
+    def __init__(self, members: Members, paths: LabPaths, switched_on: list[str]) -> None:
+        self._members, self._paths, self._switched_on = members, paths, switched_on
         self._off_since: dict[str, float] = {}
         self._looked = float("-inf")
 
@@ -36,6 +36,6 @@ class Rescue:
             self._off_since = {name: self._off_since.get(name, now) for name in self._members.off()}
             for name, since in self._off_since.items():
                 if now - since >= OFF_SECONDS * self._members.engine.pace:
-                    switch(self._places, "on", name)
+                    switch(self._paths, "on", name)
                     if name not in self._switched_on:
                         self._switched_on.append(name)

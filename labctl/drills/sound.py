@@ -9,38 +9,38 @@ from labctl.errors import ActionFailed
 from labctl.lab.examine import examine
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces, lab_flag
-from labctl.text import Joined, Say, Text
+from labctl.paths import LabPaths, lab_flag
+from labctl.text import Joined, ProgressCallback, Text
 
 # What is off, not broken: the drill shows what it costs.
 MAY_BE_WRONG = frozenset({"fencing.enabled"})
 
 
-def claim(members: Members, places: LabPlaces, known: ResolvedLab, say: Say) -> None:
+def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
     """Take a lab for a drill. Raises ActionFailed for one that is not whole.
 
     `labctl fault inject` waits while the lab is examined, and refuses once the drill's record is there.
     """
-    with faults.turn(places, members.engine.pace):
-        _require_whole(members, places, known, say)
-        leftovers.Record().save(places)
+    with faults.turn(paths, members.engine.pace):
+        _require_whole(members, paths, known, say)
+        leftovers.Record().save(paths)
 
 
-def _require_whole(members: Members, places: LabPlaces, known: ResolvedLab, say: Say) -> None:
+def _require_whole(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
     """Clear what a killed drill has left, then look."""
-    flag = lab_flag(places.lab)
+    flag = lab_flag(paths.lab)
     if known.until is Until.NODES:
         raise ActionFailed(
-            Text("Lab {lab} has no cluster: it is up to its nodes only.", lab=places.lab),
+            Text("Lab {lab} has no cluster: it is up to its nodes only.", lab=paths.lab),
             fix=f"labctl up{flag}",
         )
-    if leftovers.finish_killed(members, places):
+    if leftovers.finish_killed(members, paths):
         say(Text("removed what a drill had left that was killed"))
-    if there := faults.active(places):
+    if there := faults.active(paths):
         raise ActionFailed(
             Text(
                 "Lab {lab} has a fault already: {faults}.",
-                lab=places.lab,
+                lab=paths.lab,
                 faults=", ".join(one.id for one in there),
             ),
             fix=f"labctl fault heal{flag}",
@@ -49,9 +49,9 @@ def _require_whole(members: Members, places: LabPlaces, known: ResolvedLab, say:
     wrong = [one for one in examine(members.engine, known, try_it=False).wrong if one.id not in MAY_BE_WRONG]
     if wrong:
         raise ActionFailed(
-            Text("Lab {lab} is not whole, so a drill would prove nothing.", lab=places.lab),
+            Text("Lab {lab} is not whole, so a drill would prove nothing.", lab=paths.lab),
             details=Joined(
-                "\n", [Text("{node}: {what}", node=one.node or places.lab, what=one.message) for one in wrong]
+                "\n", [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in wrong]
             ),
             fix=f"labctl validate{flag}",
         )

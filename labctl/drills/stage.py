@@ -19,8 +19,8 @@ from labctl.drills.members import Members
 from labctl.drills.service import LOG, PORT, Service
 from labctl.drills.watch import Watch
 from labctl.errors import ActionFailed, LabError, UsageError, unknown
-from labctl.places import LabPlaces, lab_flag
-from labctl.text import Say, Text
+from labctl.paths import LabPaths, lab_flag
+from labctl.text import ProgressCallback, Text
 
 FORM_SECONDS = 120.0  # until the drill's own service runs
 ANSWER_SECONDS = 30.0  # a program may take a while longer than its agent
@@ -69,9 +69,9 @@ class Stage:
 @contextlib.contextmanager
 def prepared(
     members: Members,
-    places: LabPlaces,
+    paths: LabPaths,
     bubble: Bubble,
-    say: Say,
+    say: ProgressCallback,
     *,
     own: str,
     probe: Sequence[str],
@@ -83,7 +83,7 @@ def prepared(
     configured = service.resources(members)
     watched = _named(own, configured, members) if own else LOG
     record, known = Record(secrets.token_hex(8)), dict(evidence(configured))
-    record.save(places)
+    record.save(paths)
     address = None if own else service.free_address(members, configured)
     if address:
         known |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
@@ -95,25 +95,25 @@ def prepared(
         made = load = None
         if address:
             made = Service(record.drill, address, service.free_disk(members))
-            replace(record, disk=made.disk).save(places)
+            replace(record, disk=made.disk).save(paths)
             if not made.disk:
                 say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
             say(Text("starting a service at {address}", address=address))
             service.create(members, made)
-            load = Load(places, bubble, members.engine.pace, "ask", str(address), str(PORT))
+            load = Load(paths, bubble, members.engine.pace, "ask", str(address), str(PORT))
         elif probe:
-            load = Load(places, bubble, members.engine.pace, "probe", *as_called(probe))
+            load = Load(paths, bubble, members.engine.pace, "probe", *as_called(probe))
         if load:
             stack.callback(load.end)
         whole = watch.await_whole([watched], timeout=FORM_SECONDS)
-        fix = f"labctl why {watched}{lab_flag(places.lab)}"
+        fix = f"labctl why {watched}{lab_flag(paths.lab)}"
         if whole is None:
-            words = {"resource": watched, "lab": places.lab}
+            words = {"resource": watched, "lab": paths.lab}
             raise ActionFailed(Text("{resource} does not run in lab {lab}.", **words), fix=fix)
         views = [each.view for each in watch.look() if each.view]
         started = views[0].started if views else {watched: (watched,)}
         running = tuple(name for name, nodes in started.items() for _ in nodes)
-        stage = Stage(Field(members, places, watch, watched), running, made, load)
+        stage = Stage(Field(members, paths, watch, watched), running, made, load)
         if load and not stage.is_answered():
             message = Text("{resource} runs, and nobody answers.", resource=watched)
             raise ActionFailed(message, details=load.said(), fix=fix)

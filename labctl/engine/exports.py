@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from labctl import files
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host.packages import find_program
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -31,9 +31,9 @@ LOOK = 0.05  # s
 Disks = Mapping[str, Mapping[str, Any]]
 
 
-def command(program: Path, places: LabPlaces) -> list[str]:
+def command(program: Path, paths: LabPaths) -> list[str]:
     """The words that start the daemon."""
-    qmp, nbd = (str(path).replace(",", ",,") for path in (places.remote / "qmp", places.remote / "nbd"))
+    qmp, nbd = (str(path).replace(",", ",,") for path in (paths.remote / "qmp", paths.remote / "nbd"))
     # fmt: off
     return [
         str(program),
@@ -62,48 +62,48 @@ def export_name(machine: str, disk: str) -> str:
     return f"{disk}-{machine}"
 
 
-def serve(places: LabPlaces, machine: str, *, careful: bool) -> None:
+def serve(paths: LabPaths, machine: str, *, careful: bool) -> None:
     """Serve the disks of a machine that is off, as their files are now.
 
     careful: what its guest flushes goes to this host's own disk.  Raises ActionFailed.
     """
-    folder = places.vms / machine
+    folder = paths.vms / machine
     # Without care, too, a flush writes what the daemon itself holds back; killed, it leaves a sound file.
     cache = {"direct": False, "no-flush": not careful}
     disk = {"driver": "file", "filename": str(folder / "disk.qcow2"), "cache": cache, "discard": "unmap"}
     files = {"driver": "file", "filename": str(folder / "files.tar"), "read-only": True}
-    _ask(places, machine, {
+    _ask(paths, machine, {
         SYSTEM: {"driver": "qcow2", "file": disk, "cache": cache, "discard": "unmap"},
         FILES: {"driver": "raw", "file": files, "read-only": True},
     })  # fmt: skip
 
 
-def forget(places: LabPlaces, machine: str) -> None:
+def forget(paths: LabPaths, machine: str) -> None:
     """Close the files of a machine that is off, if they are served. Raises ActionFailed."""
-    _ask(places, machine, {})
+    _ask(paths, machine, {})
 
 
-def served(places: LabPlaces) -> set[str]:
+def served(paths: LabPaths) -> set[str]:
     """What is served, by export_name(): a daemon that was started again has forgotten all."""
     from qemu.qmp import QMPError
 
     async def ask() -> set[str]:
-        async with _connected(places.remote / "qmp") as client:
+        async with _connected(paths.remote / "qmp") as client:
             return await _ids(client, "query-block-exports", "id")
 
     try:
-        with turn(places.remote):
+        with turn(paths.remote):
             return asyncio.run(asyncio.wait_for(ask(), ANSWER_SECONDS))
     except (QMPError, OSError, TimeoutError, TimedOut):
         return set()
 
 
-def _ask(places: LabPlaces, machine: str, disks: Disks) -> None:
+def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
     from qemu.qmp import QMPError
 
     try:
-        with turn(places.remote):
-            asyncio.run(asyncio.wait_for(_serve(places.remote / "qmp", machine, disks), ANSWER_SECONDS))
+        with turn(paths.remote):
+            asyncio.run(asyncio.wait_for(_serve(paths.remote / "qmp", machine, disks), ANSWER_SECONDS))
     except (QMPError, OSError, TimeoutError, TimedOut) as error:
         raise ActionFailed(
             Text(
@@ -112,8 +112,8 @@ def _ask(places: LabPlaces, machine: str, disks: Disks) -> None:
             details=str(error) or type(error).__name__,
             fix=Text(
                 "labctl up --lab {lab}; its words are in {value}",
-                lab=places.lab,
-                value=places.logs / "exports.log",
+                lab=paths.lab,
+                value=paths.logs / "exports.log",
             ),
         ) from None
 

@@ -258,7 +258,7 @@ class LibvirtEngine(Link):
         if not self._runs(name):
             found = pending.find(self._folder(name) / pending.NAME, path)
             if found is None:
-                fix = f"labctl up --lab {self._places.lab}"
+                fix = f"labctl up --lab {self._paths.lab}"
                 raise ActionFailed(
                     Text("{path} on {node} cannot be read: the machine is off.", path=path, node=name),
                     fix=fix,
@@ -276,4 +276,4 @@ class LibvirtEngine(Link):
         return "\n".join(self._site.console(name).splitlines()[-CONSOLE_LINES:])
 
     def _folder(self, name: str) -> Path:
-        return self._places.vms / name
+        return self._paths.vms / name

@@ -24,7 +24,7 @@ class Link:
 
     def __init__(self, site: Site) -> None:
         self._site = site
-        self._places = site.places
+        self._paths = site.paths
         self._connected: Any = None
         self._lock = threading.Lock()
 
@@ -61,7 +61,7 @@ class Link:
         found = self._found(name)
         if found is None:
             raise ActionFailed(
-                Text("There is no machine {node}.", node=name), fix=f"labctl up --lab {self._places.lab}"
+                Text("There is no machine {node}.", node=name), fix=f"labctl up --lab {self._paths.lab}"
             )
         return found
 
@@ -91,13 +91,13 @@ class Link:
 
     def _failed(self, what: str, error: Any) -> LabError:
         return ActionFailed(
-            what, details=str(error), fix=f"labctl logs --lab {self._places.lab}"
+            what, details=str(error), fix=f"labctl logs --lab {self._paths.lab}"
         )  # fmt: skip
 
     def _require_room(self, name: str) -> None:
         """A machine whose write meets a full disk stands still; going on needs room first."""
-        folder = self._places.vms / name
-        free = shutil.disk_usage(folder if folder.is_dir() else self._places.root).free
+        folder = self._paths.vms / name
+        free = shutil.disk_usage(folder if folder.is_dir() else self._paths.root).free
         if free < ROOM:
             raise self._full(name)
 
@@ -115,6 +115,6 @@ class Link:
     def _full(self, name: str) -> LabError:
         return HostLacks(
             Text("The disk that {node} writes to is full, so it stands still at its next write.", node=name),
-            details=Text("Its file is below {path}.", path=self._places.vms / name),
+            details=Text("Its file is below {path}.", path=self._paths.vms / name),
             fix=Text("make room, then labctl up"),
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from labctl.errors import HostLacks
 from labctl.host.packages import find_program
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 # libvirtd and virtqemud name their socket after themselves (labctl.bubble.start); unix_sock_dir moves it.
@@ -31,14 +31,14 @@ stdio_handler = "file"
 """
 
 
-def command(places: LabPlaces) -> list[str]:
+def command(paths: LabPaths) -> list[str]:
     """The words that start it, once its configuration is written. Raises HostLacks without a libvirtd."""
     program = find_program("libvirtd") or find_program("virtqemud")
     if program is None:
         raise HostLacks(Text("The host has no libvirtd."), fix="labctl doctor --fix")
-    daemon = places.conf / "libvirtd.conf"
-    daemon.write_text(LIBVIRTD_CONF.format(folder=places.root))
-    qemu = places.libvirt / "etc-libvirt" / "qemu.conf"
+    daemon = paths.conf / "libvirtd.conf"
+    daemon.write_text(LIBVIRTD_CONF.format(folder=paths.root))
+    qemu = paths.libvirt / "etc-libvirt" / "qemu.conf"
     qemu.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
     qemu.write_text(QEMU_CONF)
     return [str(program), "--config", str(daemon)]

@@ -3,7 +3,7 @@
 Every time-out of VM mode, ours and the cluster's, is a KVM value made longer by this factor. Here it is
 chosen, and the cluster's time-outs and load-threshold follow from it; labctl's own waits multiply by it
 where they wait (Engine.pace). It is the trial guest's time against the reference's, times the guests per
-processor. For a lab of containers nothing is measured: it is 1, or what LABCTL_PACE says.
+processor. For a lab of containers nothing is measured: it is 1, or what LABCTL_TIMEOUT_FACTOR says.
 """
 
 from __future__ import annotations
@@ -91,8 +91,8 @@ def pace(acceleration: Acceleration, guests: int, processors: int) -> Pace:
 
 
 def configured_pace() -> float:
-    """The pace of a new lab of containers: LABCTL_PACE, or 1. Raises UsageError."""
-    given = os.environ.get("LABCTL_PACE", "").strip()
+    """The pace of a new lab of containers: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
+    given = os.environ.get("LABCTL_TIMEOUT_FACTOR", "").strip()
     try:
         factor = float(given or 1)
     except ValueError:
@@ -100,11 +100,11 @@ def configured_pace() -> float:
     if not 1 <= factor <= FACTOR_MAX:
         raise UsageError(
             Text(
-                "LABCTL_PACE must be a number from 1 to {most:.0f}, not {given!r}.",
+                "LABCTL_TIMEOUT_FACTOR must be a number from 1 to {most:.0f}, not {given!r}.",
                 most=FACTOR_MAX,
                 given=given,
             ),
-            fix="unset LABCTL_PACE",
+            fix="unset LABCTL_TIMEOUT_FACTOR",
         )
     return factor
 

@@ -19,8 +19,8 @@ from labctl.host import acceleration, capacity
 from labctl.host.acceleration import Acceleration
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import Bootable
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 CONSOLE_BYTES = 16384
 
@@ -36,8 +36,8 @@ class Site:
 
     uri = ""  # of another libvirt, as the user named it
 
-    def __init__(self, places: LabPlaces) -> None:
-        self.places = places
+    def __init__(self, paths: LabPaths) -> None:
+        self.paths = paths
 
     @property
     def name(self) -> str:
@@ -47,22 +47,22 @@ class Site:
     @property
     def address(self) -> str:
         """Where its clients reach it, as a URI."""
-        return f"qemu+unix:///system?socket={self.places.libvirt_socket}"
+        return f"qemu+unix:///system?socket={self.paths.libvirt_socket}"
 
     # -- before there are machines --------------------------------------------------------
 
-    def require(self, say: Say) -> None:
+    def require(self, say: ProgressCallback) -> None:
         """Whether a lab's machines can be there. Raises HostLacks, NotPermitted."""
 
     def host(self) -> capacity.Host:
         """What the host that runs the machines has; their disks are on this one in any case."""
-        return capacity.read_host(self.places.root)
+        return capacity.read_host(self.paths.root)
 
     def may_have_kvm(self) -> bool:
         """Whether KVM is worth a trial."""
         return not acceleration.unusable()
 
-    def tried(self, image: Bootable, say: Say) -> Acceleration:
+    def tried(self, image: Bootable, say: ProgressCallback) -> Acceleration:
         """How machines run there, by a small guest. Raises HostLacks, Busy."""
         return acceleration.by_trial(image, cache=acceleration.cache_file(), say=say)
 
@@ -79,7 +79,7 @@ class Site:
 
     def services(self) -> dict[str, Any]:
         """What the bubble runs for the machines, as fields of labctl.bubble.settings. Raises HostLacks."""
-        return {"libvirtd": libvirtd.command(self.places)}
+        return {"libvirtd": libvirtd.command(self.paths)}
 
     def bring(self, boots: Sequence[Path]) -> None:
         """Tell the libvirt all machines of the lab, now that the bubble runs.
@@ -110,7 +110,7 @@ class Site:
             raise ActionFailed(
                 Text("The lab's libvirt does not answer."),
                 details=str(error),
-                fix=f"labctl up --lab {self.places.lab}",
+                fix=f"labctl up --lab {self.paths.lab}",
             ) from None
 
     def title(self, machine: str) -> str:
@@ -164,4 +164,4 @@ class Site:
             log.write(text)
 
     def _console(self, machine: str) -> Path:
-        return self.places.vms / machine / "console.log"
+        return self.paths.vms / machine / "console.log"

@@ -28,8 +28,8 @@ from labctl.host import acceleration
 from labctl.host.acceleration import Acceleration
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import Bootable
-from labctl.places import SOCKET_PATH_MAX, LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import SOCKET_PATH_MAX, LabPaths
+from labctl.text import ProgressCallback, Text
 
 DESCRIPTION = "domain.xml"
 QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"
@@ -40,12 +40,12 @@ LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
 class HostSite(Site):
     """uri: as every later call finds that libvirt."""
 
-    def __init__(self, places: LabPlaces, uri: str) -> None:
-        super().__init__(places)
+    def __init__(self, paths: LabPaths, uri: str) -> None:
+        super().__init__(paths)
         self.uri = uri
-        self.owner = str(places.root)
+        self.owner = str(paths.root)
         # Where its QEMU makes the sockets that are the machines' networks.
-        self.folder: PurePath = places.wires
+        self.folder: PurePath = paths.wires
 
     @property
     def name(self) -> str:
@@ -57,19 +57,19 @@ class HostSite(Site):
 
     # -- before there are machines --------------------------------------------------------
 
-    def require(self, say: Say) -> None:  # noqa: ARG002 (nothing is different for the user)
+    def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (nothing is different for the user)
         self._require_short_path()
         with self._visited() as (connection, _):
             account = self._look(connection)
-        above = next(folder for folder in self.places.root.parents if folder.is_dir())
+        above = next(folder for folder in self.paths.root.parents if folder.is_dir())
         libvirt_host.require_reachable(above, account)
 
     def _require_short_path(self) -> None:
-        if len(os.fsencode(self.places.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
+        if len(os.fsencode(self.paths.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
             raise HostLacks(
                 Text(
                     "The path {path} is too long for the sockets that would be the machines' networks.",
-                    path=self.places.wires,
+                    path=self.paths.wires,
                 ),
                 fix=Text(
                     "a shorter name for the lab, or a shorter folder: LABCTL_STATE=/var/lib/labctl"
@@ -93,25 +93,25 @@ class HostSite(Site):
     def may_have_kvm(self) -> bool:
         return True  # its QEMU's account may open what ours may not
 
-    def tried(self, image: Bootable, say: Say) -> Acceleration:
+    def tried(self, image: Bootable, say: ProgressCallback) -> Acceleration:
         with self._visited() as (connection, place):
             trial = trial_domain.ByLibvirt(connection, self._look(connection), place)
             return acceleration.by_trial(image, cache=trial_domain.cache_file(self.uri), say=say, by=trial)
 
     def keep(self) -> None:
-        files.write(self.places.site, f"{self.uri}\n")
+        files.write(self.paths.site, f"{self.uri}\n")
 
     # -- with the bubble ------------------------------------------------------------------
 
     def services(self) -> dict[str, Any]:
-        return {"wires": str(self.places.wires), "seen": str(socket_folder(self.address))}
+        return {"wires": str(self.paths.wires), "seen": str(socket_folder(self.address))}
 
     def bring(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (its QEMU reads them here)
-        lab = self.places.lab
-        self.places.wires.mkdir(mode=0o700, exist_ok=True)
+        lab = self.paths.lab
+        self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
             # One without a description was half made, and is made again.
-            described = sorted(self.places.vms.glob(f"*/{DESCRIPTION}"))
+            described = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
             self._hand_over(self._look(connection), [file.parent for file in described])
             for file in described:
                 document = file.read_text()
@@ -137,13 +137,13 @@ class HostSite(Site):
             raise HostLacks(
                 Text(
                     "The machines of lab {lab} cannot be ended: {refused}",
-                    lab=self.places.lab,
+                    lab=self.paths.lab,
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
                 details=Text("They are in the libvirt at {uri}.", uri=self.uri),
-                fix=self._fix(f"rm {self.places.site}"),
+                fix=self._fix(f"rm {self.paths.site}"),
             ) from None
-        shutil.rmtree(self.places.wires, ignore_errors=True)
+        shutil.rmtree(self.paths.wires, ignore_errors=True)
         return ran
 
     def _end_all(self) -> bool:
@@ -159,7 +159,7 @@ class HostSite(Site):
         )
 
     def forget_logs(self) -> None:
-        for folder in self.places.vms.glob("*/"):
+        for folder in self.paths.vms.glob("*/"):
             libvirt_host.forget_log(self.title(folder.name))
 
     # -- machines -------------------------------------------------------------------------
@@ -168,7 +168,7 @@ class HostSite(Site):
         return libvirt_host.connect(self.address, self.uri)
 
     def title(self, machine: str) -> str:
-        return f"labctl-{self.places.lab}-{machine}"
+        return f"labctl-{self.paths.lab}-{machine}"
 
     def about(self, found: Any) -> dict[str, str]:
         about = super().about(found)
@@ -207,7 +207,7 @@ class HostSite(Site):
         """As the lab's own libvirt would have it, but for names, networks and whom its QEMU runs as."""
         document = domain.document(machine, hardware)
         domain.part(document, "name").text = self.title(machine.name)
-        ours = {"name": machine.name, "lab": self.places.lab, "folder": self.owner}
+        ours = {"name": machine.name, "lab": self.paths.lab, "folder": self.owner}
         domain.part(document, domain.ABOUT).attrib.update(ours)
         devices = domain.part(document, "devices")
         for bridged in devices.findall("interface"):
@@ -246,17 +246,17 @@ class HostSite(Site):
         Folders stay root's, so that QEMU's account can put no link where root writes; that of sockets is
         its own.
         """
-        self.places.wires.mkdir(mode=0o700, exist_ok=True)
+        self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         if account.uid == 0 or not machines:
             return
-        for folder in (self.places.root, self.places.vms, *machines):
+        for folder in (self.paths.root, self.paths.vms, *machines):
             os.chown(folder, 0, account.gid)
             folder.chmod(0o710)
         for folder in machines:
             (folder / "console.log").touch(mode=0o600)  # who writes it need not be root
             for name in ("disk.qcow2", "files.tar", "console.log"):
                 os.chown(folder / name, account.uid, account.gid, follow_symlinks=False)
-        os.chown(self.places.wires, account.uid, account.gid)
+        os.chown(self.paths.wires, account.uid, account.gid)
 
 
 def wire_name(machine: str, leg: domain.Leg) -> str:

@@ -25,8 +25,8 @@ from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
 from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host import capacity
 from labctl.host.libvirt_binding import binding
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 GROUP = "group"  # the file that keeps our account's on the other host
 DISKS = "nbd"  # the socket of the disks, here and there
@@ -36,11 +36,11 @@ BRING_SECONDS = 900.0
 class RemoteSite(HostSite):
     """token: tells this lab from all others there, which may be of several hosts."""
 
-    def __init__(self, places: LabPlaces, uri: str, token: str) -> None:
-        super().__init__(places, uri)
-        self.owner = f"{places.root} {token}"
-        self.folder = PurePosixPath(FOLDER / f"labctl-{places.lab}-{token}")
-        self.ssh = SshConnection(uri, places.remote)
+    def __init__(self, paths: LabPaths, uri: str, token: str) -> None:
+        super().__init__(paths, uri)
+        self.owner = f"{paths.root} {token}"
+        self.folder = PurePosixPath(FOLDER / f"labctl-{paths.lab}-{token}")
+        self.ssh = SshConnection(uri, paths.remote)
         self._token = token
 
     @property
@@ -49,7 +49,7 @@ class RemoteSite(HostSite):
 
     # -- before there are machines --------------------------------------------------------
 
-    def require(self, say: Say) -> None:
+    def require(self, say: ProgressCallback) -> None:
         self._require_short_path()
         exports.program()
         with self._visited() as (connection, _):
@@ -70,34 +70,34 @@ class RemoteSite(HostSite):
 
     def _account(self, connection: Any) -> Account:
         """With our account's group its QEMU and we reach each other's sockets, and nobody else does."""
-        return replace(self._look(connection), gid=int((self.places.remote / GROUP).read_text()))
+        return replace(self._look(connection), gid=int((self.paths.remote / GROUP).read_text()))
 
     def host(self) -> capacity.Host:
         with for_a_while(self.uri) as there:
             meminfo, processors = there.resources()
-        return capacity.read_host(self.places.root, meminfo=meminfo, processors=processors)
+        return capacity.read_host(self.paths.root, meminfo=meminfo, processors=processors)
 
     def clock_words(self) -> str:
         return ""
 
     def keep(self) -> None:
-        files.write(self.places.site, f"{self.uri}\n{self._token}\n")
+        files.write(self.paths.site, f"{self.uri}\n{self._token}\n")
 
     # -- with the bubble ------------------------------------------------------------------
 
     def services(self) -> dict[str, Any]:
-        self.places.remote.mkdir(mode=0o700, exist_ok=True)
-        return {**super().services(), "exports": exports.command(exports.program(), self.places)}
+        self.paths.remote.mkdir(mode=0o700, exist_ok=True)
+        return {**super().services(), "exports": exports.command(exports.program(), self.paths)}
 
     def bring(self, boots: Sequence[Path]) -> None:
         self._link()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
             group = self.ssh.make_folder(folder, self._look(connection).gid)
-        (self.places.remote / GROUP).write_text(str(group))
+        (self.paths.remote / GROUP).write_text(str(group))
         self.ssh.send(boots, folder, timeout=BRING_SECONDS)
         self.ssh.shell('cd -- "$1" && shift && chmod 640 "$@"', folder, *(file.name for file in boots))
-        self.ssh.offer(f"{folder}/{DISKS}", self.places.remote / DISKS)
+        self.ssh.offer(f"{folder}/{DISKS}", self.paths.remote / DISKS)
         super().bring(boots)
 
     def _link(self) -> None:
@@ -113,7 +113,7 @@ class RemoteSite(HostSite):
             self.ssh.remove_folder(str(self.folder))
             if self.ssh.at.kind == "system":
                 # Its libvirt keeps a log of each machine for ever, which only root can remove.
-                machines = [self.title(folder.name) for folder in self.places.vms.glob("*/")]
+                machines = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
                 logs = [f"{libvirt_host.LOGS}/{machine}.log" for machine in machines]
                 self.ssh.shell('for log; do rm -f -- "$log" "$log".*; done 2>/dev/null || :', *logs)
             self.ssh.close()
@@ -138,7 +138,7 @@ class RemoteSite(HostSite):
         with libvirt_host.closing(self.connect()) as connection:
             running = connection.listAllDomains(binding().VIR_CONNECT_LIST_DOMAINS_ACTIVE)
             names = [about["name"] for found in running if (about := self.about(found))]
-        served = exports.served(self.places)
+        served = exports.served(self.paths)
         return not served or any(exports.export_name(name, exports.SYSTEM) not in served for name in names)
 
     # -- machines -------------------------------------------------------------------------
@@ -149,7 +149,7 @@ class RemoteSite(HostSite):
         except HostLacks as error:
             if self.ssh.alive:
                 raise
-            lab = self.places.lab
+            lab = self.paths.lab
             raise HostLacks(
                 Text("The connection to the host of the machines of lab {lab} has ended.", lab=lab),
                 details=error.details,
@@ -178,7 +178,7 @@ class RemoteSite(HostSite):
         """Its networks, and a console's log that we can read."""
         self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(machine))
         for name in self._wires_in(document):
-            self.ssh.reach(self.places.wires / name, f"{self.folder}/{name}")
+            self.ssh.reach(self.paths.wires / name, f"{self.folder}/{name}")
 
     def _wires_in(self, document: str) -> list[str]:
         """The names of the sockets that are network cards of a described machine."""
@@ -189,17 +189,17 @@ class RemoteSite(HostSite):
 
     def turn(self, machine: str) -> contextlib.AbstractContextManager[object]:
         """Serving a machine's disks takes them from one that its BMC has started meanwhile."""
-        return exports.turn(self.places.vms / machine)
+        return exports.turn(self.paths.vms / machine)
 
     def serve(self, found: Any, machine: str) -> None:
         careful = domain.about(found.XMLDesc()).get("role") == domain.APPLIANCE
-        exports.serve(self.places, machine, careful=careful)
+        exports.serve(self.paths, machine, careful=careful)
 
     def remove(self, machine: str) -> None:
-        exports.forget(self.places, machine)
+        exports.forget(self.paths, machine)
         with contextlib.suppress(FileNotFoundError):  # it was half made
-            for name in self._wires_in((self.places.vms / machine / DESCRIPTION).read_text()):
-                self.ssh.unreach(self.places.wires / name, f"{self.folder}/{name}")
+            for name in self._wires_in((self.paths.vms / machine / DESCRIPTION).read_text()):
+                self.ssh.unreach(self.paths.wires / name, f"{self.folder}/{name}")
         self.ssh.shell('rm -f -- "$1"', self._log(machine))
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)

@@ -210,22 +210,22 @@ class SshConnection:
     def libvirt_socket(self) -> str:
         """That libvirtd's, there. Raises HostLacks."""
         if self.at.socket:
-            places = [self.at.socket]
+            paths = [self.at.socket]
             script = FIND_SOCKET
         elif self.at.kind == "system":
-            places = [str(RUN / name) for name in SOCKETS]
+            paths = [str(RUN / name) for name in SOCKETS]
             script = FIND_SOCKET
         else:
-            places = [f"libvirt/{name}" for name in SOCKETS]
+            paths = [f"libvirt/{name}" for name in SOCKETS]
             script = IN_SESSION + FIND_SOCKET
-        found = self.shell(script, *places, check=False)
+        found = self.shell(script, *paths, check=False)
         if found.ok and found.stdout:
             return found.stdout
         raise HostLacks(
             Text(
                 "No libvirt answers on {host}: there is no socket {socket}.",
                 host=self.at.host,
-                socket=" or ".join(places),
+                socket=" or ".join(paths),
             ),
             details=found.stderr.strip(),
             fix=Text(

@@ -24,7 +24,7 @@ from labctl.engine.ssh import FOLDER, SshConnection
 from labctl.errors import LabError, TimedOut
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial
-from labctl.places import vm_images
+from labctl.paths import vm_images
 from labctl.text import Text
 from labctl.wait import wait_until
 

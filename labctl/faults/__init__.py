@@ -1,9 +1,9 @@
 """Breaking a lab on purpose, and putting it right again.
 
-    place = Place(places, lab, engine)
-    with turn(places, engine.pace):
+    place = Place(paths, lab, engine)
+    with turn(paths, engine.pace):
         cut = inject(place, Fault("cut", between="node1,node2/node3", seconds=30))
-    heal(places, [cut.id])
+    heal(paths, [cut.id])
 
 inject() returns once the fault has its effect, heal() once it is undone. The lab's daemon sets faults up and
 ends them (labctl.faults.keeper): also when the process that asked for them was killed.

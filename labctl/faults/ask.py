@@ -15,7 +15,7 @@ from labctl.faults.kind import Kind, Place
 from labctl.faults.kinds import kind_of
 from labctl.faults.links import sides
 from labctl.faults.record import Active, Fault, active
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -35,9 +35,9 @@ OPTIONS = {  # of `labctl fault inject`, for the fields of Fault
 }
 
 
-def turn(places: LabPlaces, pace: float) -> AbstractContextManager[object]:
+def turn(paths: LabPaths, pace: float) -> AbstractContextManager[object]:
     """No other `labctl fault inject` changes the lab while the block runs. Raises TimedOut."""
-    return files.locked(places.conf, Text("the other `labctl fault`"), timeout=LOCK_SECONDS * pace)
+    return files.locked(paths.conf, Text("the other `labctl fault`"), timeout=LOCK_SECONDS * pace)
 
 
 def inject(place: Place, fault: Fault) -> Active:
@@ -54,24 +54,24 @@ def inject(place: Place, fault: Fault) -> Active:
         error.fix = error.fix or place.command(f"inject {kind.example}")
         raise
     _require_free(place, kind, fault)
-    return _asked(place.places, {"do": "inject", "fault": asdict(fault), "plan": plan}, place.engine.pace)[0]
+    return _asked(place.paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, place.engine.pace)[0]
 
 
-def heal(places: LabPlaces, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[Active, ...]:
+def heal(paths: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[Active, ...]:
     """End these faults, all when none is named; those that were there.
 
     pace: of the lab's engine: emulated nodes take minutes to start a daemon again.
     Raises UsageError for an unknown id, ActionFailed for a fault that cannot be undone at this moment: the
     lab's daemon tries that again.
     """
-    there, wanted = active(places), tuple(ids)
+    there, wanted = active(paths), tuple(ids)
     known = [one.id for one in there]
     for name in wanted:
         if name not in known:
-            raise unknown(Text("active fault"), name, known, fix=f"labctl fault list{lab_flag(places.lab)}")
+            raise unknown(Text("active fault"), name, known, fix=f"labctl fault list{lab_flag(paths.lab)}")
     if not there:
         return ()
-    return _asked(places, {"do": "heal", "ids": list(wanted or known)}, pace)
+    return _asked(paths, {"do": "heal", "ids": list(wanted or known)}, pace)
 
 
 def _checked(place: Place, kind: Kind, fault: Fault) -> Fault:
@@ -110,13 +110,13 @@ def _require_on(place: Place, kind: Kind, nodes: Sequence[NodeSpec]) -> None:
             raise UsageError(
                 Text("{kind} needs a node that is on; {node} is {state}.", kind=kind.name, node=node.name,
                      state=str(state)),
-                fix=f"labctl up{lab_flag(place.places.lab)}",
+                fix=f"labctl up{lab_flag(place.paths.lab)}",
             )  # fmt: skip
 
 
 def _require_free(place: Place, kind: Kind, fault: Fault) -> None:
     """Raises UsageError when the lab has a fault that leaves no room for this one."""
-    for other in active(place.places):
+    for other in active(place.paths):
         if other.fault.kind == kind.name and kind.clashes(fault, other.fault):
             raise UsageError(
                 Text("This fault is already active: {id}.", id=other.id),
@@ -124,15 +124,15 @@ def _require_free(place: Place, kind: Kind, fault: Fault) -> None:
             )
 
 
-def _asked(places: LabPlaces, request: Mapping[str, Any], pace: float) -> tuple[Active, ...]:
+def _asked(paths: LabPaths, request: Mapping[str, Any], pace: float) -> tuple[Active, ...]:
     """The daemon's answer to a request. Raises ActionFailed."""
     told = daemon_socket.ask(
-        places,
-        places.fault_socket,
+        paths,
+        paths.fault_socket,
         json.dumps(request),
         read=json.loads,
         timeout=ANSWER_SECONDS * pace,
-        silent=Text("The daemon of lab {lab} does not accept faults.", lab=places.lab),
+        silent=Text("The daemon of lab {lab} does not accept faults.", lab=paths.lab),
     )
     if told.get("lacks"):
         raise HostLacks(Text("This host cannot do that."), details=told["error"], fix="labctl doctor")
@@ -142,6 +142,6 @@ def _asked(places: LabPlaces, request: Mapping[str, Any], pace: float) -> tuple[
             if request["do"] == "inject"
             else Text("The fault cannot be healed yet; the lab keeps trying."),
             details=told["error"],
-            fix=f"labctl fault list{lab_flag(places.lab)}",
+            fix=f"labctl fault list{lab_flag(paths.lab)}",
         )
     return tuple(Active.of(each) for each in told["faults"])

@@ -47,7 +47,7 @@ class KillDaemon(Kind):
             if not found.ok:
                 raise UsageError(
                     Text("{daemon} is not running on {node}.", daemon=fault.daemon, node=name),
-                    fix=f"labctl exec {name} --lab {place.places.lab} -- ps -e",
+                    fix=f"labctl exec {name} --lab {place.paths.lab} -- ps -e",
                 )
             own = [unit for unit in found.stdout.split() if unit != "-"]
             units[name] = [*_need(node, own), *own]

@@ -15,7 +15,7 @@ from labctl.faults.kind import Inside, Kind, Place
 from labctl.faults.links import Cut
 from labctl.faults.nft import Flow
 from labctl.faults.record import Active, Fault
-from labctl.places import lab_flag
+from labctl.paths import lab_flag
 from labctl.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
 from labctl.text import Text
 
@@ -92,6 +92,6 @@ def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
 def _require_target(place: Place) -> None:
     if place.lab.storage.driver == NONE:
         raise UsageError(
-            Text("Lab {lab} has no shared disks.", lab=place.places.lab),
-            fix=f"labctl up --until all{lab_flag(place.places.lab)}",
+            Text("Lab {lab} has no shared disks.", lab=place.paths.lab),
+            fix=f"labctl up --until all{lab_flag(place.paths.lab)}",
         )

@@ -24,7 +24,7 @@ from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.faults.kind import Inside
 from labctl.faults.kinds import KINDS
 from labctl.faults.record import Active, Fault, active, fault_of, forget, next_number, save
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 log = logging.getLogger("labctl.faults")
 
@@ -34,15 +34,15 @@ LOOK_SECONDS = 1.0
 class Keeper:
     """The faults of one lab. One request at a time."""
 
-    def __init__(self, places: LabPlaces, inside: Inside) -> None:
-        self._places = places
+    def __init__(self, paths: LabPaths, inside: Inside) -> None:
+        self._paths = paths
         self._inside = inside
         self._lock = threading.Lock()
         self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]  # starttime, proc(5)
 
     def serve(self) -> None:
         """Answer for as long as the process lives."""
-        daemon_socket.serve(self._places.fault_socket, self._answer)
+        daemon_socket.serve(self._paths.fault_socket, self._answer)
 
     def _answer(self, line: str) -> str:
         try:
@@ -56,13 +56,13 @@ class Keeper:
     def watch(self, stop: threading.Event) -> None:
         """Take over what a former daemon left, and end every fault at its time, until stop is set."""
         with self._lock:
-            for one in active(self._places):
+            for one in active(self._paths):
                 self._take_over(one)
         while not stop.wait(self._pause()):
             with self._lock:
-                for one in active(self._places):
+                for one in active(self._paths):
                     if self._is_over(one):
-                        forget(self._places, one)
+                        forget(self._paths, one)
                     elif one.left == 0 or one.stage == "ending":
                         self._try_end(one)
                     else:
@@ -77,7 +77,7 @@ class Keeper:
     def _take_over(self, one: Active) -> None:
         kind, here = KINDS.get(one.fault.kind), one.boot == self._boot
         if kind is None or not (here or kind.outlives_lab(one)):
-            forget(self._places, one)
+            forget(self._paths, one)
         elif here and one.stage == "active":
             self._keep_up(one, kind.resume)
         else:
@@ -85,7 +85,7 @@ class Keeper:
 
     def _pause(self) -> float:
         """Until the next fault ends, and never long."""
-        ending = [one.left for one in active(self._places) if one.stage == "active" and one.left is not None]
+        ending = [one.left for one in active(self._paths) if one.stage == "active" and one.left is not None]
         return max(0.05, min([LOOK_SECONDS, *ending]))
 
     def _is_over(self, one: Active) -> bool:
@@ -106,7 +106,7 @@ class Keeper:
         with self._lock:
             if request["do"] == "inject":
                 return (self._begin(fault_of(request["fault"]), request["plan"]),)
-            ended = [one for one in active(self._places) if one.id in request["ids"]]
+            ended = [one for one in active(self._paths) if one.id in request["ids"]]
             troubles = [trouble for one in ended if (trouble := self._try_end(one))]
         if troubles:
             raise ActionFailed(troubles[0], details="\n".join(troubles[1:]))
@@ -116,7 +116,7 @@ class Keeper:
         """Set it up, or leave nothing of it. Raises LabError."""
         kind = KINDS[fault.kind]
         one = Active(
-            f"{fault.kind}-{next_number(self._places)}",
+            f"{fault.kind}-{next_number(self._paths)}",
             fault,
             time.time(),
             None,
@@ -124,7 +124,7 @@ class Keeper:
             self._boot,
             self._switched_on(fault) if fault.nodes else {},
         )
-        save(self._places, one)
+        save(self._paths, one)
         log.info("%s begins", one.id)
         try:
             kind.inject(one, self._inside)
@@ -132,18 +132,18 @@ class Keeper:
             self._try_end(one)
             raise
         if not kind.lasts:
-            forget(self._places, one)
+            forget(self._paths, one)
             return one
         ends = None if fault.seconds is None else time.monotonic() + fault.seconds
         one = replace(one, stage="active", ends=ends)
-        save(self._places, one)
+        save(self._paths, one)
         return one
 
     def _try_end(self, one: Active) -> str:
         """Undo a fault; why that is not possible yet, "" when it is done."""
         if one.stage != "ending":
             with contextlib.suppress(OSError):  # the host's disk is full: it has a record already
-                save(self._places, replace(one, stage="ending"))
+                save(self._paths, replace(one, stage="ending"))
         try:
             KINDS[one.fault.kind].heal(one, self._inside)
         except Exception as error:  # noqa: BLE001 (whatever it is, this thread has other faults to end)
@@ -151,8 +151,8 @@ class Keeper:
             if trouble != one.trouble:  # it is tried every second, perhaps for days
                 log.info("%s cannot be ended yet: %s", one.id, error)
                 with contextlib.suppress(OSError):
-                    save(self._places, replace(one, stage="ending", trouble=trouble))
+                    save(self._paths, replace(one, stage="ending", trouble=trouble))
             return trouble
-        forget(self._places, one)
+        forget(self._paths, one)
         log.info("%s has ended", one.id)
         return ""

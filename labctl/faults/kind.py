@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from labctl.engine.base import Engine, State
 from labctl.faults.record import Active, Fault
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -20,17 +20,17 @@ if TYPE_CHECKING:
 class Place:
     """The lab that a fault is for. engine: a connection to its machines."""
 
-    places: LabPlaces
+    paths: LabPaths
     lab: Lab
     engine: Engine
 
     def command(self, words: str) -> str:
         """`labctl fault` with these words, for this lab."""
-        return f"labctl fault {words}{lab_flag(self.places.lab)}"
+        return f"labctl fault {words}{lab_flag(self.paths.lab)}"
 
     def only_machines(self, reason: str) -> Lack:
         """Containers cannot have the fault; virtual machines can."""
-        return Lack(reason, f"labctl up --lab {self.places.lab}-vm --mode vm")
+        return Lack(reason, f"labctl up --lab {self.paths.lab}-vm --mode vm")
 
 
 @dataclass(frozen=True)

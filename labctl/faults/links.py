@@ -111,7 +111,7 @@ class Delay(Kind):
         """CentOS has tc and the module in packages of their own, iproute-tc and kernel-modules-extra."""
         for node in nodes:
             done = place.engine.node(node.name).run(["sh", "-c", TRY_NETEM], timeout=SECONDS, check=False)
-            install = f"labctl exec {node.name} --lab {place.places.lab} -- dnf install -y"
+            install = f"labctl exec {node.name} --lab {place.paths.lab} -- dnf install -y"
             if done.rc == 127:
                 return Lack(Text("{node} lacks the program tc", node=node.name), f"{install} iproute-tc")
             if not done.ok and node.mode == "vm":

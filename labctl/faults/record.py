@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from labctl import files
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 FORMAT = 1
 
@@ -92,9 +92,9 @@ def fault_of(raw: Mapping[str, Any]) -> Fault:
     return Fault(**values)
 
 
-def active(places: LabPlaces) -> tuple[Active, ...]:
+def active(paths: LabPaths) -> tuple[Active, ...]:
     """The faults that a lab has, the oldest first; none for one that is not there."""
-    found = [each for path in places.faults.glob("*.json") if (each := _read(path))]
+    found = [each for path in paths.faults.glob("*.json") if (each := _read(path))]
     return tuple(sorted(found, key=lambda each: (each.since, each.id)))
 
 
@@ -103,17 +103,17 @@ def names_of(faults: Sequence[Active]) -> str:
     return ", ".join(f"{one.id} ({one.fault.words})" for one in faults)
 
 
-def save(places: LabPlaces, one: Active) -> None:
-    places.faults.mkdir(mode=0o700, exist_ok=True)
-    files.write(_path(places, one.id), json.dumps({"format": FORMAT, **asdict(one)}), mode=0o600)
+def save(paths: LabPaths, one: Active) -> None:
+    paths.faults.mkdir(mode=0o700, exist_ok=True)
+    files.write(_path(paths, one.id), json.dumps({"format": FORMAT, **asdict(one)}), mode=0o600)
 
 
-def forget(places: LabPlaces, one: Active) -> None:
-    _path(places, one.id).unlink(missing_ok=True)
+def forget(paths: LabPaths, one: Active) -> None:
+    _path(paths, one.id).unlink(missing_ok=True)
 
 
-def _path(places: LabPlaces, name: str) -> Path:
-    return places.faults / f"{name}.json"
+def _path(paths: LabPaths, name: str) -> Path:
+    return paths.faults / f"{name}.json"
 
 
 def _read(path: Path) -> Active | None:
@@ -127,10 +127,10 @@ def _read(path: Path) -> Active | None:
         return None
 
 
-def next_number(places: LabPlaces) -> int:
+def next_number(paths: LabPaths) -> int:
     """For the next id: each is used once in a lab's life."""
-    places.faults.mkdir(mode=0o700, exist_ok=True)
-    file = places.faults / "last"
+    paths.faults.mkdir(mode=0o700, exist_ok=True)
+    file = paths.faults / "last"
     number = int(file.read_text()) + 1 if file.exists() else 1
     files.write(file, str(number))
     return number

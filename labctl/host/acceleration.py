@@ -17,8 +17,8 @@ from typing import Protocol
 from labctl import files
 from labctl.errors import Busy, HostLacks, TimedOut
 from labctl.host.trial_guest import Bootable, Kind, Trial, attempt, emulator, version
-from labctl.places import vm_images
-from labctl.text import Say, Text
+from labctl.paths import vm_images
+from labctl.text import ProgressCallback, Text
 
 # Seconds on the wall that a guest may take to begin. Emulated, on a busy small machine, it takes 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
@@ -76,7 +76,7 @@ def by_trial(
     image: Bootable,
     *,
     cache: Path,
-    say: Say,
+    say: ProgressCallback,
     device: Path = KVM,
     limits: Mapping[Kind, float] = LIMITS,
     by: Runner | None = None,
@@ -118,7 +118,9 @@ def unusable(device: Path = KVM) -> str:
     return ""
 
 
-def _try(by: Runner, image: Bootable, device: Path, limits: Mapping[Kind, float], say: Say) -> Acceleration:
+def _try(
+    by: Runner, image: Bootable, device: Path, limits: Mapping[Kind, float], say: ProgressCallback
+) -> Acceleration:
     why = by.unusable
     if not why:
         say(

@@ -46,7 +46,7 @@ def _became_root(environment: Mapping[str, str], login: Path) -> list[int]:
 
 
 @dataclass(frozen=True)
-class Door:
+class PeerUidFilter:
     """Lets connections over 127.0.0.1 in by the user at their other end.
 
     connections: an open CONNECTIONS of the host's network.  users: their ids.

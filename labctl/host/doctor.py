@@ -24,7 +24,7 @@ from labctl.host.limits import has_capability
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.needs import Cgroups, Finding
 from labctl.run import run, stream
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/stability.md
@@ -56,7 +56,7 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
     return findings
 
 
-def fix(findings: Sequence[Finding], on_line: Say) -> None:
+def fix(findings: Sequence[Finding], on_line: ProgressCallback) -> None:
     """Fix what a command can fix; each command and its output goes to on_line.
 
     Raises HostLacks when a command fails.  The caller shows what has no fix.

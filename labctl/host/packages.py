@@ -14,7 +14,7 @@ from pathlib import Path
 
 from labctl.errors import HostLacks
 from labctl.run import run, stream
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
@@ -132,7 +132,7 @@ def install_hint(needs: Sequence[Need], manager_name: str | None) -> str:
     return shlex.join(install_command(manager_name, packages))
 
 
-def install(packages: Sequence[str], *, on_line: Say) -> None:
+def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
     """Install packages; every command and its output goes to on_line.
 
     Raises HostLacks when there is no package manager or it fails.
@@ -172,7 +172,7 @@ def refresh_command(
     return ()
 
 
-def ensure(groups: Collection[str], *, on_line: Say) -> None:
+def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
     """Install what these groups (of GROUPS) lack, after saying what. Raises HostLacks."""
     lacking = missing(groups)
     if not lacking:

@@ -23,8 +23,8 @@ from labctl.image.identity import require_image, require_usable
 from labctl.image.store import ImageStore
 from labctl.image.transaction import transaction
 from labctl.image.transfer import drain, transfer
-from labctl.places import require_place_for
-from labctl.text import Measured, Say, Text
+from labctl.paths import require_output_path
+from labctl.text import Measured, ProgressCallback, Text
 
 CHUNK = 4 * 1024**2
 FRAGMENT = 8 * 1024  # of compressed data at a time: it can expand by a factor of 32,768
@@ -49,7 +49,7 @@ class _Config(pydantic.BaseModel):
     )
 
 
-def save(family: str, path: Path, store: ImageStore, say: Say) -> BuiltImage:
+def save(family: str, path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
     """Write a family's image to path, which is replaced only by a complete archive.
 
     Raises UsageError, HostLacks (the disk of path is full), CommandFailed, OSError.
@@ -57,7 +57,7 @@ def save(family: str, path: Path, store: ImageStore, say: Say) -> BuiltImage:
     if path.exists() and not path.is_file():
         raise UsageError(Text("{path} is not a regular file.", path=path))
     path = Path(os.path.realpath(path))
-    require_place_for(path)
+    require_output_path(path)
     with transaction(store, say) as current:
         image, tar = require_image(family, store), current.scratch / "image.tar"
         transfer(current, lambda images: images.save(image.tag, tar), Text("exporting the image"), say)
@@ -72,7 +72,7 @@ def save(family: str, path: Path, store: ImageStore, say: Say) -> BuiltImage:
     return image
 
 
-def load(path: Path, store: ImageStore, say: Say) -> BuiltImage:
+def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
     """Make the image in an archive its family's node image. Raises UsageError, BadFile, OSError."""
     if not path.exists() or path.is_dir():
         raise UsageError(Text("There is no file {path}.", path=path))
@@ -102,7 +102,7 @@ def _new_file(path: Path) -> Iterator[IO[bytes]]:
     """A file of the calling user that replaces path at the end; removed on failure, kill -9 included."""
     try:
         number, name = tempfile.mkstemp(dir=path.parent, prefix=".labctl-image-")
-        with run.leashed(["rm", "-f", "--", name]), os.fdopen(number, "wb") as file:
+        with run.cleanup_on_exit(["rm", "-f", "--", name]), os.fdopen(number, "wb") as file:
             with contextlib.suppress(PermissionError):  # FAT has neither modes nor owners
                 os.fchmod(number, 0o644)
                 if user := caller_account():
@@ -118,7 +118,7 @@ def _new_file(path: Path) -> Iterator[IO[bytes]]:
         ) from None
 
 
-def _chunks(file: IO[bytes], step: str, say: Say) -> Iterator[bytes]:
+def _chunks(file: IO[bytes], step: str, say: ProgressCallback) -> Iterator[bytes]:
     done, total = 0, os.fstat(file.fileno()).st_size
     while chunk := file.read(CHUNK):
         done += len(chunk)
@@ -126,7 +126,7 @@ def _chunks(file: IO[bytes], step: str, say: Say) -> Iterator[bytes]:
         yield chunk
 
 
-def _decompress(path: Path, tar: Path, say: Say) -> None:
+def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
     """Raises ZstdError, BadFile, OSError."""
     decompressor = zstandard.ZstdDecompressor().decompressobj()
     with path.open("rb") as source, tar.open("wb", buffering=CHUNK) as target:

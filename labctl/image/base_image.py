@@ -23,7 +23,7 @@ from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 BASES = "localhost/labctl/base"  # of those that were made from packages
 ANSWER_SECONDS = 20.0
@@ -100,7 +100,7 @@ def local_base(
     return None
 
 
-def pull(store: ImageStore, family: Family, on_line: Say) -> tuple[BaseImage | None, str]:
+def pull(store: ImageStore, family: Family, on_line: ProgressCallback) -> tuple[BaseImage | None, str]:
     """Pull the base. (base, "") or (None, why not): one line, podman's own reason."""
     on_line(Text("Pulling {base}.", base=family.base))
     seconds = ANSWER_SECONDS
@@ -171,7 +171,7 @@ def host_proxies() -> list[str]:
 
 
 def from_packages(
-    store: ImageStore, family: Family, suite: str, on_line: Say, *, bare: bool = False
+    store: ImageStore, family: Family, suite: str, on_line: ProgressCallback, *, bare: bool = False
 ) -> BaseImage:
     """Make the base from the distribution's packages, a node's own among them unless bare is set.
 
@@ -193,7 +193,9 @@ def from_packages(
     return BaseImage(tag, "packages")
 
 
-def _make(store: ImageStore, family: Family, suite: str, archive: Path, on_line: Say, *, bare: bool) -> None:
+def _make(
+    store: ImageStore, family: Family, suite: str, archive: Path, on_line: ProgressCallback, *, bare: bool
+) -> None:
     """Write the file system to an archive, and its hash next to it; the folder is the archive's own."""
     log = BuildLog(on_line)
     context, tree = archive.with_name("context"), archive.with_name("tree")
@@ -236,7 +238,7 @@ def have_mmdebstrap() -> bool:
         return False
 
 
-def _install_mmdebstrap(on_line: Say) -> None:
+def _install_mmdebstrap(on_line: ProgressCallback) -> None:
     """Install mmdebstrap, unless labctl was called without the launcher. Raises HostLacks.
 
     The launcher installs what a lab needs; labctl itself changes no host without being asked.
@@ -247,7 +249,7 @@ def _install_mmdebstrap(on_line: Say) -> None:
 
 
 def get_base(
-    store: ImageStore, family: Family, on_line: Say, *, fresh: bool = False, bare: bool = False
+    store: ImageStore, family: Family, on_line: ProgressCallback, *, fresh: bool = False, bare: bool = False
 ) -> BaseImage:
     """The family's base in the store, by the first way that works. Raises HostLacks.
 

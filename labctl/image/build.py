@@ -25,7 +25,7 @@ from labctl.image.bundle import get_bundle
 from labctl.image.family import AUTO, Family, auto_families, load_family, sources
 from labctl.image.inputs import input_files, inputs_hash, stage
 from labctl.image.store import ImageStore
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 3600.0
 _FACTS = ("/usr/lib/labctl/packages.list", "/usr/lib/labctl/empty-cib.xml")
@@ -71,7 +71,7 @@ def stored_image(image_id: str, family: str, *, store: ImageStore) -> BuiltImage
     return image_from_inspect(raw, family) if raw else None
 
 
-def build(family: str, *, store: ImageStore, on_line: Say, force: bool = False) -> BuiltImage:
+def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: bool = False) -> BuiltImage:
     """The node image, built when it is not there or its inputs changed, or when force is set.
 
     on_line gets the build's lines as they come.  With auto, any failure moves on to the next family.
@@ -106,7 +106,7 @@ def _candidates(family: str) -> list[str]:
     return auto_families() if family == AUTO else [family]
 
 
-def _build(family: Family, store: ImageStore, on_line: Say, *, force: bool) -> BuiltImage:
+def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
     start = time.monotonic()
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)

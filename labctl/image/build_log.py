@@ -7,7 +7,7 @@ from pathlib import Path
 
 from labctl.errors import ActionFailed, LabError
 from labctl.image.store import BUILD, BUILD_NEEDS, no_room
-from labctl.text import Say, Text, without_colours
+from labctl.text import ProgressCallback, Text, without_colours
 
 _GROUP = re.compile(r"^labctl: group ([\w-]+):(.*)")
 _PACKAGE = (
@@ -41,7 +41,7 @@ class BuildFailed(ActionFailed):
 class BuildLog:
     """Hands on a build's lines as they come, and remembers which list has named which package."""
 
-    def __init__(self, on_line: Say) -> None:
+    def __init__(self, on_line: ProgressCallback) -> None:
         self._on_line = on_line
         self.packages: list[str] = []
         self._groups: dict[str, str] = {}

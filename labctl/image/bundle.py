@@ -18,7 +18,7 @@ from labctl.image.build_log import BuildLog
 from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import Files, hashed, read_files, stage
 from labctl.image.store import ImageStore
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 from labctl.yamlfile.validate import load
 
 BUNDLES = "localhost/labctl/iscsi"
@@ -43,7 +43,7 @@ def _files() -> Files:
     return read_files(sources() / "images/iscsi", ".")
 
 
-def get_bundle(store: ImageStore, family: str, on_line: Say, *, fresh: bool = False) -> str:
+def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fresh: bool = False) -> str:
     """The name of the bundle's image, which is built if it is missing or fresh is set.
 
     family: whose node image needs it.  The caller holds the store's lock.  Raises as a node image's build.

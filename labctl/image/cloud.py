@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import places, run
+from labctl import paths, run
 from labctl.errors import CommandFailed
 from labctl.image.cloud_file import CloudFile, require_boot_code
 from labctl.image.cloud_seed import user_data
@@ -58,7 +58,7 @@ class Work:
 
 def folder() -> Path:
     """Where they are kept, all families' together: the family is known only when the image has booted."""
-    return places.vm_images() / "prepared"
+    return paths.vm_images() / "prepared"
 
 
 def identity(file: CloudFile, archive: bytes) -> str:

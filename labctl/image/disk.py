@@ -11,7 +11,7 @@ from pathlib import Path
 from labctl import run
 from labctl.errors import ActionFailed
 from labctl.image.store import ImageStore
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 1800.0
 PACK_SECONDS = 600.0
@@ -39,7 +39,13 @@ rmdir "$whole"
 
 
 def add_layer(
-    store: ImageStore, base: str, tag: str, steps: str, *, on_line: Say, context: Path | None = None
+    store: ImageStore,
+    base: str,
+    tag: str,
+    steps: str,
+    *,
+    on_line: ProgressCallback,
+    context: Path | None = None,
 ) -> None:
     """Build `tag` from the image `base` and Containerfile steps (what follows FROM); layers are cached.
 

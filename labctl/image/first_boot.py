@@ -16,7 +16,7 @@ from labctl.errors import ActionFailed, BadFile, CommandFailed, HostLacks, Timed
 from labctl.host.acceleration import cache_file, remembered, unusable
 from labctl.host.trial_guest import KILL_SECONDS, Kind, emulator
 from labctl.run import kill_group, spawn
-from labctl.text import Say, Text, without_colours
+from labctl.text import ProgressCallback, Text, without_colours
 from labctl.wait import wait_until
 
 MEMORY_MIB = 2048
@@ -131,7 +131,7 @@ def boot(
     seed: Path,
     out: Path,
     serial: Path,
-    say: Say,
+    say: ProgressCallback,
     limits: Mapping[Kind, Limits] = LIMITS,
 ) -> None:
     """Boot the disk once and wait for the guest's word that it is prepared, and for its end.

@@ -13,7 +13,7 @@ from labctl.errors import ActionFailed, BadFile
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.build import BuiltImage
 from labctl.image.store import ImageStore
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 SECONDS: Final = 3600.0
 HOST: Final = Path("/var/lib/containers/storage")  # root's images of the host's podman
@@ -36,7 +36,9 @@ class Wanted:
     packages: tuple[str, ...] = ()
 
 
-def own_image(wanted: Wanted, base: BuiltImage, store: ImageStore, say: Say, *, make: bool = True) -> str:
+def own_image(
+    wanted: Wanted, base: BuiltImage, store: ImageStore, say: ProgressCallback, *, make: bool = True
+) -> str:
     """The image's id; "" where there is none, or labctl's own will do. make: build what is missing.
 
     Raises BadFile for one of another family, ActionFailed when it cannot be built.
@@ -86,7 +88,7 @@ def _built(
     text: str,
     folder: Path | None,
     store: ImageStore,
-    say: Say,
+    say: ProgressCallback,
     *,
     base: BuiltImage,
     make: bool,

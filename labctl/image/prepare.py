@@ -7,7 +7,7 @@ import secrets
 import shutil
 from pathlib import Path
 
-from labctl import places
+from labctl import paths
 from labctl.errors import HostLacks, LabError, UsageError
 from labctl.image import cloud, first_boot
 from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
@@ -17,13 +17,13 @@ from labctl.image.cloud_seed import payload, seed, word
 from labctl.image.family import sources
 from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 # Below the folder of prepared disks; the dot keeps it out of what is removed as unused.
 FAILED_CONSOLE = ".failed-console.log"
 
 
-def prepared(path: Path, family: str, *, store: ImageStore, say: Say) -> VmImage:
+def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallback) -> VmImage:
     """The disk made of this file: the one that is kept, else made now by booting it once.
 
     family: the wanted one, or auto.  Raises LabError; what a failed boot told stays in FAILED_CONSOLE.
@@ -47,7 +47,7 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: Say) -> VmImage
                 except BaseException:
                     _clear(work)
                     raise
-                remove_unused(cloud.folder(), keep=name, labs=places.labs_root())
+                remove_unused(cloud.folder(), keep=name, labs=paths.labs_root())
     require_family(found.family, family, file.path)
     return found
 
@@ -61,7 +61,9 @@ def require_family(found: str, wanted: str, path: Path) -> None:
         )
 
 
-def _booted(name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: Say) -> Work:
+def _booted(
+    name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
+) -> Work:
     """The image after its first boot, by KVM or emulated."""
     bundle = bundle_archive(store, get_bundle(store, family, say))
     failure: LabError | None = None

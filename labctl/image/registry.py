@@ -16,7 +16,7 @@ from labctl.image.reference import Reference, login_environment, parse
 from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction, transaction
 from labctl.image.transfer import drain, transfer
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
 IDLE_SECONDS = 60
@@ -29,7 +29,7 @@ class NotPublished(ActionFailed):
     """The registry answered, and has no such image."""
 
 
-def push(family: str, target: str, store: ImageStore, say: Say) -> tuple[BuiltImage, str]:
+def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
     """Push a family's image; without a tag in target, under the one that `up` asks for.
 
     Returns the image and its name there. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
@@ -56,7 +56,7 @@ def push(family: str, target: str, store: ImageStore, say: Say) -> tuple[BuiltIm
     return image, name
 
 
-def pull(family: str, source: str, store: ImageStore, say: Say) -> tuple[BuiltImage, str]:
+def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
     """Pull an image and make it its family's node image; without a tag in source, the matching one.
 
     Returns the image and its name there. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
@@ -66,7 +66,7 @@ def pull(family: str, source: str, store: ImageStore, say: Say) -> tuple[BuiltIm
         return _pull_first(family, reference, current, say, idle)
 
 
-def pull_matching(family: str, store: ImageStore, say: Say) -> BuiltImage | None:
+def pull_matching(family: str, store: ImageStore, say: ProgressCallback) -> BuiltImage | None:
     """The image with this labctl's inputs from the configured repository; None if it has to be built.
 
     A failed pull is reported through say. The caller must not hold the store's lock.
@@ -92,7 +92,7 @@ def pull_matching(family: str, store: ImageStore, say: Say) -> BuiltImage | None
 
 
 def _pull_first(
-    family: str, reference: Reference, current: Transaction, say: Say, idle: int
+    family: str, reference: Reference, current: Transaction, say: ProgressCallback, idle: int
 ) -> tuple[BuiltImage, str]:
     """With auto, the first family in auto's order that the repository has."""
     store = current.store

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from labctl.errors import LabError
 from labctl.image.store import ImageStore
-from labctl.text import Joined, Measured, Say, Text, without_colours
+from labctl.text import Joined, Measured, ProgressCallback, Text, without_colours
 
 KEPT_LOGS = 10
 DOWNLOADING, UNPACKING = Text("downloading packages"), Text("unpacking packages")
@@ -29,7 +29,7 @@ _LEFT_OUT = re.compile(r"labctl: optional package (\S+): not available")
 
 
 @contextlib.contextmanager
-def staged(store: ImageStore, say: Say) -> Iterator[Say]:
+def staged(store: ImageStore, say: ProgressCallback) -> Iterator[ProgressCallback]:
     """Yields the on_line for builds. A LabError that leaves the block names the log, if there is one.
 
     labctl's own messages (Text) go to say. Any other line is a tool's output, and only moves a progress bar.
@@ -48,7 +48,7 @@ def _full_log(path: Path) -> Text:
 
 
 class _Stages:
-    def __init__(self, directory: Path, say: Say) -> None:
+    def __init__(self, directory: Path, say: ProgressCallback) -> None:
         self.log: Path | None = None  # created for the first line of a tool
         self._directory = directory
         self._say = say

@@ -15,7 +15,7 @@ from labctl.errors import HostLacks, NotPermitted
 from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
@@ -81,7 +81,7 @@ class ImageStore:
         argv = self.isolated(*self.podman_words(*words))
         return run.run(argv, timeout=timeout, check=check, env=self.environment)
 
-    def podman_stream(self, *words: str, timeout: float, on_line: Say) -> run.Result:
+    def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.Result:
         """Run podman for this store, its lines handed on as they come. Raises as labctl.run.stream."""
         self.prepare()
         argv = self.isolated(*self.podman_words(*words))
@@ -93,7 +93,7 @@ class ImageStore:
         text: str,
         *options: str,
         timeout: float,
-        on_line: Say,
+        on_line: ProgressCallback,
         context: Path | None = None,
     ) -> run.Result:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
@@ -153,14 +153,16 @@ class ImageStore:
         self.prepare()
         require_room(self.root, needed, BUILD)
 
-    def locked(self, on_line: Say, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
+    def locked(self, on_line: ProgressCallback, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
         """One build or transfer at a time: waits for the other to end, and says so. Raises TimedOut."""
         self.prepare()
         return files.locked(
             self.root / "build.lock",
             Text("the other build in {path}", path=self.root),
             timeout=timeout,
-            on_wait=lambda: on_line(Text("Another build or transfer is using {path}; waiting for it.", path=self.root)),
+            on_wait=lambda: on_line(
+                Text("Another build or transfer is using {path}; waiting for it.", path=self.root)
+            ),
         )
 
     def archives(self) -> Path:

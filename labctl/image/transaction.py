@@ -18,7 +18,7 @@ from labctl import files, run
 from labctl.errors import LabError
 from labctl.image.layer import write_manifest
 from labctl.image.store import ImageStore
-from labctl.text import Say
+from labctl.text import ProgressCallback
 
 FORMAT = 1
 PODMAN_SECONDS = 300.0
@@ -91,10 +91,10 @@ class Transaction:
 
 
 @contextlib.contextmanager
-def transaction(store: ImageStore, say: Say) -> Iterator[Transaction]:
+def transaction(store: ImageStore, say: ProgressCallback) -> Iterator[Transaction]:
     """Lock the store for a transfer, and clean up after it. Raises NotPermitted, TimedOut."""
     current = Transaction(store)
-    with run.leashed([sys.executable, "-m", __name__, str(store.root)]), store.locked(say):
+    with run.cleanup_on_exit([sys.executable, "-m", __name__, str(store.root)]), store.locked(say):
         current.clean_up()
         current.scratch.mkdir(exist_ok=True)
         try:

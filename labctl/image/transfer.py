@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, cast
 from labctl import run
 from labctl.errors import CommandFailed, TimedOut
 from labctl.image.transaction import Transaction
-from labctl.text import Measured, Say, Text, without_colours
+from labctl.text import Measured, ProgressCallback, Text, without_colours
 
 if TYPE_CHECKING:
     import psutil
@@ -61,7 +61,7 @@ def transfer(
     current: Transaction,
     call: Callable[[ImageCLI], object],
     step: str,
-    say: Say,
+    say: ProgressCallback,
     *,
     env: Mapping[str, str] | None = None,
     idle_seconds: float = math.inf,

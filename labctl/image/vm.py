@@ -14,7 +14,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import places
+from labctl import paths
 from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.image import store as images
 from labctl.image.build import BuiltImage
@@ -23,7 +23,7 @@ from labctl.image.family import load_family, sources
 from labctl.image.inputs import below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 DISK_MIB = 16384
 # Layer and disk; both are mostly what the packages unpack to.
@@ -66,10 +66,12 @@ def vm_tag(family: str) -> str:
 def find_vm_image(image: BuiltImage, *, store: ImageStore) -> VmImage | None:  # noqa: ARG001 (as build_vm_image)
     """The disk for this node image when it is there and up to date, else None. Builds nothing."""
     identity = image_id(image.id, sources(), image.family)
-    return _at(places.vm_images() / image.family / identity, image.family)
+    return _at(paths.vm_images() / image.family / identity, image.family)
 
 
-def build_vm_image(image: BuiltImage, *, store: ImageStore, on_line: Say, force: bool = False) -> VmImage:
+def build_vm_image(
+    image: BuiltImage, *, store: ImageStore, on_line: ProgressCallback, force: bool = False
+) -> VmImage:
     """The disk for this node image, made when it is not there or its inputs changed, or when force is set.
 
     on_line gets the build's lines as they come. Disks that no lab refers to are removed.
@@ -81,7 +83,7 @@ def build_vm_image(image: BuiltImage, *, store: ImageStore, on_line: Say, force:
         return found
     if shutil.which("mke2fs") is None:
         raise HostLacks(Text("The program mke2fs is not installed."), fix="labctl doctor --fix")
-    folder = places.vm_images() / image.family
+    folder = paths.vm_images() / image.family
     folder.mkdir(parents=True, exist_ok=True, mode=0o755)
     require_room(folder)
     with store.locked(on_line):
@@ -93,7 +95,7 @@ def build_vm_image(image: BuiltImage, *, store: ImageStore, on_line: Say, force:
         clear_partial(folder)
         source = sources()
         identity = image_id(image.id, source, image.family)
-        if force and folder / identity in in_use(places.labs_root()):
+        if force and folder / identity in in_use(paths.labs_root()):
             raise ActionFailed(
                 Text(
                     "Labs use the disk in {path}: building it again would damage theirs.",
@@ -107,7 +109,7 @@ def build_vm_image(image: BuiltImage, *, store: ImageStore, on_line: Say, force:
         _add_kernel(image, source, store, on_line)
         on_line(Text("Packing the disk of the virtual machines."))
         _pack(store, image.family, folder / identity, source)
-        remove_unused(folder, keep=identity, labs=places.labs_root())
+        remove_unused(folder, keep=identity, labs=paths.labs_root())
     made = _at(folder / identity, image.family)
     if made is None:
         raise CommandFailed(Text("The disk in {path} is not whole.", path=folder / identity))
@@ -128,7 +130,7 @@ def image_id(node_image: str, source: Path, family: str) -> str:
     return hashed(f"{_FORMAT} {DISK_MIB} {node_image}", files)[:16]
 
 
-def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: Say) -> None:
+def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: ProgressCallback) -> None:
     own = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
     steps = "COPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
     store.prepare()

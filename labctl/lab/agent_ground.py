@@ -5,7 +5,7 @@ from __future__ import annotations
 from labctl.checks.result import in_node
 from labctl.description.model import Lab
 from labctl.errors import ActionFailed
-from labctl.places import for_lab, lab_flag
+from labctl.paths import for_lab, lab_flag
 from labctl.probe.facts import ClusterView
 from labctl.text import Text
 

@@ -18,10 +18,10 @@ from labctl.guest import scripts
 from labctl.lab import agent_alone
 from labctl.lab.agent_alone import FOLDER, ID, NOT_RUNNING, PROMOTED, RUNNER, SUCCESS, Agent
 from labctl.lab.agent_ground import able, require_fit
-from labctl.places import LabPlaces, lab_flag
+from labctl.paths import LabPaths, lab_flag
 from labctl.probe.facts import ClusterView, Resource
 from labctl.run import Result
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 from labctl.wait import wait_until
 
 MONITOR: Final = "2s"
@@ -40,9 +40,9 @@ class AgentTest:
 
     engine: Engine
     lab: Lab
-    places: LabPlaces
+    paths: LabPaths
     agent: Agent
-    say: Say
+    say: ProgressCallback
     results: list[CheckResult] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
     members: frozenset[str] = frozenset()
@@ -187,7 +187,7 @@ class AgentTest:
         if not (view and view.stonith):
             return skipped("agent.fencing", node, Text("fencing is off in this cluster"))
         host, began = self.lab.node(node).hostname, time.monotonic()
-        switch(self.places, "off", node)
+        switch(self.paths, "off", node)
         self._await(
             Text("{node} to be fenced, and the resource to run on another node", node=node),
             lambda view, _: bool(there := self._where(view)) and host not in there,

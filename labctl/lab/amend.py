@@ -17,7 +17,7 @@ from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Changes, Part
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 SECONDS: Final = 60.0
 COROSYNC: Final = "/etc/corosync/corosync.conf"
@@ -34,7 +34,7 @@ def planned(changes: Changes | None, until: Until) -> list[Action]:
     ]
 
 
-def amend(changes: Changes, context: Context, before: Lab, note: Say) -> set[str]:
+def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallback) -> set[str]:
     """Change all parts; the keys of the description that had to stay as they were, which `note` receives.
 
     before: the lab until now.  Raises LabError; the next `up` then does it again.
@@ -91,8 +91,8 @@ def _time(context: Context, _: Lab) -> None:
 
 
 def _daemon(context: Context, _: Lab) -> None:
-    settings = prepare(context.lab, context.places, context.images, context.known.machines)
-    daemon.renew(context.places, settings)
+    settings = prepare(context.lab, context.paths, context.images, context.known.machines)
+    daemon.renew(context.paths, settings)
 
 
 def _corosync(context: Context, _: Lab) -> None:
@@ -109,7 +109,7 @@ def _is_edited(context: Context, before: Lab) -> bool:
 
 
 def _conf(context: Context, lab: Lab) -> bytes:
-    uuid, log = context.secrets.cluster_uuid, context.paths["corosync_log"]
+    uuid, log = context.secrets.cluster_uuid, context.family_paths["corosync_log"]
     return corosync_conf(lab, cluster_uuid=uuid, logfile=log).encode()
 
 

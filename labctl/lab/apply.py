@@ -25,10 +25,10 @@ from labctl.lab import lent_key, storage
 from labctl.lab.bubble import prepare
 from labctl.lab.plan import Action, Do, Part, Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.storage import disks
 from labctl.storage.driver import Driver
-from labctl.text import Joined, Say, Text
+from labctl.text import Joined, ProgressCallback, Text
 from labctl.wait import give_up, wait_until
 
 PER_NODE_SECONDS = 15.0
@@ -65,12 +65,12 @@ class Context:
     """
 
     known: ResolvedLab
-    places: LabPlaces
+    paths: LabPaths
     image: BuiltImage
     secrets: Secrets
     engine: Engine
     images: Path
-    say: Say
+    say: ProgressCallback
     driver: Driver | None
     pcsd: bool = True
     fencing: bool = True
@@ -113,10 +113,10 @@ class Context:
         return self.known.changes.nodes if self.known.changes else {}
 
     @property
-    def paths(self) -> Mapping[str, str]:
+    def family_paths(self) -> Mapping[str, str]:
         return load_family(self.lab.family).paths
 
-    def patience(self, base: float) -> float:
+    def timeout(self, base: float) -> float:
         """A time-out that grows with the number of nodes, which share the host's processors."""
         return (base + PER_NODE_SECONDS * len(self.lab.nodes)) * self.pace
 
@@ -129,13 +129,13 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
     wanted = {action.do for action in actions}
     if Do.START_BUBBLE in wanted:
         context.say(Text("starting the lab's namespaces and services"))
-        site = site_of(context.places)
+        site = site_of(context.paths)
         site.end()  # what has outlived its bubble
         hardware = context.known.machines
-        settings = prepare(context.lab, context.places, context.images, hardware, context.pace)
-        bubble.start(context.places, settings)
+        settings = prepare(context.lab, context.paths, context.images, hardware, context.pace)
+        bubble.start(context.paths, settings)
         for user in settings.callers:
-            lent_key.lend(context.places, user)
+            lent_key.lend(context.paths, user)
         site.bring([hardware.kernel, hardware.initramfs] if hardware else [])
     living = {
         node.cluster: member.conf
@@ -197,10 +197,10 @@ def _on_storage(action: Action, context: Context) -> None:
         )
     if action.do is Do.SERVE_DISKS:
         mode = "container" if driver.disks_on_host else "vm"
-        storage.serve(driver, context.engine, lab, context.places, context.image_of(mode))
+        storage.serve(driver, context.engine, lab, context.paths, context.image_of(mode))
     elif action.do is Do.UPDATE_TARGET:
         on = [node for node in lab.members if context.engine.is_on(node.name)]
-        if going := disks.leaving(lab, context.places):
+        if going := disks.leaving(lab, context.paths):
             # The order that loses nothing: nobody uses a disk when it goes.
             busy = [f"{node.name}: {use}" for node in on for use in driver.in_use(context.engine, lab, node)]
             if busy:
@@ -214,8 +214,8 @@ def _on_storage(action: Action, context: Context) -> None:
                 )
             context.say(Text("{disks} goes: the nodes log out first", disks=", ".join(going)))
             together(on, lambda node: driver.log_out(context.engine, lab, node))
-        with disks.changing(lab, context.places, on_host=driver.disks_on_host):
-            driver.update(context.engine, lab, context.places)
+        with disks.changing(lab, context.paths, on_host=driver.disks_on_host):
+            driver.update(context.engine, lab, context.paths)
         together(on, lambda node: driver.log_in(context.engine, lab, node))
     elif action.do is Do.LOG_IN:
         driver.log_in(context.engine, lab, lab.node(action.node))
@@ -242,7 +242,7 @@ def _systemctl_start(context: Context, name: str, *units: str) -> None:
 def _create(context: Context, node: NodeSpec, part: Part, living: str) -> None:
     """Make a node with all its files, and switch it on."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
-    files = base_files(lab, node, context.secrets, context.paths)
+    files = base_files(lab, node, context.secrets, context.family_paths)
     if part in (Part.FIRST, Part.JOIN):
         files += _cluster_files(context, node, part, living)
     elif not node.is_member and context.until is not Until.NODES:
@@ -279,7 +279,7 @@ def _cluster_files(context: Context, node: NodeSpec, part: Part, living: str) ->
         own.lab,
         own.secrets,
         empty_cib=context.image.empty_cib,
-        corosync_log=context.paths["corosync_log"],
+        corosync_log=context.family_paths["corosync_log"],
         first=part is Part.FIRST,
         conf=living if part is Part.JOIN else "",
         whole=context.lab,

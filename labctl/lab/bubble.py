@@ -25,7 +25,7 @@ from labctl.host.containers_conf import (
     programs,
 )
 from labctl.lab import machines
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 SSH_PORT = 22
 # Below those that the kernel gives to connections (ip(7), ip_local_port_range).
@@ -60,28 +60,28 @@ esac
 
 
 def prepare(
-    lab: Lab, places: LabPlaces, images: Path, hardware: Hardware | None = None, pace: float = 1.0
+    lab: Lab, paths: LabPaths, images: Path, hardware: Hardware | None = None, pace: float = 1.0
 ) -> Settings:
     """Write the configuration of the lab's podman and libvirt; what the bubble is to be started with.
 
     hardware: what its virtual machines are made of.  pace: of a lab without any.
     Raises HostLacks without a libvirtd for them.
     """
-    places.root.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for folder in (places.conf, places.logs, places.storage, places.networks):
+    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(mode=0o700, exist_ok=True)
-    storage, containers = places.conf / "storage.conf", places.conf / "containers.conf"
-    storage.write_text(STORAGE_CONF.format(graphroot=places.storage, images=images))
-    containers.write_text(_containers_conf(places))
+    storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
+    storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
+    containers.write_text(_containers_conf(paths))
     if lab.has_containers:
-        _write_networks(lab, places)
+        _write_networks(lab, paths)
     return Settings(
         lab=lab.name,
-        root=str(places.root),
-        socket=str(places.socket),
-        podman=["env", f"PATH={podman_environment(places)['PATH']}", "podman"],
+        root=str(paths.root),
+        socket=str(paths.socket),
+        podman=["env", f"PATH={podman_environment(paths)['PATH']}", "podman"],
         environment={
-            **_own_files(places),
+            **_own_files(paths),
             # The bubble's own Python processes import this very labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
@@ -92,7 +92,7 @@ def prepare(
             for node in lab.nodes
             for port in node.ports
         ],
-        ssh=_ssh_listeners(lab, places),
+        ssh=_ssh_listeners(lab, paths),
         bmcs=[
             BmcSpec(node.name, str(lab.bmc_address), node.bmc_port, lab.fencing.user, lab.fencing.password)
             for node in lab.nodes
@@ -103,15 +103,15 @@ def prepare(
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
         pace=hardware.pace if hardware else pace,
-        **(site_of(places).services() if hardware else {}),
+        **(site_of(paths).services() if hardware else {}),
     )
 
 
-def _ssh_listeners(lab: Lab, places: LabPlaces) -> dict[str, Forward]:
+def _ssh_listeners(lab: Lab, paths: LabPaths) -> dict[str, Forward]:
     """A port for each node, mostly the same ones after every start: the user may have written them down."""
     lowest, highest = SSH_PORTS
     slots = (highest + 1 - lowest) // lab.scale.max
-    slot = int(hashlib.sha256(bytes(places.cgroup)).hexdigest(), 16) % slots
+    slot = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % slots
     first, link = lowest + slot * lab.scale.max, lab.cluster.links[0]
     return {
         node.name: Forward(first + number, highest, str(node.address(link)), SSH_PORT)
@@ -119,14 +119,14 @@ def _ssh_listeners(lab: Lab, places: LabPlaces) -> dict[str, Forward]:
     }
 
 
-def _containers_conf(places: LabPlaces) -> str:
+def _containers_conf(paths: LabPaths) -> str:
     """The configuration of the lab's podman, whose netavark is to leave the firewall alone."""
     chosen = programs()
     found = chosen.netavark_version()
     alone = found is not None and found >= NETAVARK_WITHOUT_FIREWALL
-    _stand_ins(places).mkdir(mode=0o700, exist_ok=True)
+    _stand_ins(paths).mkdir(mode=0o700, exist_ok=True)
     for name in ("iptables", "ip6tables"):
-        path = _stand_ins(places) / name
+        path = _stand_ins(paths) / name
         if alone:
             path.unlink(missing_ok=True)
         else:
@@ -134,7 +134,7 @@ def _containers_conf(places: LabPlaces) -> str:
             path.chmod(0o700)
     text = containers_conf(
         chosen,
-        networks=places.networks,
+        networks=paths.networks,
         tmp=Path("/run/libpod"),
         events="file",
         env={"NETAVARK_FW": "none"} if alone else {},
@@ -142,18 +142,18 @@ def _containers_conf(places: LabPlaces) -> str:
     return text + CONTAINERS
 
 
-def _stand_ins(places: LabPlaces) -> Path:
+def _stand_ins(paths: LabPaths) -> Path:
     """Programs for the lab's podman alone, before all others."""
-    return places.conf / "bin"
+    return paths.conf / "bin"
 
 
-def _write_networks(lab: Lab, places: LabPlaces) -> None:
+def _write_networks(lab: Lab, paths: LabPaths) -> None:
     """podman's networks on the bubble's bridges, which machines use, too.
 
     As files: asked by its API, podman refuses a subnet that a bridge of the bubble has already.
     """
     for network in lab.networks:
-        path = places.networks / f"{network_name(network.name)}.json"
+        path = paths.networks / f"{network_name(network.name)}.json"
         if not path.exists():
             # In one step: podman passes over a file that an interrupted labctl left half written.
             files.write(path, json.dumps(of_network(network), indent=1) + "\n")
@@ -172,25 +172,25 @@ def _bridges(lab: Lab) -> list[Bridge]:
     ]
 
 
-def publishing_environment(places: LabPlaces) -> dict[str, str]:
+def publishing_environment(paths: LabPaths) -> dict[str, str]:
     """The same for a container with published ports, whose netavark has to make rules for them.
 
     podman leaves a variable as it is that its configuration sets, too.
     """
     found = programs().netavark_version()
     firewall = "nftables" if found and found >= NETAVARK_WITH_NFTABLES else "iptables"
-    return {**_own_files(places), "PATH": _path(), "NETAVARK_FW": firewall}
+    return {**_own_files(paths), "PATH": _path(), "NETAVARK_FW": firewall}
 
 
-def podman_environment(places: LabPlaces) -> dict[str, str]:
+def podman_environment(paths: LabPaths) -> dict[str, str]:
     """What makes any podman command line use the lab's storage and networks."""
-    return {**_own_files(places), "PATH": os.pathsep.join([str(_stand_ins(places)), _path()])}
+    return {**_own_files(paths), "PATH": os.pathsep.join([str(_stand_ins(paths)), _path()])}
 
 
-def _own_files(places: LabPlaces) -> dict[str, str]:
+def _own_files(paths: LabPaths) -> dict[str, str]:
     return {
-        **environment(places.conf / "containers.conf"),
-        "CONTAINERS_STORAGE_CONF": str(places.conf / "storage.conf"),
+        **environment(paths.conf / "containers.conf"),
+        "CONTAINERS_STORAGE_CONF": str(paths.conf / "storage.conf"),
     }
 
 

@@ -15,9 +15,9 @@ from labctl.image.own import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
 from labctl.lab.snapshots.copying import raze
-from labctl.places import GONE, LabPlaces, image_store, lab_places, labs_root
+from labctl.paths import GONE, LabPaths, image_store, lab_paths, labs_root
 from labctl.storage.lio_host import CLAIMS
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 
 def labs() -> list[str]:
@@ -28,20 +28,20 @@ def labs() -> list[str]:
     return sorted(names.union(bubble.running(root)))
 
 
-def take_down(name: str, *, say: Say, patience: float = 0.0) -> bool:
+def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) -> bool:
     """End the lab's processes and remove its folder. True when there was anything.
 
     Needs nothing of the lab to be whole: no record, no podman, no answer; of another libvirtd that has its
     machines, an answer. Raises Busy, ActionFailed, HostLacks.
     """
-    places = lab_places(name)
-    with lock.held(name, f"labctl down --lab {name}", patience=patience, on_wait=say):
-        ran = end_processes(places)
-        existed = places.root.exists() or places.gone.exists()
-        site_of(places).forget_logs()
-        _forget_libvirt(places.root.parent)
-        lent_key.take_back(places)
-        _remove(places)
+    paths = lab_paths(name)
+    with lock.held(name, f"labctl down --lab {name}", lock_timeout=lock_timeout, on_wait=say):
+        ran = end_processes(paths)
+        existed = paths.root.exists() or paths.gone.exists()
+        site_of(paths).forget_logs()
+        _forget_libvirt(paths.root.parent)
+        lent_key.take_back(paths)
+        _remove(paths)
     _remove_images()
     loops.tidy(labs_root(), last=not labs())
     # The last lab takes the empty folder of labs along.
@@ -50,17 +50,17 @@ def take_down(name: str, *, say: Say, patience: float = 0.0) -> bool:
     return ran or existed
 
 
-def switch_off(name: str, *, say: Say, patience: float = 0.0) -> bool:
+def switch_off(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) -> bool:
     """End the lab's processes and keep its disks and snapshots; `up` carries on. True when it ran.
 
     As when the power fails: for an orderly end stop the cluster first. Raises Busy.
     """
-    places = lab_places(name)
-    with lock.held(name, f"labctl down --keep --lab {name}", patience=patience, on_wait=say):
-        return end_processes(places)
+    paths = lab_paths(name)
+    with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
+        return end_processes(paths)
 
 
-def end_processes(places: LabPlaces) -> bool:
+def end_processes(paths: LabPaths) -> bool:
     """End all that runs of a lab, and what the kernel holds for it. True when something ran.
 
     Raises ActionFailed when something of it cannot be taken out of the kernel, HostLacks when the libvirtd
@@ -70,13 +70,13 @@ def end_processes(places: LabPlaces) -> bool:
         from labctl.storage import lio
 
         with contextlib.suppress(LabError):  # cleanup() below ends what hangs on
-            lio.cut_all(places.lab, places)
-        ran = bubble.stop(places)
-        lio.cleanup(places.lab, places)
+            lio.cut_all(paths.lab, paths)
+        ran = bubble.stop(paths)
+        lio.cleanup(paths.lab, paths)
     else:
-        ran = bubble.stop(places)
+        ran = bubble.stop(paths)
     # After the lab's daemon, which would switch a machine on again.
-    return site_of(places).end() or ran
+    return site_of(paths).end() or ran
 
 
 def _forget_libvirt(labs: Path) -> None:
@@ -115,17 +115,17 @@ def _remove_images() -> None:
             remove_unused(ImageStore(image_store()), [record.read_text() for record in records])
 
 
-def _remove(places: LabPlaces) -> None:
+def _remove(paths: LabPaths) -> None:
     try:
-        if places.gone.exists():  # by a labctl that was killed
-            raze(places.gone)
+        if paths.gone.exists():  # by a labctl that was killed
+            raze(paths.gone)
         # Under another name first: a `check` that ends now would write its result into it.
         with contextlib.suppress(FileNotFoundError):
-            places.root.rename(places.gone)
-            raze(places.gone)
+            paths.root.rename(paths.gone)
+            raze(paths.gone)
     except OSError as error:
         raise ActionFailed(
-            Text("The folder of lab {lab} could not be removed.", lab=places.lab),
+            Text("The folder of lab {lab} could not be removed.", lab=paths.lab),
             details=str(error),
-            fix=f"labctl down --lab {places.lab}",
+            fix=f"labctl down --lab {paths.lab}",
         ) from None

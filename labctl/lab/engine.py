@@ -9,29 +9,29 @@ from labctl.errors import HostLacks
 from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 
-def engine_of(places: LabPlaces, known: ResolvedLab | None = None) -> Engine:
+def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     """The lab's engine. The bubble must run for its calls to succeed. Raises BadFile.
 
     known: the lab, where its folder does not have it yet.
     """
-    known = known or resolved.load(places)
+    known = known or resolved.load(paths)
 
     def blame() -> HostLacks | None:
         from labctl.lab.trial_container import why_refused
 
-        return why_refused(places)
+        return why_refused(paths)
 
     pace = known.container_pace if known else 1.0
-    containers = PodmanEngine(places.lab, places.socket, limits=container_limits(), blame=blame, pace=pace)
+    containers = PodmanEngine(paths.lab, paths.socket, limits=container_limits(), blame=blame, pace=pace)
     if known is None or known.machines is None:
         return containers
     from labctl.engine.libvirt import LibvirtEngine
     from labctl.engine.mixed import MixedEngine
 
-    virtual = LibvirtEngine(site_of(places), known.machines)
+    virtual = LibvirtEngine(site_of(paths), known.machines)
     if not known.lab.has_containers:
         return virtual
     return MixedEngine(containers, virtual, machines.names(known.lab))

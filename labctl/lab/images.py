@@ -16,8 +16,8 @@ from labctl.image.store import ImageStore
 from labctl.image.transaction import transaction
 from labctl.image.transfer import transfer
 from labctl.lab import lock
-from labctl.places import labs_root
-from labctl.text import Say, Text
+from labctl.paths import labs_root
+from labctl.text import ProgressCallback, Text
 
 # Searched as text, so that a damaged record, or one of another version, still protects its images.
 _RECORDS = ("lab.json", "meta.json", "storage/overlay-containers/*containers.json")
@@ -42,7 +42,9 @@ def _ids(directory: Path) -> set[str]:
     return found
 
 
-def prune(store: ImageStore, say: Say, *, everything: bool, dry_run: bool) -> tuple[list[StoredImage], int]:
+def prune(
+    store: ImageStore, say: ProgressCallback, *, everything: bool, dry_run: bool
+) -> tuple[list[StoredImage], int]:
     """Remove unused images; returns them and the bytes freed. Raises Busy while a lab is being changed."""
     with transaction(store, say) as current:
         _require_idle_labs()

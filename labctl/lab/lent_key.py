@@ -9,13 +9,13 @@ import tempfile
 from pathlib import Path
 
 from labctl.cluster.secrets import ssh_key_file
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 
-def lend(places: LabPlaces, user: int) -> Path:
+def lend(paths: LabPaths, user: int) -> Path:
     """The key's file for this user's ssh; up to date, also after the lab was made again."""
-    original = ssh_key_file(places.secrets)
-    folder, key = places.lent, original.read_bytes()
+    original = ssh_key_file(paths.secrets)
+    folder, key = paths.lent, original.read_bytes()
     if user == 0:
         return original
     folder.mkdir(parents=True, exist_ok=True)
@@ -33,9 +33,9 @@ def lend(places: LabPlaces, user: int) -> Path:
     return path
 
 
-def take_back(places: LabPlaces) -> None:
+def take_back(paths: LabPaths) -> None:
     """Remove all copies, and the folders above them when this was the last lab."""
-    shutil.rmtree(places.lent, ignore_errors=True)
+    shutil.rmtree(paths.lent, ignore_errors=True)
     with contextlib.suppress(OSError):
-        for folder in places.lent.parents[:2]:
+        for folder in paths.lent.parents[:2]:
             folder.rmdir()

@@ -12,27 +12,31 @@ from pathlib import Path
 
 from labctl import files
 from labctl.errors import Busy, TimedOut
-from labctl.places import lock_file
-from labctl.text import Say, Text
+from labctl.paths import lock_file
+from labctl.text import ProgressCallback, Text
 
 
 @contextmanager
-def held(lab: str, what: str, *, patience: float = 0.0, on_wait: Say = lambda _: None) -> Iterator[None]:
+def held(
+    lab: str, what: str, *, lock_timeout: float = 0.0, on_wait: ProgressCallback = lambda _: None
+) -> Iterator[None]:
     """Hold the lab's lock while the block runs.
 
-    what: the command, told to whoever comes second.  patience: seconds to wait for it.
+    what: the command, told to whoever comes second.  lock_timeout: seconds to wait for it.
     Raises Busy, naming the holder, when the time is over.
     """
     path = lock_file(lab)
     path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
 
     def waits() -> None:
-        if patience > 0:
+        if lock_timeout > 0:
             on_wait(Text("waiting for {holder} to finish with lab {lab}", holder=_holder(path), lab=lab))
 
     with contextlib.ExitStack() as stack:
         try:
-            file = stack.enter_context(files.locked(path, "the lab's lock", timeout=patience, on_wait=waits))
+            file = stack.enter_context(
+                files.locked(path, "the lab's lock", timeout=lock_timeout, on_wait=waits)
+            )
         except TimedOut:
             raise Busy(
                 Text("Lab {lab} is held by {holder}.", lab=lab, holder=_holder(path)),

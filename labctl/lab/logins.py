@@ -18,7 +18,7 @@ from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
 from labctl.lab.ssh import root_at, ssh_options
-from labctl.places import LabPlaces, for_lab
+from labctl.paths import LabPaths, for_lab
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.run import run
 from labctl.text import Text
@@ -39,7 +39,7 @@ class Logins:
     """Tries the logins of one running lab. facts: tell which daemons are there to log in to."""
 
     lab: Lab
-    places: LabPlaces
+    paths: LabPaths
     bubble: Bubble
     engine: Engine
     facts: Facts
@@ -55,7 +55,7 @@ class Logins:
         results = {check: skipped(check, node.name, reason) for check, reason in reasons.items() if reason}
         if all(reasons.values()):
             return results
-        key = secrets.load_or_make(self.places.secrets, self.lab.name).ssh_public.strip()
+        key = secrets.load_or_make(self.paths.secrets, self.lab.name).ssh_public.strip()
         errors, key_listed = self._by_password(node, key, [one for one in BY_PASSWORD if not reasons[one]])
         if not reasons[KEY]:
             errors[KEY] = self._by_key(node)
@@ -100,7 +100,7 @@ class Logins:
             "BatchMode=yes",
             "-o",
             f"ConnectTimeout={timeout / 2:.0f}",
-            *ssh_options(self.places),
+            *ssh_options(self.paths),
         ]
         argv = [*self.bubble.enter("--net"), "ssh", *options, root_at(self.lab, node), "true"]
         try:

@@ -15,7 +15,7 @@ from labctl.engine.pace import EMULATED, Pace, pace
 from labctl.errors import HostLacks
 from labctl.image.family import load_family
 from labctl.storage.base import NONE, TARGET
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 if TYPE_CHECKING:
     from labctl.engine.site import Site
@@ -48,7 +48,7 @@ def require_host(lab: Lab, site: Site) -> None:
     vm_needs.require()
     guests, disks = _guests(lab)
     least = "kvm" if site.may_have_kvm() else "tcg"  # machines under KVM take less of the host
-    capacity.fit(guests, site.host(), least, disk=site.places.root, disks_mib=disks)
+    capacity.fit(guests, site.host(), least, disk=site.paths.root, disks_mib=disks)
 
 
 def _guests(lab: Lab) -> tuple[list[Guest], int]:
@@ -62,7 +62,13 @@ def _guests(lab: Lab) -> tuple[list[Guest], int]:
 
 
 def choose(
-    lab: Lab, site: Site, image: BuiltImage, *, store: ImageStore, say: Say, base: VmImage | None = None
+    lab: Lab,
+    site: Site,
+    image: BuiltImage,
+    *,
+    store: ImageStore,
+    say: ProgressCallback,
+    base: VmImage | None = None,
 ) -> tuple[Lab, Hardware]:
     """The lab fitted to the host, and what its machines are made of. The base disk is built when missing.
 
@@ -81,7 +87,7 @@ def choose(
         say(fast.reason)
     guests, disks = _guests(lab)
     host = site.host()
-    fit = capacity.fit(guests, host, fast.kind, disk=site.places.root, disks_mib=disks)
+    fit = capacity.fit(guests, host, fast.kind, disk=site.paths.root, disks_mib=disks)
     if fit.reason:
         say(fit.reason)
     words = "" if fast.kind == "kvm" else f"{EMULATED_WORDS} {site.clock_words()}"

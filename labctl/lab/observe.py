@@ -12,7 +12,7 @@ from labctl.cluster.state import Member
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
 from labctl.errors import ActionFailed
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.probe.facts import ClusterView, Facts, NodeFacts
 from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
@@ -81,7 +81,7 @@ class Observed:
 def observe(
     engine: Engine,
     lab: Lab,
-    places: LabPlaces,
+    paths: LabPaths,
     *,
     image: str,
     driver: Driver | None = None,
@@ -110,7 +110,7 @@ def observe(
     storage = StorageSeen()
     if driver:
         machine = engine.appliances().get(TARGET)
-        current = machine is None or machine.spec_hash == driver.appliance(lab, places).spec_hash(
+        current = machine is None or machine.spec_hash == driver.appliance(lab, paths).spec_hash(
             machine.image
         )
         if not current and not driver.disks_on_host:
@@ -128,7 +128,7 @@ def observe(
             wanted=True,
             target=machine.state if machine else State.MISSING,
             machine_current=current,
-            config_current=disks.current(lab, places, on_host=driver.disks_on_host),
+            config_current=disks.current(lab, paths, on_host=driver.disks_on_host),
             nodes={name: driver.answered(member.rest) for name, member in members.items()},
         )
     return Observed(image=image, bubble=True, machines=machines, members=members, storage=storage)

@@ -11,7 +11,7 @@ from pydantic import Field
 
 from labctl.description.model import Lab
 from labctl.description.sections import MODES, Frozen
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 
 
 class Options(Frozen):
@@ -50,11 +50,11 @@ class Options(Frozen):
         """Whether the lab is to be described by something else than before."""
         return bool(self.file or self.scenario)
 
-    def describe(self, lab: str, say: Say = lambda _: None) -> Lab:
+    def describe(self, lab: str, say: ProgressCallback = lambda _: None) -> Lab:
         """Read the files. say: see load_lab.  Raises BadFile, UsageError."""
         return self.described(lab, say)[1]
 
-    def described(self, lab: str, say: Say) -> tuple[Options, Lab]:
+    def described(self, lab: str, say: ProgressCallback) -> tuple[Options, Lab]:
         """The same, and these options with the variables of the environment that the files asked for."""
         from labctl.description.file.variables import Variables, of_process
         from labctl.description.load import load_lab, project
@@ -76,7 +76,7 @@ class Options(Frozen):
         return self.model_copy(update={"variables": variables.used}), found
 
 
-def _without_extras(lab: Lab, say: Say) -> Lab:
+def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
     """The lab without what its virtual machines cannot have, which is named."""
     nodes = []
     for node in lab.nodes:

@@ -13,7 +13,7 @@ from labctl.engine.pace import EMULATED
 from labctl.lab.apply import Context, apply, together
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.waits import BOOT_SECONDS
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 HURRY = "[ ! -x /usr/lib/labctl/wanted ] || /usr/lib/labctl/wanted"
@@ -28,9 +28,9 @@ def when_formed(context: Context) -> None:
     """
     if context.pace > EMULATED:
         apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
-        context.places.pcsd_starts.touch()
+        context.paths.pcsd_starts.touch()
     elif context.until is Until.NODES and context.pcsd:
-        await_answers(context.engine, context.lab, context.patience(BOOT_SECONDS), context.pace)
+        await_answers(context.engine, context.lab, context.timeout(BOOT_SECONDS), context.pace)
 
 
 def let_start(context: Context) -> None:
@@ -38,7 +38,7 @@ def let_start(context: Context) -> None:
     if context.until is not Until.NODES:
         if context.pace <= EMULATED or not context.lab.has_machines:
             _everywhere(context.engine, context.lab, LET_PCSD_START, BOOT_SECONDS)
-            context.places.pcsd_starts.touch()
+            context.paths.pcsd_starts.touch()
         if context.pcsd:
             context.say(Text("pcsd starts in the background; what needs it waits for it"))
 
@@ -53,15 +53,15 @@ def await_answers(engine: Engine, lab: Lab, timeout: float, pace: float) -> None
     _everywhere(engine, lab, ["sh", "-c", script], timeout)
 
 
-def settle(places: LabPlaces, lab: Lab, engine: Engine) -> None:
-    """Wait for a pcsd that `up` has left starting (places.pcsd_starts). Raises TimedOut, CommandFailed."""
+def settle(paths: LabPaths, lab: Lab, engine: Engine) -> None:
+    """Wait for a pcsd that `up` has left starting (paths.pcsd_starts). Raises TimedOut, CommandFailed."""
     pause = f"sleep {0.2 * engine.pace:.1f}"
     script = (
         f"{HURRY}; while {STARTING}; do {pause}; done; "
         f"! systemctl -q is-active pcsd || until {_answers(engine.pace)}; do {pause}; done"
     )
     _everywhere(engine, lab, ["sh", "-c", script], BOOT_SECONDS * engine.pace)
-    places.pcsd_starts.unlink(missing_ok=True)
+    paths.pcsd_starts.unlink(missing_ok=True)
 
 
 def _answers(pace: float) -> str:

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from labctl.text import Say
+from labctl.text import ProgressCallback
 
 
 @dataclass
@@ -17,8 +17,8 @@ class Progress:
     fresh: whether bring_up() found nothing of the lab.  notes: what is still to be read at the end.
     """
 
-    say: Say
-    stage: Say = lambda _: None
+    say: ProgressCallback
+    stage: ProgressCallback = lambda _: None
     times: dict[str, float] = field(default_factory=dict)
     fresh: bool = False
     notes: list[str] = field(default_factory=list)

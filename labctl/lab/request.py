@@ -18,8 +18,8 @@ from labctl.lab.options import Options, settled
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import lab_flag
-from labctl.text import Say, Text
+from labctl.paths import lab_flag
+from labctl.text import ProgressCallback, Text
 
 MIXED = "mixed"
 
@@ -49,7 +49,7 @@ class Request:
     fencing: bool = True
     check: bool = False
     repair: bool = True
-    patience: float = 0.0
+    lock_timeout: float = 0.0
     replaces: bool = False
     select: Callable[[Lab, Request, Progress], Lab] | None = None
 
@@ -58,7 +58,7 @@ def asked_for(
     request: Request,
     before: ResolvedLab | None,
     site: Site,
-    note: Say = lambda _: None,
+    note: ProgressCallback = lambda _: None,
 ) -> ResolvedLab:
     """The lab as its file and the options of all calls say, with what was settled when it was made.
 

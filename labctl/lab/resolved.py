@@ -21,7 +21,7 @@ from labctl.lab import first_format, lock
 from labctl.lab.changes import Changes, merged
 from labctl.lab.options import Options
 from labctl.lab.plan import Until
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 FORMAT = 2
@@ -32,7 +32,7 @@ class ResolvedLab(Frozen):
 
     lab: the same with all settled: family, storage driver, the machines' sizes and the time-outs for them.
     until: how far `up` went.  image: id of the node image.  machines: what virtual machines are made of.
-    container_pace: LABCTL_PACE when the lab was created. Stored only if it is not 1.
+    container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. Stored only if it is not 1.
     changes: what `up` has found changed in the file; not kept.
     """
 
@@ -60,51 +60,51 @@ class ResolvedLab(Frozen):
         return self.machines.pace if self.machines else self.container_pace
 
 
-def load(places: LabPlaces, folder: Path | None = None) -> ResolvedLab | None:
+def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     """The lab as `up` left it, None when none has come that far. folder: a copy of the lab's to look into.
 
     Raises BadFile for a damaged one or another format.
     """
-    path = (folder or places.root) / places.record.name
-    raw = _read(path, places.lab)
+    path = (folder or paths.root) / paths.record.name
+    raw = _read(path, paths.lab)
     if raw is None:
         return None
     try:
         if raw["format"] == FORMAT:
             return ResolvedLab.model_validate(raw)
-        found = ResolvedLab.model_validate(first_format.converted(raw, path.parent, places.lab))
+        found = ResolvedLab.model_validate(first_format.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
-        raise _damaged(path, places.lab, error) from None
+        raise _damaged(path, paths.lab, error) from None
     if folder is None:
-        _keep(places, raw, found)
+        _keep(paths, raw, found)
     return found
 
 
-def known(places: LabPlaces) -> ResolvedLab:
+def known(paths: LabPaths) -> ResolvedLab:
     """The same; where no `up` has come that far, as labctl's own file describes a lab."""
-    found = load(places)
+    found = load(paths)
     if found is None:
-        lab = Options().describe(places.lab)
+        lab = Options().describe(paths.lab)
         found = ResolvedLab(options=Options(), described=lab, lab=lab)
     return found
 
 
-def save(places: LabPlaces, resolved: ResolvedLab) -> None:
+def save(paths: LabPaths, resolved: ResolvedLab) -> None:
     """Write it, whole or not at all; it holds the lab's passwords."""
-    files.write(places.record, resolved.model_dump_json(indent=1) + "\n", mode=0o600)
-    (places.root / first_format.MACHINES).unlink(missing_ok=True)
+    files.write(paths.record, resolved.model_dump_json(indent=1) + "\n", mode=0o600)
+    (paths.root / first_format.MACHINES).unlink(missing_ok=True)
 
 
-def glance(places: LabPlaces) -> tuple[str, int, str] | None:
+def glance(paths: LabPaths) -> tuple[str, int, str] | None:
     """Who made the lab, its number of nodes and its family, without any other file. Raises BadFile."""
-    raw = _read(places.record, places.lab)
+    raw = _read(paths.record, paths.lab)
     if raw is None:
         return None
     try:
         lab = raw["lab"] if raw["format"] == FORMAT else {**raw, "nodes": range(raw["nodes"])}
         return str(raw["version"]), len(lab["nodes"]), str(lab["family"])
     except (KeyError, TypeError) as error:
-        raise _damaged(places.record, places.lab, error) from None
+        raise _damaged(paths.record, paths.lab, error) from None
 
 
 def _read(path: Path, lab: str) -> dict[str, Any] | None:
@@ -128,12 +128,12 @@ def _read(path: Path, lab: str) -> dict[str, Any] | None:
     return raw
 
 
-def _keep(places: LabPlaces, raw: dict[str, Any], found: ResolvedLab) -> None:
+def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:
     """Keep what was made of an older lab's files, unless somebody is changing the lab just now."""
     try:
-        with lock.held(places.lab, f"labctl, reading lab {places.lab}"):
-            if _read(places.record, places.lab) == raw:
-                save(places, found)
+        with lock.held(paths.lab, f"labctl, reading lab {paths.lab}"):
+            if _read(paths.record, paths.lab) == raw:
+                save(paths, found)
     except (Busy, OSError):  # the next call does it
         pass
 

@@ -25,9 +25,9 @@ def carry_out(
     context: apply.Context, progress: Progress, memory_in: Path | None, look: Examined | None
 ) -> tuple[list[Action], Observed]:
     """Plan and apply until there is nothing to do: what was done, and the lab as it then was."""
-    places, until = context.places, context.until
+    paths, until = context.paths, context.until
     done: list[Action] = []
-    if bubble.find(places) is None:
+    if bubble.find(paths) is None:
         with progress.during(Text("bubble")):
             start = Action(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running"))
             apply.apply([start], context, {})
@@ -35,7 +35,7 @@ def carry_out(
             if memory_in is not None:
                 memory.wake(context.engine, memory_in, progress.say)
     else:
-        bubble.await_podman(places)
+        bubble.await_podman(paths)
     seen = _observe(context, look.facts) if look else None
     try:
         for number in range(ROUNDS):
@@ -71,7 +71,7 @@ def _apply(actions: list[Action], context: apply.Context, seen: Observed) -> Non
 def _observe(context: apply.Context, facts: Facts | None = None) -> Observed:
     driver = context.driver if context.until.with_storage else None
     return observe(
-        context.engine, context.lab, context.places, image=context.image.id, driver=driver, facts=facts
+        context.engine, context.lab, context.paths, image=context.image.id, driver=driver, facts=facts
     )  # fmt: skip
 
 

@@ -17,7 +17,7 @@ from labctl.lab import machines, storage
 from labctl.lab.options import settled
 from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -46,11 +46,11 @@ def with_own_images(
     return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
-def site_for(asked: ResolvedLab, request: Request, places: LabPlaces, progress: Progress) -> Site:
+def site_for(asked: ResolvedLab, request: Request, paths: LabPaths, progress: Progress) -> Site:
     """Where the lab's machines are, or are to be: that libvirt has been asked. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
-        return site_of(places)
-    site = new_site(places, request.libvirt_uri)
+        return site_of(paths)
+    site = new_site(paths, request.libvirt_uri)
     site.require(progress.say)
     return site
 
@@ -102,7 +102,7 @@ def settle(
     if new_machines:
         with progress.during(Text("machines")):
             lab, hardware = machines.choose(lab, site, image, store=store, say=progress.say, base=base)
-        site.places.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+        site.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
         site.keep()  # before a machine is made, so that none is looked for in the wrong place
     now = {"version": labctl.__version__, "lab": lab, "image": image.id, "machines": hardware}
     return asked.model_copy(update=now), image

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
@@ -18,7 +18,7 @@ def root_at(lab: Lab, node: NodeSpec) -> str:
     return f"root@{node.address(lab.cluster.links[0])}"
 
 
-def ssh_options(places: LabPlaces, *, shared: bool = False) -> list[str]:
+def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
     """Options of ssh for the lab's nodes.
 
     shared: over one connection for a minute's commands, kept by a process of the bubble.
@@ -28,13 +28,13 @@ def ssh_options(places: LabPlaces, *, shared: bool = False) -> list[str]:
     options = [
         # The user's own may share connections by address, and all labs have the same addresses.
         "-F", "none",
-        "-i", str(ssh_key_file(places.secrets)),
+        "-i", str(ssh_key_file(paths.secrets)),
         "-o", "IdentitiesOnly=yes",
         "-o", "ConnectTimeout=10",
         *(word for name, value in UNKNOWN_HOSTS.items() for word in ("-o", f"{name}={value}")),
     ]  # fmt: skip
     if shared:
-        path = f"ControlPath={places.logs}/ssh-%h"  # logs are in no snapshot
+        path = f"ControlPath={paths.logs}/ssh-%h"  # logs are in no snapshot
         options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
         # A connection whose other end was locked out must not be taken for one that works.
         options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]

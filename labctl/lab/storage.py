@@ -10,7 +10,7 @@ from labctl.engine.base import Engine, State
 from labctl.errors import LabError
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
-from labctl.places import LabPlaces, lab_flag, lab_places
+from labctl.paths import LabPaths, lab_flag, lab_paths
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 from labctl.storage import disks, lio_host
 from labctl.storage.base import ASKED_FOR, LIO, NONE, PORT, TARGET, USERSPACE, DriverChoice
@@ -61,23 +61,23 @@ def driver(lab: Lab, until: Until = Until.ALL) -> Driver | None:
     return Lio()
 
 
-def serve(driver: Driver, engine: Engine, lab: Lab, places: LabPlaces, image: str) -> None:
+def serve(driver: Driver, engine: Engine, lab: Lab, paths: LabPaths, image: str) -> None:
     """Make the target's machine, or replace it when its description changed, and start it.
 
     image: id of the node image.  Raises ActionFailed, HostLacks.
     """
-    disks.prepare(lab, places, on_host=driver.disks_on_host)
-    driver.prepare(lab, places)
-    wanted = driver.appliance(lab, places)
+    disks.prepare(lab, paths, on_host=driver.disks_on_host)
+    driver.prepare(lab, paths)
+    wanted = driver.appliance(lab, paths)
     machine = engine.appliances().get(TARGET)
     if machine is not None and machine.spec_hash != wanted.spec_hash(machine.image):
         engine.remove(TARGET)
         machine = None
     if machine is None:
-        engine.create_appliance(wanted, image, driver.appliance_files(places))
+        engine.create_appliance(wanted, image, driver.appliance_files(paths))
     elif machine.state is State.OFF and not driver.disks_on_host:
         # It holds its configuration, which may be from before the lab's disks changed.
-        engine.node(TARGET).put(driver.appliance_files(places))
+        engine.node(TARGET).put(driver.appliance_files(paths))
     engine.start(TARGET)
 
 
@@ -152,4 +152,4 @@ def status(lab: Lab, storage: StorageFacts, facts: Facts) -> dict[str, Any]:
 
 
 def _lio_lacks(lab: Lab) -> list[lio_host.Lack]:
-    return lio_host.lacks(lio_host.inspect(lab.name, lab_places(lab.name).root, lab.storage.target))
+    return lio_host.lacks(lio_host.inspect(lab.name, lab_paths(lab.name).root, lab.storage.target))

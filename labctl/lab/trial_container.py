@@ -25,7 +25,7 @@ from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import Finding, parse_version
 from labctl.lab.bubble import prepare
-from labctl.places import SOCKET_PATH_MAX, LabPlaces
+from labctl.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.run import run
 from labctl.text import Joined, Text
 
@@ -94,40 +94,40 @@ def finding(state: Path) -> Finding:
     """Start a container as `up` does, in a bubble of its own below this folder, and clear it all away."""
     short = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if short else None) as folder:
-        places = LabPlaces("trial", Path(folder, "x"))
-        lab = load_lab(places.lab)
+        paths = LabPaths("trial", Path(folder, "x"))
+        lab = load_lab(paths.lab)
         images = Path(folder, "images")  # podman wants its store of images to be there
         images.mkdir()
-        settings = prepare(lab, places, images)
+        settings = prepare(lab, paths, images)
         try:
-            bubble.start(places, replace(settings, forwards=[], ssh={}, bmcs=[]), lasting=False)
-            node = container.of_node(places.lab, lab, lab.nodes[0], "", container_limits())
-            return _judge(places, node).finding()
+            bubble.start(paths, replace(settings, forwards=[], ssh={}, bmcs=[]), lasting=False)
+            node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
+            return _judge(paths, node).finding()
         except LabError as error:
             return _failed(Joined(" ", [error.message, *error.details.splitlines()[-1:]]), error.fix)
         finally:
-            bubble.stop(places)
+            bubble.stop(paths)
 
 
-def why_refused(places: LabPlaces) -> HostLacks | None:
+def why_refused(paths: LabPaths) -> HostLacks | None:
     """Which program of the host keeps the running lab's podman from starting a node.
 
     None when containers do start, so that it is the node itself.
     """
     lab = load_lab("trial")
-    node = container.of_node(places.lab, lab, lab.nodes[0], "", container_limits())
-    networks = sorted(path.stem for path in places.networks.glob("lab-*.json"))
+    node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
+    networks = sorted(path.stem for path in paths.networks.glob("lab-*.json"))
     try:
-        verdict = _judge(places, {**node, "networks": {name: {} for name in networks[:1]}})
+        verdict = _judge(paths, {**node, "networks": {name: {} for name in networks[:1]}})
     except LabError:
         return None
     return verdict.error() if verdict.at_fault else None
 
 
-def _judge(places: LabPlaces, node: Mapping[str, Any]) -> Verdict:
+def _judge(paths: LabPaths, node: Mapping[str, Any]) -> Verdict:
     """Run a container like this node in the lab's podman, and where that fails find the program at fault."""
-    api = Api(places.lab, places.socket)
-    root = places.conf / "trial"
+    api = Api(paths.lab, paths.socket)
+    root = paths.conf / "trial"
     try:
         parts = _parts(api, _netavark())
         document = _of_host(node, root)
@@ -141,7 +141,7 @@ def _judge(places: LabPlaces, node: Mapping[str, Any]) -> Verdict:
                 return Verdict(parts, "netavark", said)
             if not identity:
                 return Verdict(parts, "", said)
-            words = _by_itself(places, parts["runtime"], identity)
+            words = _by_itself(paths, parts["runtime"], identity)
         return Verdict(parts, "runtime" if words else "conmon", words or said)
     finally:
         api.close()
@@ -156,12 +156,12 @@ def _netavark() -> Part:
     return Part("netavark", ".".join(map(str, number or ())), str(chosen.netavark or ""))
 
 
-def _by_itself(places: LabPlaces, runtime: Part, identity: str) -> str:
+def _by_itself(paths: LabPaths, runtime: Part, identity: str) -> str:
     """What the runtime says of the container that podman has written for it, without podman and conmon."""
-    found = bubble.find(places)
+    found = bubble.find(paths)
     if found is None:
         raise ActionFailed(Text("The lab's podman service ended."))
-    bundle = places.storage / "overlay-containers" / identity / "userdata"
+    bundle = paths.storage / "overlay-containers" / identity / "userdata"
     words = [
         runtime.path,
         "--root",

@@ -32,7 +32,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import carry_out
 from labctl.lab.settle import kept_image, selected, settle, site_for, with_own_images
 from labctl.lab.snapshots import capture, swap
-from labctl.places import LabPlaces, image_store, lab_places
+from labctl.paths import LabPaths, image_store, lab_paths
 from labctl.storage.base import NONE
 from labctl.text import Text
 
@@ -43,9 +43,9 @@ def bring_up(request: Request, progress: Progress) -> Outcome:
     Raises LabError; whatever was done until then stays and is carried on with by the next call.
     """
     with lock.held(
-        request.lab, f"labctl up --lab {request.lab}", patience=request.patience, on_wait=progress.say
+        request.lab, f"labctl up --lab {request.lab}", lock_timeout=request.lock_timeout, on_wait=progress.say
     ):
-        progress.fresh = not lab_places(request.lab).root.exists()
+        progress.fresh = not lab_paths(request.lab).root.exists()
         return bring_up_held(request, progress)
 
 
@@ -55,30 +55,30 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
     memory_in: where a snapshot keeps what the machines, which are off, held in memory.
     """
     began = time.monotonic()
-    places = lab_places(request.lab)
+    paths = lab_paths(request.lab)
     if not request.dry_run:
-        _finish_what_was_killed(places, progress)
-    before, from_nothing = resolved.load(places), not places.storage.exists()
-    _end_faults(places, before, progress, dry_run=request.dry_run)
-    asked = asked_for(request, before, site_of(places), progress.notes.append)
-    if bubble.find(places) is None:
+        _finish_what_was_killed(paths, progress)
+    before, from_nothing = resolved.load(paths), not paths.storage.exists()
+    _end_faults(paths, before, progress, dry_run=request.dry_run)
+    asked = asked_for(request, before, site_of(paths), progress.notes.append)
+    if bubble.find(paths) is None:
         require_podman()  # before anything else reads what an old one prints
     held = asked.changes.held if asked.changes else ()
-    site = site_for(asked, request, places, progress)
+    site = site_for(asked, request, paths, progress)
     asked = asked if before else selected(asked, request, site, progress)
     store = ImageStore(image_store())
     if request.dry_run:
-        lab, actions, wrong = _planned(asked, request, places, store, progress)
+        lab, actions, wrong = _planned(asked, request, paths, store, progress)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
         return Outcome(lab, time.monotonic() - began, {}, tuple(actions), (), wrong=wrong, held=held)
     known, image = settle(asked, request, site, store, progress)
     lab = known.lab
     context = apply.Context(
         known=known,
-        places=places,
+        paths=paths,
         image=image,
-        secrets=_secrets(lab, places),
-        engine=engine_of(places, known),
+        secrets=_secrets(lab, paths),
+        engine=engine_of(paths, known),
         images=store.graph_root,
         say=progress.say,
         driver=storage.driver(lab),
@@ -86,12 +86,12 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         fencing=request.fencing,
     )
     if before and before.machines and not request.replaces:
-        running = bubble.find(places) is not None
+        running = bubble.find(paths) is not None
         machines.require_memory(lab, before.machines, context.engine, site, runs=running)
     changes = known.changes if before else None
     # Until all is done, the next call must find the same changes again.
     resolved.save(
-        places, before.model_copy(update={"options": known.options}) if before and changes else known
+        paths, before.model_copy(update={"options": known.options}) if before and changes else known
     )
     look = _first_look(context, progress) if request.check else None
     actions, observed = carry_out(context, progress, memory_in, look)
@@ -99,12 +99,12 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         with progress.during(Text("changes")):
             left = amend.amend(changes, context, before.lab, progress.notes.append)
         actions = [*amend.planned(changes, known.until), *actions]
-        resolved.save(places, known.without(before, left))
+        resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
     if request.label and from_nothing and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
             progress.say(Text("keeping this state, so that it is a restore away"))
-            capture.label_end_state(places, known, say=progress.say)
+            capture.label_end_state(paths, known, say=progress.say)
     views, wrong = [observed.view(cluster) for cluster in lab.clusters], ()
     repaired: list[Action] = []
     if request.check and not from_nothing:
@@ -125,7 +125,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         time.monotonic() - began,
         progress.times,
         tuple(actions),
-        tuple(bubble.forwards(places)),
+        tuple(bubble.forwards(paths)),
         refused,
         held,
         wrong,
@@ -134,7 +134,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
 
 
 def _planned(
-    asked: ResolvedLab, request: Request, places: LabPlaces, store: ImageStore, progress: Progress
+    asked: ResolvedLab, request: Request, paths: LabPaths, store: ImageStore, progress: Progress
 ) -> tuple[Lab, list[Action], tuple[CheckResult, ...]]:
     """What `up` would do, and what it would leave as it is. Nothing is built, tried or started."""
     if request.vm_image and asked.machines is None:
@@ -147,21 +147,21 @@ def _planned(
     lab = with_own_images(lab, image, store, progress, make=False) if image else lab
     image_id, driver = image.id if image else "", storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
-    if bubble.find(places) is None:
+    if bubble.find(paths) is None:
         seen = Observed(image=image_id, bubble=False, storage=StorageSeen(wanted=driver is not None))
         return lab, plan(lab, seen, asked.until, changed), ()
-    engine, known = engine_of(places, asked), asked.model_copy(update={"lab": lab})
+    engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
     look = examine(engine, known, try_it=False, question=driver.question(lab) if driver else "")
-    seen = observe(engine, lab, places, image=image_id, driver=driver, facts=look.facts)
+    seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=look.facts)
     if actions := plan(lab, seen, asked.until, changed):
         return lab, actions, ()
     planned = repairs(look.wrong) if request.repair else []
     return lab, planned, () if planned else look.wrong
 
 
-def _end_faults(places: LabPlaces, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
+def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
     """What `labctl fault` has broken is no state to judge a lab by."""
-    there = faults.active(places) if bubble.find(places) else ()
+    there = faults.active(paths) if bubble.find(paths) else ()
     if not there:
         return
     names = faults.names_of(there)
@@ -169,7 +169,7 @@ def _end_faults(places: LabPlaces, known: ResolvedLab | None, progress: Progress
         progress.notes.append(Text("would end what is broken on purpose: {faults}", faults=names))
         return
     try:
-        faults.heal(places, pace=known.pace if known else 1.0)
+        faults.heal(paths, pace=known.pace if known else 1.0)
         progress.notes.append(Text("ended what was broken on purpose: {faults}", faults=names))
     except LabError as error:
         progress.notes.append(
@@ -177,23 +177,23 @@ def _end_faults(places: LabPlaces, known: ResolvedLab | None, progress: Progress
         )
 
 
-def _finish_what_was_killed(places: LabPlaces, progress: Progress) -> None:
+def _finish_what_was_killed(paths: LabPaths, progress: Progress) -> None:
     """A snapshot or a restore that was killed half-way, a connection to the machines' host that was lost."""
-    capture.let_go_on(places, progress.say)
-    if places.root.is_dir() and swap.finish_interrupted(places):
+    capture.let_go_on(paths, progress.say)
+    if paths.root.is_dir() and swap.finish_interrupted(paths):
         progress.say(Text("finished the restore that was killed"))
-    if bubble.find(places) and site_of(places).is_lost():
+    if bubble.find(paths) and site_of(paths).is_lost():
         progress.say(
             Text("the connection to the machines' host, and with it their disks, was lost: they boot again")
         )
-        end_processes(places)
+        end_processes(paths)
 
 
 def _first_look(context: apply.Context, progress: Progress) -> Examined | None:
     """All there is to know of a running lab: when that is well, nothing else is examined."""
-    if bubble.find(context.places) is None:
+    if bubble.find(context.paths) is None:
         return None
-    bubble.await_podman(context.places)
+    bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
         if context.pace > EMULATED:
             progress.say(Text("looking at the machines"))  # busy ones take a minute to answer
@@ -201,6 +201,6 @@ def _first_look(context: apply.Context, progress: Progress) -> Examined | None:
         return examine(context.engine, context.known, try_it=True, question=question)
 
 
-def _secrets(lab: Lab, places: LabPlaces) -> secrets.Secrets:
-    places.root.mkdir(mode=0o700, parents=True, exist_ok=True)
-    return secrets.load_or_make(places.secrets, lab.name)
+def _secrets(lab: Lab, paths: LabPaths) -> secrets.Secrets:
+    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+    return secrets.load_or_make(paths.secrets, lab.name)

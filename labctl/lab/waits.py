@@ -68,7 +68,7 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
             wait_until(
                 Text("{node} to boot", node=node.name),
                 booted,
-                timeout=context.patience(BOOT_SECONDS),
+                timeout=context.timeout(BOOT_SECONDS),
                 every=LOOK_SECONDS * context.pace,
                 last_seen=lambda: member.silent or Text("systemd is still starting units"),
             )
@@ -155,7 +155,7 @@ def await_cluster(context: Context) -> None:
         wait_until(
             Text("the cluster to form"),
             settled,
-            timeout=context.patience(CLUSTER_SECONDS),
+            timeout=context.timeout(CLUSTER_SECONDS),
             every=LOOK_SECONDS * context.pace,
             last_seen=lambda: last,
         )
@@ -208,7 +208,7 @@ def await_storage(context: Context) -> None:
             wait_until(
                 Text("{node} to have its disks", node=node.name),
                 there,
-                timeout=context.patience(STORAGE_SECONDS),
+                timeout=context.timeout(STORAGE_SECONDS),
                 every=0.15 * context.pace,
                 last_seen=lambda: Text("missing: {disks}", disks=", ".join(sorted(missing))),
             )

@@ -16,36 +16,36 @@ from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
 
-def current(lab: Lab, places: LabPlaces, *, on_host: bool) -> bool:
+def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:
     """Whether the configuration is what the model says. Raises ActionFailed for a damaged disk.
 
     on_host: the disks are files in the lab's folder (Driver.disks_on_host), here and below.
     """
-    known = _configuration(places)
-    _check(lab, places, known, on_host=on_host)
+    known = _configuration(paths)
+    _check(lab, paths, known, on_host=on_host)
     return known == saveconfig.document(lab)
 
 
-def prepare(lab: Lab, places: LabPlaces, *, on_host: bool) -> None:
+def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
     """Make the sparse files that are missing and write the configuration.
 
     A file that was there before and is gone, or shorter, is not made again: its data would be
     lost silently.  Raises ActionFailed for such a one, HostLacks when the disk is full.
     """
-    images = _images(lab, places) if on_host else {}
-    _check(lab, places, _configuration(places), on_host=on_host)
+    images = _images(lab, paths) if on_host else {}
+    _check(lab, paths, _configuration(paths), on_host=on_host)
     try:
-        for folder in (places.disks, places.target):
+        for folder in (paths.disks, paths.target):
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         for path, size in images.items():
             if not path.exists():
                 with files.replacing(path, mode=0o600) as image:  # a short one would count as damaged
                     image.truncate(size)
         text = json.dumps(saveconfig.document(lab), indent=2) + "\n"
-        files.write(places.target / CONFIG_NAME, text, mode=0o600)
+        files.write(paths.target / CONFIG_NAME, text, mode=0o600)
     except OSError as error:
         raise HostLacks(
             Text("The disks of the target could not be made."),
@@ -55,15 +55,15 @@ def prepare(lab: Lab, places: LabPlaces, *, on_host: bool) -> None:
 
 
 @contextlib.contextmanager
-def changing(lab: Lab, places: LabPlaces, *, on_host: bool) -> Iterator[None]:
+def changing(lab: Lab, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
     """prepare(); the caller then brings the running target to it.
 
     If that fails, the configuration is the former one again: what the target has not taken must not
     count as current, or the next `up` would leave it at that.
     """
-    path = places.target / CONFIG_NAME
+    path = paths.target / CONFIG_NAME
     before = path.read_text(errors="replace") if path.exists() else ""
-    prepare(lab, places, on_host=on_host)
+    prepare(lab, paths, on_host=on_host)
     try:
         yield
     except BaseException:  # Ctrl-C, too
@@ -72,32 +72,32 @@ def changing(lab: Lab, places: LabPlaces, *, on_host: bool) -> Iterator[None]:
         raise
 
 
-def leaving(lab: Lab, places: LabPlaces) -> list[str]:
+def leaving(lab: Lab, paths: LabPaths) -> list[str]:
     """Names of the disks that the target has and the model no longer; their files stay."""
     wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
-    had = (_configuration(places) or {}).get("storage_objects", ())
+    had = (_configuration(paths) or {}).get("storage_objects", ())
     return [entry["name"] for entry in had if entry["name"] not in wanted]
 
 
-def _images(lab: Lab, places: LabPlaces) -> dict[Path, int]:
+def _images(lab: Lab, paths: LabPaths) -> dict[Path, int]:
     """Host path of every disk's file → its size in bytes."""
     return {
-        places.disks / Path(entry["dev"]).name: int(entry["size"])
+        paths.disks / Path(entry["dev"]).name: int(entry["size"])
         for entry in saveconfig.document(lab)["storage_objects"]
     }
 
 
-def _check(lab: Lab, places: LabPlaces, known: dict[str, Any] | None, *, on_host: bool) -> None:
+def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
     """Every disk that the target had must still be whole, and as large as it was.
 
     Of disks in the target's own machine only the size can be checked from here.
     """
     before = {
-        places.disks / Path(entry["dev"]).name: int(entry["size"])
+        paths.disks / Path(entry["dev"]).name: int(entry["size"])
         for entry in (known or {}).get("storage_objects", ())
     }
     problems = []
-    for path, size in _images(lab, places).items():
+    for path, size in _images(lab, paths).items():
         had = before.get(path)
         if on_host and had is not None and not path.exists():
             problems.append(Text("{path} is gone", path=path))
@@ -133,9 +133,9 @@ def _check(lab: Lab, places: LabPlaces, known: dict[str, Any] | None, *, on_host
         )
 
 
-def _configuration(places: LabPlaces) -> dict[str, Any] | None:
+def _configuration(paths: LabPaths) -> dict[str, Any] | None:
     try:
-        found = json.loads((places.target / CONFIG_NAME).read_text())
+        found = json.loads((paths.target / CONFIG_NAME).read_text())
     except (OSError, ValueError):
         return None
     return found if isinstance(found, dict) else None

@@ -22,7 +22,7 @@ from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
 SESSIONS = "/run/labctl-iscsi/sessions"
 LOGIN_SECONDS = 60.0
@@ -39,11 +39,11 @@ class Driver(ABC):
     name: str
     disks_on_host = True
 
-    def prepare(self, lab: Lab, places: LabPlaces) -> None:  # noqa: B027 (often nothing)
+    def prepare(self, lab: Lab, paths: LabPaths) -> None:  # noqa: B027 (often nothing)
         """Make the host ready for the target. Can be repeated. Raises HostLacks, ActionFailed."""
 
-    def appliance(self, lab: Lab, places: LabPlaces) -> Appliance:
-        """The target's machine: PROGRAM serves what CONFIG says, from the files of places.disks."""
+    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
+        """The target's machine: PROGRAM serves what CONFIG says, from the files of paths.disks."""
         domain = lab.nodes[0].hostname.partition(".")[2]
         return Appliance(
             name=TARGET,
@@ -52,11 +52,11 @@ class Driver(ABC):
             network=lab.storage.network,
             address=str(lab.storage.address),
             prefix=lab.network(lab.storage.network).subnet.prefixlen,
-            mounts=((str(places.disks), DISKS_INSIDE), (str(places.target), CONFIG_INSIDE)),
+            mounts=((str(paths.disks), DISKS_INSIDE), (str(paths.target), CONFIG_INSIDE)),
         )
 
     @abstractmethod
-    def appliance_files(self, places: LabPlaces) -> list[File]:
+    def appliance_files(self, paths: LabPaths) -> list[File]:
         """What the target's machine needs beyond the node image and its mounted folders."""
 
     @abstractmethod
@@ -64,7 +64,7 @@ class Driver(ABC):
         """What a node needs before its first boot; login: it is to log in by itself then."""
 
     @abstractmethod
-    def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
         """Bring the running target to its configuration file. Raises ActionFailed, with its words."""
 
     def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:  # noqa: B027 (often nothing)

@@ -14,7 +14,7 @@ from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.guest import scripts
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.storage import lio_host, lio_kernel, lio_node, saveconfig
 from labctl.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
 from labctl.storage.driver import Driver
@@ -31,12 +31,12 @@ class Lio(Driver):
 
     name = LIO
 
-    def prepare(self, lab: Lab, places: LabPlaces) -> None:
+    def prepare(self, lab: Lab, paths: LabPaths) -> None:
         """Claim the kernel's one target of this name, load the modules, have iscsid run. Can be repeated.
 
         Before the target's machine starts.  Raises HostLacks, CommandFailed.
         """
-        found = lio_host.lacks(lio_host.inspect(lab.name, places.root, lab.storage.target))
+        found = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
         if found:
             raise HostLacks(
                 Text("The storage driver lio cannot run here."),
@@ -44,11 +44,11 @@ class Lio(Driver):
                 fix=found[0].fix,
             )
         lio_host.load_modules()
-        before = _claim(lab.name, places)
+        before = _claim(lab.name, paths)
         document = saveconfig.document(lab)
         claim = Claim(
             lab=lab.name,
-            root=str(places.root),
+            root=str(paths.root),
             targets=tuple(target["wwn"] for target in document["targets"]),
             serials=_also(before.serials if before else (), document),
             port=before.port if before else lio_host.free_port(),
@@ -59,10 +59,10 @@ class Lio(Driver):
         claim.save()
         lio_host.keep_udev_away(lab.name, lab.storage.target, claim.port)
         lio_host.start_iscsid()
-        places.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
-        access_plan(lab, places, claim.port).save()
+        paths.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
+        access_plan(lab, paths, claim.port).save()
 
-    def appliance_files(self, places: LabPlaces) -> list[File]:  # noqa: ARG002 (they are mounted)
+    def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
         program = "#!/usr/bin/python3 -I\n" + scripts.source("lio_target.py")
         return [File(PROGRAM, program.encode(), mode=0o755)]
 
@@ -73,9 +73,9 @@ class Lio(Driver):
         """
         return [*Userspace().node_files(lab, node, login=False), *(lio_node.boot_files() if login else ())]
 
-    def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
         """Bring the running target to its configuration; nodes that are logged in see new disks."""
-        self.prepare(lab, places)
+        self.prepare(lab, paths)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
         link = _link(lab)
         for node in lab.members:
@@ -84,11 +84,11 @@ class Lio(Driver):
 
     def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
         """Hand the node its devices: /dev is empty after each start."""
-        places = lab_places(lab.name)
+        paths = lab_paths(lab.name)
         # prepare() runs in parallel with the nodes' start.
         wait_until(
             Text("the target to serve"),
-            lambda: _claim(lab.name, places),
+            lambda: _claim(lab.name, paths),
             timeout=SERVING_SECONDS * engine.pace,
         )
         _link(lab).attach(engine, node.name)
@@ -121,12 +121,12 @@ class Lio(Driver):
         )
 
 
-def access_plan(lab: Lab, places: LabPlaces, port: int) -> AccessPlan:
+def access_plan(lab: Lab, paths: LabPaths, port: int) -> AccessPlan:
     """What linking the lab's nodes takes. port: of the portal on 127.0.0.1."""
     chap = lab.storage.chap
     return AccessPlan(
         lab=lab.name,
-        conf=str(places.conf),
+        conf=str(paths.conf),
         target=lab.storage.target,
         portal=f"{lab.storage.address}:{PORT}",
         port=port,
@@ -138,23 +138,23 @@ def access_plan(lab: Lab, places: LabPlaces, port: int) -> AccessPlan:
     )
 
 
-def cut_all(lab: str, places: LabPlaces) -> None:
+def cut_all(lab: str, paths: LabPaths) -> None:
     """Cut off all nodes of a lab, before its processes are ended. Raises ActionFailed if that fails."""
-    found = _plan(places)
-    if found is None or _claim(lab, places) is None:
+    found = _plan(paths)
+    if found is None or _claim(lab, paths) is None:
         return
     link = DiskAccess(found, Initiator())
     for node in found.initiators:
         link.cut(node)
 
 
-def cleanup(lab: str, places: LabPlaces, *, sys: Path = lio_kernel.SYS) -> None:
+def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
     """Leave nothing of a lab in the kernel and in the host's records. After its processes have ended.
 
     Needs nothing of the lab to be whole; does nothing, quickly, for a lab with another driver.
     Raises ActionFailed with what could not be removed.
     """
-    claim = _claim(lab, places)
+    claim = _claim(lab, paths)
     if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
         return  # what is there belongs to a lab of the same name below another folder
     host = Initiator(sys=sys)
@@ -193,25 +193,25 @@ def _release(claim: Claim) -> None:
         lio_host.stop_iscsid()
 
 
-def _claim(lab: str, places: LabPlaces) -> Claim | None:
-    mine = (lab, str(places.root))
+def _claim(lab: str, paths: LabPaths) -> Claim | None:
+    mine = (lab, str(paths.root))
     return next((claim for claim in lio_host.read_claims() if (claim.lab, claim.root) == mine), None)
 
 
-def _plan(places: LabPlaces) -> AccessPlan | None:
+def _plan(paths: LabPaths) -> AccessPlan | None:
     with contextlib.suppress(ValueError, KeyError, TypeError):
-        return AccessPlan.load(places.conf)
+        return AccessPlan.load(paths.conf)
     return None
 
 
 def _link(lab: Lab) -> DiskAccess:
     """The lab's link on the host. Raises ActionFailed before prepare()."""
-    places = lab_places(lab.name)
-    claim = _claim(lab.name, places)
+    paths = lab_paths(lab.name)
+    claim = _claim(lab.name, paths)
     if claim is None:
         raise ActionFailed(Text("Lab {lab} has no claim on the kernel's target.", lab=lab.name),
                            fix=f"labctl up --lab {lab.name}")  # fmt: skip
-    return DiskAccess(access_plan(lab, places, claim.port), Initiator())
+    return DiskAccess(access_plan(lab, paths, claim.port), Initiator())
 
 
 def _also(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ...]:

@@ -17,7 +17,7 @@ from labctl.storage.driver import Driver
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
 OWN_DISKS = "--own-disks"
 
@@ -28,21 +28,21 @@ class VmLio(Driver):
     name = LIO
     disks_on_host = False
 
-    def appliance(self, lab: Lab, places: LabPlaces) -> Appliance:
+    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
         # Without the host's folders: its disks and its configuration are in the machine.
         argv = (PROGRAM, "serve", OWN_DISKS, "--config", CONFIG)
-        return replace(super().appliance(lab, places), argv=argv, mounts=())
+        return replace(super().appliance(lab, paths), argv=argv, mounts=())
 
-    def appliance_files(self, places: LabPlaces) -> list[File]:
+    def appliance_files(self, paths: LabPaths) -> list[File]:
         program = "#!/usr/bin/python3\n" + scripts.source("lio_target.py")
-        return [File(PROGRAM, program.encode(), mode=0o755), _config(places)]
+        return [File(PROGRAM, program.encode(), mode=0o755), _config(paths)]
 
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
         return _login_files(lab) if login else []
 
-    def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:  # noqa: ARG002
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002
         machine = engine.node(TARGET)
-        machine.put([_config(places)])
+        machine.put([_config(paths)])
         machine.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
 
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
@@ -74,8 +74,8 @@ class VmLio(Driver):
         return driver.login_unit(lab)
 
 
-def _config(places: LabPlaces) -> File:
-    return File(CONFIG, (places.target / CONFIG_NAME).read_bytes(), mode=0o600)
+def _config(paths: LabPaths) -> File:
+    return File(CONFIG, (paths.target / CONFIG_NAME).read_bytes(), mode=0o600)
 
 
 def _login_files(lab: Lab) -> list[File]:

@@ -18,7 +18,7 @@ from labctl.storage.driver import SESSIONS, Driver
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
 GUEST = Path(guest.__file__).parent
 LIBRARY = "/usr/local/lib"
@@ -47,7 +47,7 @@ class Userspace(Driver):
 
     name = USERSPACE
 
-    def appliance_files(self, places: LabPlaces) -> list[File]:  # noqa: ARG002 (they are mounted)
+    def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
         return [*_library(), _program("labctl-target")]
 
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
@@ -55,7 +55,7 @@ class Userspace(Driver):
         files.append(File(ROOT_SETTING, load_family(lab.family).paths["iscsi_records"].encode()))
         return files + ([_record(lab)] if login else [])
 
-    def update(self, engine: Engine, lab: Lab, places: LabPlaces) -> None:  # noqa: ARG002 (the file says it all)
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
 
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:

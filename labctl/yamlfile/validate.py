@@ -162,17 +162,17 @@ def _walk(model: type[BaseModel], loc: KeyPath) -> tuple[KeyPath, list[Schema]]:
     """The key path of a place as pydantic names it, and the schemas that may apply there."""
     schema = _schema(model)
     path: list[str | int] = []
-    places = [schema]
+    paths = [schema]
     for part in loc:
         if part == "[key]":  # the key itself is wrong
             break
-        members = [place["discriminator"]["mapping"] for place in places if "discriminator" in place]
+        members = [place["discriminator"]["mapping"] for place in paths if "discriminator" in place]
         if members:
-            places = [_resolved(schema, {"$ref": mapping[part]}) for mapping in members if part in mapping]
+            paths = [_resolved(schema, {"$ref": mapping[part]}) for mapping in members if part in mapping]
         else:
             path.append(part)
-            places = [below for place in places for below in _below(schema, place, part)]
-    return tuple(path), places
+            paths = [below for place in paths for below in _below(schema, place, part)]
+    return tuple(path), paths
 
 
 def _below(schema: Schema, place: Schema, part: str | int) -> list[Schema]:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from labctl.faults.keeper import Keeper
 from labctl.faults.kind import Inside
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 
@@ -25,14 +25,14 @@ class Power:
 
 
 @contextlib.contextmanager
-def at_work(places: LabPlaces, engine: FakeEngine, power: Power) -> Iterator[Keeper]:
-    found, stop = Keeper(places, Inside(engine, power)), threading.Event()
+def at_work(paths: LabPaths, engine: FakeEngine, power: Power) -> Iterator[Keeper]:
+    found, stop = Keeper(paths, Inside(engine, power)), threading.Event()
     for work, given in ((found.serve, ()), (found.watch, (stop,))):
         threading.Thread(target=work, args=given, daemon=True).start()
 
     def listens() -> bool:  # its file is there a moment earlier
         with socket.socket(socket.AF_UNIX) as caller:
-            return caller.connect_ex(str(places.fault_socket)) == 0
+            return caller.connect_ex(str(paths.fault_socket)) == 0
 
     wait_until("the socket", listens, timeout=60)
     yield found

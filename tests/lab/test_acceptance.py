@@ -15,7 +15,7 @@ from labctl.acceptance.temporary_lab import NAME
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED
 from labctl.image.store import ImageStore
 from labctl.lab.down import labs
-from labctl.places import image_store, state_root
+from labctl.paths import image_store, state_root
 from labctl.run import run
 from labctl.wait import wait_until
 from tests.rig.driver import PATIENCE, Driver, labctl, refused

@@ -128,7 +128,7 @@ def test_what_comes_second_does_so_for_some_seconds_only(calm: Driver) -> None:
 
 
 def test_pcsd_answers_on_the_host_over_tls(calm: Driver) -> None:
-    [(port, _, _, inside)] = bubble.forwards(calm.places)
+    [(port, _, _, inside)] = bubble.forwards(calm.paths)
     assert inside == 2224
     url = f"https://127.0.0.1:{port}"
 
@@ -146,7 +146,7 @@ def test_pcsd_answers_on_the_host_over_tls(calm: Driver) -> None:
 
 
 def test_nothing_listens_beyond_loopback(calm: Driver) -> None:
-    [(port, _, _, _)] = bubble.forwards(calm.places)
+    [(port, _, _, _)] = bubble.forwards(calm.paths)
     lines = run(["ss", "-H", "-l", "-t", "-n"], timeout=10).stdout.splitlines()
     assert {line.split()[3] for line in lines if line.split()[3].endswith(f":{port}")} == {
         f"127.0.0.1:{port}"

@@ -152,10 +152,10 @@ def test_a_lab_that_does_not_run_is_said_so_and_comes_back(lab: Driver) -> None:
 
 @pytest.mark.timeout(600)
 def test_a_start_whose_snapshot_is_damaged_is_made_anew(lab: Driver) -> None:
-    (lab.places.snapshots / "fresh-nodes" / "meta.json").write_text("{")
+    (lab.paths.snapshots / "fresh-nodes" / "meta.json").write_text("{")
     lab("exercise", "day1/names", "--reset")
     assert set(wrong(graded(lab))) == {"hostname", "table"}
-    assert json.loads((lab.places.snapshots / "fresh-nodes" / "meta.json").read_text())["until"] == "nodes"
+    assert json.loads((lab.paths.snapshots / "fresh-nodes" / "meta.json").read_text())["until"] == "nodes"
 
 
 @pytest.mark.timeout(600)
@@ -163,8 +163,8 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
     """The lab lies on a small file system. A plain restore leaves it as it is, the course's makes room."""
     lab = Driver(f"{NAME}-full")
     lab.log = tmp_path
-    lab.places.root.mkdir(mode=0o700, parents=True)
-    run(["mount", "-t", "tmpfs", "-o", "mode=700,size=400m", "small", lab.places.root], timeout=10)
+    lab.paths.root.mkdir(mode=0o700, parents=True)
+    run(["mount", "-t", "tmpfs", "-o", "mode=700,size=400m", "small", lab.paths.root], timeout=10)
     try:
         lab.up("--until", "nodes")
         lab("exercise", "day1/snapshot")
@@ -184,7 +184,7 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
         assert lab.on("node1", "ls", "/root").stdout.split() == ["notes.txt"]
     finally:
         lab("down", "--keep", check=False)
-        run(["umount", lab.places.root], timeout=30, check=False)
+        run(["umount", lab.paths.root], timeout=30, check=False)
         lab.down()
 
 
@@ -229,10 +229,10 @@ def test_the_advice_for_a_lab_without_disks_works(image: str) -> None:
 
 @pytest.mark.timeout(600)
 def test_a_damaged_record_is_kept_aside_and_told(lab: Driver) -> None:
-    path = lab.places.logs / "course.json"
+    path = lab.paths.logs / "course.json"
     path.write_text("{")
     assert "damaged" in lab("exercise", "list").stderr
-    assert list(lab.places.logs.glob("course.damaged-*.json"))
+    assert list(lab.paths.logs.glob("course.damaged-*.json"))
 
 
 # -- the teacher's side -----------------------------------------------------------------------------

@@ -59,7 +59,7 @@ DAMAGES = [
 )
 def test_a_damaged_folder(worn: Driver, what: str, damage: Callable[[Path], None]) -> None:
     """`up` either repairs it or says how; `down`, which needs no file to be whole, always works."""
-    path = worn.places.root / what
+    path = worn.paths.root / what
     if not worn.runs():
         worn.up(*TWO)
     damage(path)
@@ -76,7 +76,7 @@ def test_a_damaged_folder(worn: Driver, what: str, damage: Callable[[Path], None
         assert "0.0.1" in seen.stderr
     worn.down()
     assert not worn.runs()
-    assert not worn.places.root.exists()
+    assert not worn.paths.root.exists()
 
 
 # -- two at once, and interruptions ------------------------------------------------------------
@@ -118,4 +118,4 @@ def test_ctrl_c_in_the_middle(make_lab: MakeLab) -> None:
     assert begun.end() == INTERRUPTED
     assert "Traceback" not in begun.said
     assert lab.json("down")["removed"] == ["t-int"]
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()

@@ -61,12 +61,12 @@ def failed(document: dict[str, Any]) -> set[str]:
 
 
 def nothing_is_left(lab: Driver) -> None:
-    assert not lab.places.drill.exists()
+    assert not lab.paths.drill.exists()
     for node in ("node1", "node2"):
         assert GROUP not in lab.on(node, "cibadmin", "--query").stdout
         assert not lab.on(node, "test", "-e", FOLDER, check=False).ok
         assert not lab.on(node, "systemctl", "cat", UNIT, check=False).ok
-    for disk in lab.places.disks.glob("sd?.img"):
+    for disk in lab.paths.disks.glob("sd?.img"):
         with disk.open("rb") as file:
             assert not os.pread(file.fileno(), RECORD, START).strip(b"\0"), disk
 
@@ -196,7 +196,7 @@ def test_an_interrupted_drill_tells_what_it_knows(pair: Driver, number: signal.S
 @pytest.mark.parametrize("words", [("fault", "heal"), ("up",)])
 def test_the_next_call_clears_away_after_a_killed_drill(pair: Driver, words: tuple[str, ...]) -> None:
     begin(pair, "failover").kill()
-    assert pair.places.drill.exists()
+    assert pair.paths.drill.exists()
     labctl(*words, "--lab", pair.name, timeout=LONG)
     pair.up()  # a node may have been off
     nothing_is_left(pair)

@@ -28,7 +28,7 @@ def test_whatever_kills_labctl_a_fault_is_healed(lab: Driver, moment: float) -> 
     begun = Begun(argv, lab.log / "fault.log", None)
     wait_until(
         "the request",
-        lambda: active(lab.places) or not Path(f"/proc/{begun.pid}").exists(),
+        lambda: active(lab.paths) or not Path(f"/proc/{begun.pid}").exists(),
         timeout=60,
         every=0.002,
     )
@@ -36,7 +36,7 @@ def test_whatever_kills_labctl_a_fault_is_healed(lab: Driver, moment: float) -> 
     os.kill(begun.pid, signal.SIGKILL)
     begun.end()
     fault(lab, "heal")
-    assert (active(lab.places), tables(lab)) == ((), [])
+    assert (active(lab.paths), tables(lab)) == ((), [])
 
 
 def daemon_of(lab: Driver) -> int:
@@ -49,7 +49,7 @@ def test_the_labs_daemon_is_killed(lab: Driver) -> None:
     inject(lab, "cut", "node3", "--network", "storage", "--for", "20s")
     lab.inside("kill", "-9", str(daemon_of(lab)))
     assert tables(lab)
-    wait_until("its end", lambda: not active(lab.places), timeout=PATIENCE)
+    wait_until("its end", lambda: not active(lab.paths), timeout=PATIENCE)
     assert tables(lab) == []
 
 
@@ -60,7 +60,7 @@ def test_nobody_has_to_look_for_the_cause(lab: Driver) -> None:
     assert name in lab("status").stdout
     refused(labctl("snapshot", "create", "--lab", lab.name, check=False), 1, name, fix="labctl fault heal")
     assert name in lab.up_json()["notes"][0]
-    assert active(lab.places) == ()
+    assert active(lab.paths) == ()
 
 
 def test_what_is_refused(lab: Driver) -> None:
@@ -72,4 +72,4 @@ def test_what_is_refused(lab: Driver) -> None:
         (("cut", "node3", "--network", "storage"), f"labctl fault heal {name} --lab {lab.name}"),
     ):
         refused(fault(lab, "inject", *words, check=False), USAGE, fix=fix)
-    assert [one.id for one in active(lab.places)] == [name]
+    assert [one.id for one in active(lab.paths)] == [name]

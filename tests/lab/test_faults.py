@@ -74,7 +74,7 @@ MISFITS = [
 def test_options_that_do_not_fit(make_lab: MakeLab, line: str) -> None:
     lab = make_lab("t-options")
     refused(lab("up", *line.split(), check=False), USAGE)
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()
 
 
 def test_another_family_than_the_labs(calm: Driver) -> None:
@@ -148,7 +148,7 @@ def test_podman_is_missing(make_lab: MakeLab, tmp_path: Path) -> None:
     lab = make_lab("t-lack")
     result = lab("up", check=False, env={"PATH": path_without(tmp_path, "podman")})
     refused(result, HOST_LACKS, "podman", fix="podman")
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()
 
 
 def test_podman_is_too_old(make_lab: MakeLab, tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ import pytest
 
 from labctl.errors import HOST_LACKS
 from labctl.host.containers_conf import candidates
-from labctl.places import state_root
+from labctl.paths import state_root
 from labctl.run import Result, run
 from tests.rig.driver import FAMILY, LABCTL, PATIENCE, ROOT, Begun, Driver, labctl, refused
 
@@ -78,9 +78,9 @@ def with_unfit(tmp_path: Path) -> Unfit:
         unfit = tmp_path / name
         unfit.write_text(UNFIT.format(name=name))
         unfit.chmod(0o755)
-        places = [str(path.resolve()) for path in candidates(name)]
-        assert places, f"this host has no {name}"
-        hide = " && ".join(shlex.join(["mount", "--bind", str(unfit), place]) for place in places)
+        paths = [str(path.resolve()) for path in candidates(name)]
+        assert paths, f"this host has no {name}"
+        hide = " && ".join(shlex.join(["mount", "--bind", str(unfit), place]) for place in paths)
         inside = ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", f'{hide} && exec "$@"']
         argv = [*inside, "sh", sys.executable, "-m", "labctl", *words]
         return run(argv, timeout=PATIENCE, check=False, cwd=ROOT)

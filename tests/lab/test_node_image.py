@@ -25,7 +25,7 @@ def lab(image):
 
 
 def test_the_question_lists_exactly_what_a_node_lacks(lab):
-    family = load_family(resolved.load(lab.places).lab.family)
+    family = load_family(resolved.load(lab.paths).lab.family)
     script = question(promised(family, Contents(units=frozenset({"booth@site", "pcsd"}))))
     assert lab.on("node1", "sh", "-c", script).stdout == ""
     sh(lab, "node1", f"systemctl mask sbd; rm -r {family.paths['web_root']} $(command -v ipmitool)")
@@ -63,7 +63,7 @@ def test_a_confined_pam_helper_accepts_the_password_also_after_accounts_change(l
 @pytest.mark.parametrize(("code", "configured"), [(0, True), (8, False), (21, True)])
 def test_a_failed_login_is_seen_if_the_unit_ignores_exit_codes(lab, code, configured):
     """As EL's iscsi.service does. `up` then logs the node in instead of waiting for it."""
-    described = resolved.load(lab.places).lab
+    described = resolved.load(lab.paths).lab
     unit = driver.login_unit(described)
     text = f"[Service]\nType=oneshot\nRemainAfterExit=true\nExecStart=-/bin/sh -c 'exit {code}'"
     sh(lab, "node1", f'echo "{text}" > /etc/systemd/system/{unit}; systemctl daemon-reload')

@@ -27,7 +27,7 @@ from labctl.engine.site_remote import RemoteSite
 from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
 from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.host.packages import find_program
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import kill_group, run, spawn
 from labctl.wait import wait_until
 from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, host_ssh
@@ -233,37 +233,37 @@ def _master(folder: Path) -> int:
 
 
 @pytest.fixture
-def served(tmp_path: Path) -> Iterator[LabPlaces]:
+def served(tmp_path: Path) -> Iterator[LabPaths]:
     """A lab's folder with a machine in it, and the daemon that serves its disks."""
-    places = LabPlaces("t", tmp_path / "t")
-    folder = places.vms / "node1"
-    for made in (folder, places.remote, places.logs):
+    paths = LabPaths("t", tmp_path / "t")
+    folder = paths.vms / "node1"
+    for made in (folder, paths.remote, paths.logs):
         made.mkdir(parents=True)
     run(["qemu-img", "create", "-q", "-f", "qcow2", folder / "disk.qcow2", "64M"], timeout=20)
     (folder / "files.tar").write_bytes(b"first".ljust(512, b"\0"))
     program = find_program(exports.PROGRAM)
     assert program is not None
-    process = spawn(exports.command(program, places), log_file=places.logs / "exports.log")
+    process = spawn(exports.command(program, paths), log_file=paths.logs / "exports.log")
     try:
-        wait_until("the daemon", (places.remote / "nbd").exists, timeout=20)
-        yield places
+        wait_until("the daemon", (paths.remote / "nbd").exists, timeout=20)
+        yield paths
     finally:
         kill_group(process)
         process.wait(timeout=10)
 
 
-def at(places: LabPlaces, disk: str) -> str:
-    return f"nbd+unix:///{exports.export_name('node1', disk)}?socket={places.remote / 'nbd'}"
+def at(paths: LabPaths, disk: str) -> str:
+    return f"nbd+unix:///{exports.export_name('node1', disk)}?socket={paths.remote / 'nbd'}"
 
 
-def io(places: LabPlaces, disk: str, *words: str, mode: str = "-n") -> str:
+def io(paths: LabPaths, disk: str, *words: str, mode: str = "-n") -> str:
     argv = ["qemu-io", mode, "-f", "raw"]
     for word in words:
         argv += ["-c", word]
-    return run([*argv, at(places, disk)], timeout=30).stdout
+    return run([*argv, at(paths, disk)], timeout=30).stdout
 
 
-def test_what_is_written_there_is_in_the_file_here(served: LabPlaces) -> None:
+def test_what_is_written_there_is_in_the_file_here(served: LabPaths) -> None:
     exports.serve(served, "node1", careful=False)
     io(served, exports.SYSTEM, "write -P 0x5a 1M 64k", "flush")
     # The daemon goes on: what its client flushed is in the file that a snapshot copies meanwhile.
@@ -275,7 +275,7 @@ def test_what_is_written_there_is_in_the_file_here(served: LabPlaces) -> None:
     )
 
 
-def test_each_start_serves_the_files_as_they_are_then(served: LabPlaces) -> None:
+def test_each_start_serves_the_files_as_they_are_then(served: LabPaths) -> None:
     exports.serve(served, "node1", careful=True)
     io(served, exports.SYSTEM, "write -P 0x5a 0 64k")
     files = served.vms / "node1" / "files.tar"
@@ -290,7 +290,7 @@ def test_each_start_serves_the_files_as_they_are_then(served: LabPlaces) -> None
     assert not refused.ok
 
 
-def test_what_is_forgotten_is_served_no_more_and_its_file_is_free(served: LabPlaces) -> None:
+def test_what_is_forgotten_is_served_no_more_and_its_file_is_free(served: LabPaths) -> None:
     exports.serve(served, "node1", careful=False)
     disk = served.vms / "node1" / "disk.qcow2"
     locked = run(["qemu-io", "-f", "qcow2", "-c", "write 0 512", disk], timeout=30, check=False)
@@ -302,7 +302,7 @@ def test_what_is_forgotten_is_served_no_more_and_its_file_is_free(served: LabPla
     assert not run(["qemu-img", "info", at(served, exports.SYSTEM)], timeout=30, check=False).ok
 
 
-def test_many_machines_that_start_at_once_are_all_served(served: LabPlaces) -> None:
+def test_many_machines_that_start_at_once_are_all_served(served: LabPaths) -> None:
     names = [f"node{number}" for number in range(1, 9)]
     for name in names[1:]:
         shutil.copytree(served.vms / "node1", served.vms / name)
@@ -313,7 +313,7 @@ def test_many_machines_that_start_at_once_are_all_served(served: LabPlaces) -> N
 
 
 def test_two_who_start_a_machine_at_once_leave_it_its_disks(
-    served: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    served: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its BMC and `up` may both find it off; the later one must not serve its disks anew."""
     machine = _Machine(at(served, exports.SYSTEM))
@@ -348,7 +348,7 @@ class _Machine:
         self.qemu.stdin.flush()
 
 
-def test_a_disk_that_is_not_there_and_a_daemon_that_is_not_are_told(served: LabPlaces) -> None:
+def test_a_disk_that_is_not_there_and_a_daemon_that_is_not_are_told(served: LabPaths) -> None:
     with pytest.raises(ActionFailed, match="disks of node2 cannot be served"):
         exports.serve(served, "node2", careful=False)
     (served.remote / "qmp").unlink()

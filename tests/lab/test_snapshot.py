@@ -14,7 +14,7 @@ import pytest
 from labctl.bubble import freeze
 from labctl.engine.base import State
 from labctl.errors import BUSY, HOST_LACKS, INTERRUPTED, USAGE
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from labctl.run import run
 from labctl.wait import wait_until
 from tests.rig.driver import ALL, PATIENCE, ROOT, Begun, Driver, labctl, refused
@@ -41,7 +41,7 @@ def kept(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Drive
 
 def disk(lab: Driver) -> Path:
     """A disk's image beside the lab's own, which no target serves."""
-    return lab.places.root / "disks" / "spare.img"
+    return lab.paths.root / "disks" / "spare.img"
 
 
 def write_disk(lab: Driver, content: bytes) -> None:
@@ -57,7 +57,7 @@ def fencings(lab: Driver) -> str:
 
 
 def is_frozen(lab: Driver) -> bool:
-    found = freeze.cgroup(lab.places)
+    found = freeze.cgroup(lab.paths)
     return found is not None and (found / "cgroup.freeze").read_text().strip() == "1"
 
 
@@ -89,7 +89,7 @@ def test_a_lab_that_is_broken_in_every_way(kept: Driver) -> None:
     kept.engine.power_off("node2")
     kept.engine.freeze("node4")
     kept.on("node1", "rm", "-rf", "/etc/corosync", "/var/lib/pacemaker", "/usr/bin/systemctl")
-    kept.places.record.write_text("no json")
+    kept.paths.record.write_text("no json")
     kept.snapshot("restore", BASE)
     kept.await_online(*ALL)
     assert kept.on("node2", "cat", "/root/kept").stdout == "before\n"
@@ -142,7 +142,7 @@ def test_a_disk_that_is_written_to_all_the_time(kept: Driver) -> None:
 
 def test_killed_while_it_copies(kept: Driver) -> None:
     begun = kept.begin_snapshot("create", "killed")
-    begun.await_file(kept.places.snapshots / ".killed.partial")
+    begun.await_file(kept.paths.snapshots / ".killed.partial")
     begun.kill()
     await_thawed(kept)
     assert kept.snapshots() == [BASE]
@@ -161,13 +161,13 @@ def test_ended_while_the_lab_stands_still(kept: Driver, number: signal.Signals) 
     kept.await_online(*ALL)
     kept.snapshot("create", "next")
     kept.snapshot("delete", "next")
-    assert [path.name for path in kept.places.snapshots.iterdir()] == [BASE]
+    assert [path.name for path in kept.paths.snapshots.iterdir()] == [BASE]
     assert fencings(kept) == before
 
 
 def test_a_lab_left_frozen_goes_on_with_up(kept: Driver) -> None:
     """What is left when the guard is killed, too."""
-    found = freeze.cgroup(lab_places(NAME))
+    found = freeze.cgroup(lab_paths(NAME))
     assert found
     (found / "cgroup.freeze").write_text("1")
     kept.up()
@@ -180,11 +180,11 @@ def test_a_killed_restore(kept: Driver, moment: str) -> None:
     """Before the copy is whole the lab is as it was; from then on `up` finishes what was begun."""
     kept.on("node2", "sh", "-c", "echo after >/root/kept")
     begun = kept.begin_snapshot("restore", BASE)
-    begun.await_file(kept.places.root / ".restore" / moment)
+    begun.await_file(kept.paths.root / ".restore" / moment)
     begun.kill()
     kept.up()
     kept.await_online(*ALL)
-    assert not (kept.places.root / ".restore").exists()
+    assert not (kept.paths.root / ".restore").exists()
     found = kept.on("node2", "cat", "/root/kept").stdout
     assert found in ({"before\n", "after\n"} if moment == "tree" else {"before\n"})
     kept.on("node2", "sh", "-c", "echo before >/root/kept")
@@ -192,7 +192,7 @@ def test_a_killed_restore(kept: Driver, moment: str) -> None:
 
 def test_two_at_once(kept: Driver) -> None:
     begun = kept.begin_snapshot("create", "first")
-    begun.await_file(kept.places.snapshots / ".first.partial")
+    begun.await_file(kept.paths.snapshots / ".first.partial")
     refused(kept.snapshot("create", "second", check=False), BUSY, "labctl snapshot create")
     assert begun.end() == 0, begun.said
     assert sorted(kept.snapshots()) == [BASE, "first"]
@@ -213,7 +213,7 @@ def test_a_full_disk(kept: Driver, options: str, words: str) -> None:
     command = [sys.executable, "-m", "labctl", "snapshot", "create", "full", "--lab", NAME]
     result = run(
         ["unshare", "--mount", "--propagation", "private", "sh", "-c", script, "sh", options,
-         kept.places.snapshots, *command],
+         kept.paths.snapshots, *command],
         timeout=PATIENCE, check=False, cwd=ROOT,
     )  # fmt: skip
     refused(result, HOST_LACKS, words, fix="labctl snapshot delete")
@@ -231,7 +231,7 @@ def test_what_is_no_snapshot(kept: Driver) -> None:
 
 
 def test_a_snapshot_of_other_nodes_is_refused(kept: Driver) -> None:
-    meta = kept.places.snapshots / BASE / "meta.json"
+    meta = kept.paths.snapshots / BASE / "meta.json"
     before = meta.read_text()
     changed: dict[str, Any] = json.loads(before)
     del changed["nodes"]["node4"]

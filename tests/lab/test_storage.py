@@ -116,7 +116,7 @@ def test_a_killed_target_comes_back_by_itself(main: Driver) -> None:
 
 
 def test_a_disks_file_that_is_gone_is_an_error_that_keeps_everything(main: Driver) -> None:
-    image = main.places.disks / "sdd.img"
+    image = main.paths.disks / "sdd.img"
     aside = image.with_suffix(".aside")
     image.rename(aside)
     try:
@@ -128,7 +128,7 @@ def test_a_disks_file_that_is_gone_is_an_error_that_keeps_everything(main: Drive
 
 
 def test_a_disks_file_that_was_cut_short_is_told(main: Driver) -> None:
-    image = main.places.disks / "sdd.img"
+    image = main.paths.disks / "sdd.img"
     size = image.stat().st_size
     with image.open("r+b") as file:
         file.truncate(size // 2)
@@ -254,7 +254,7 @@ def test_a_full_disk_under_the_target_is_an_error_and_not_the_end(
     """A sparse file that cannot grow: its writer gets an error, all others continue, and more room helps."""
     lab.up("--nodes", "2", "--override", override(disks("sdb", "sdc")))
     lab("podman", "stop", "-t", "2", "target")
-    small = str(lab.places.disks)
+    small = str(lab.paths.disks)
     swap = ["mkdir {0}/.all", "mount -t tmpfs -o size=24m small {0}/.all",
             "cp --sparse=always {0}/*.img {0}/.all/", "mount --move {0}/.all {0}"]  # fmt: skip
     lab.inside("sh", "-ec", "; ".join(swap).format(small))

@@ -60,7 +60,7 @@ def labctl_ls() -> list[dict[str, Any]]:
 def test_a_dry_run_says_what_is_then_done_and_touches_nothing(make_lab: MakeLab) -> None:
     lab = make_lab("t-dry")
     said = lab.up_json("--nodes", "2", "--dry-run")
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()
     assert not lab.runs()
     document = lab.up_json("--nodes", "2")
     assert dos(document) == dos(said)
@@ -70,7 +70,7 @@ def test_a_dry_run_says_what_is_then_done_and_touches_nothing(make_lab: MakeLab)
     }
     down = lab.json("down")
     assert down["removed"] == ["t-dry"]
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()
     assert lab.json("down")["removed"] == []
 
 
@@ -163,7 +163,7 @@ def moment(lab: Driver, at: str) -> None:
     """Begin `up` and kill it -9 at a moment."""
     begun = lab.begin("up", "--nodes", "2")
     if at == RECORD:
-        begun.await_file(lab.places.record)
+        begun.await_file(lab.paths.record)
     else:
         begun.await_words(at)
     begun.kill()
@@ -186,7 +186,7 @@ def test_down_clears_what_a_killed_up_began(make_lab: MakeLab, at: str) -> None:
     moment(lab, at)
     lab.down()
     assert not lab.runs()
-    assert not lab.places.root.exists()
+    assert not lab.paths.root.exists()
 
 
 # -- part by part, and side by side ----------------------------------------------------------

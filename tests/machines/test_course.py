@@ -45,6 +45,6 @@ def starts() -> Starts:
 @pytest.mark.timeout(7200)
 @pytest.mark.parametrize("exercise", EXERCISES, ids=lambda each: each.id)
 def test_the_contract(lab: Driver, starts: Starts, exercise: Exercise) -> None:
-    if absent := absent_from(known_lab(lab.places).family, exercise):
+    if absent := absent_from(known_lab(lab.paths).family, exercise):
         pytest.skip(f"the family of this run lacks {', '.join(absent)}")
     hold(lab, exercise, starts)

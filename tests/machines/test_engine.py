@@ -19,7 +19,7 @@ def lasting(image: str) -> Iterator[Bench]:
     driver = Driver(NAME)
     words = ("--mode", "vm", "--family", FAMILY, "--nodes", "2", "--until", "nodes", "--no-snapshot")
     driver("up", *words, timeout=UP_SECONDS)
-    known = resolved.known(driver.places)
+    known = resolved.known(driver.paths)
     assert known.machines
     engine = driver.engine
     for name in [*engine.observe(), *engine.appliances()]:

@@ -116,7 +116,7 @@ def test_a_snapshot_holds_disks_and_a_restore_boots(vm: Driver) -> None:
 def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
     vm.on("node1", "sh", "-c", "echo kept >/root/kept && sync")
     os.kill(master(vm), signal.SIGKILL)
-    wait_until("the connection to be gone", lambda: not site_of(vm.places).ssh.alive, timeout=10)
+    wait_until("the connection to be gone", lambda: not site_of(vm.paths).ssh.alive, timeout=10)
     refused(vm("status", check=False), HOST_LACKS, "has ended", fix="labctl up --lab t-remote")
     done = vm("up", timeout=UP_SECONDS)
     assert "was lost" in done.stderr
@@ -126,7 +126,7 @@ def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
 
 def master(vm: Driver) -> int:
     """The process that holds the connection."""
-    control = f"ControlPath={vm.places.remote / 'ssh'}"
+    control = f"ControlPath={vm.paths.remote / 'ssh'}"
     for entry in Path("/proc").iterdir():
         if entry.name.isdigit():
             words = (entry / "cmdline").read_bytes().decode().split("\0")

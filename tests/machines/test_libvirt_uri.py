@@ -145,4 +145,4 @@ def test_machines_that_outlive_their_bubble_are_ended_by_down(vm: Driver, host: 
     vm.down()
     assert host.machines() == ["stranger"]
     assert host.accounts(NAME) == set()
-    assert not vm.places.root.exists()
+    assert not vm.paths.root.exists()

@@ -265,7 +265,7 @@ def test_a_snapshot_holds_memory_and_machines_go_on_from_there(vm: Driver) -> No
 @pytest.mark.builds_on("test_a_snapshot_holds_memory_and_machines_go_on_from_there")
 def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
     boots = said(vm, *BOOT_ID)
-    file = vm.places.snapshots / "held" / "memory" / "node1"
+    file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("r+b") as held:
         held.write(bytes(4096))  # libvirt's header of it
     told = vm.snapshot("restore", "held", timeout=UP_SECONDS)
@@ -277,7 +277,7 @@ def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
 
 @pytest.mark.builds_on("test_a_snapshot_holds_memory_and_machines_go_on_from_there")
 def test_memory_that_was_changed_is_no_snapshot(vm: Driver) -> None:
-    file = vm.places.snapshots / "held" / "memory" / "node1"
+    file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("ab") as held:
         held.write(b"more")
     refused(vm.snapshot("restore", "held", check=False), BAD_FILE, "not whole", fix="snapshot delete held")
@@ -392,7 +392,7 @@ def test_the_fenced_node_comes_back_to_its_disks_and_to_gfs2(vm: Driver) -> None
 
 def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: Driver) -> None:
     """The last test: node2's disk moves to a file system that is nearly full."""
-    folder = str(vm.places.vms / "node2")
+    folder = str(vm.paths.vms / "node2")
     # A member that stands still is fenced, so it is none while it does.
     vm.on("node2", "systemctl", "disable", "--now", "pacemaker", "corosync", timeout=UP_SECONDS)
     vm.engine.power_off("node2")

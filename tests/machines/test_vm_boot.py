@@ -49,7 +49,7 @@ def test_a_machine_that_does_not_boot_shows_its_consoles_last_lines(lab: Driver)
     console = [line.strip() for line in lab.engine.console("node2").splitlines() if line.strip()]
     assert "end Kernel panic" in console[-1]
     assert console[-1] in [line.strip() for line in told.stderr.splitlines()]
-    earlier, mark, last = (lab.places.vms / "node2" / "console.log").read_text().rpartition(SWITCHED_ON)
+    earlier, mark, last = (lab.paths.vms / "node2" / "console.log").read_text().rpartition(SWITCHED_ON)
     assert mark
     assert ("Kernel panic" in earlier, "Kernel panic" in last) == (False, True)
     logs = lab("logs", "node2", check=False)

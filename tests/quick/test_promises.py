@@ -150,7 +150,7 @@ def test_a_frozen_writer_that_is_fenced_never_writes_again(lab: Driver) -> None:
     lab.engine.freeze("node3")
     # Pacemaker may do it first: any success of an agent ends the node's access.
     lab.on("node1", "fence_ipmilan", *BMC_OF_NODE3, "--action=off")
-    image = lab.places.disks / "sdd.img"
+    image = lab.paths.disks / "sdd.img"
     sessions = lab("podman", "exec", "target", "labctl-target", "sessions").stdout
     assert "node2.init" in sessions
     assert "node3.init" not in sessions
@@ -203,7 +203,7 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     assert len(lab.on("node2", "ls", "/usr/share/doc").stdout.split()) > 10
     on_disk = lab.on("node1", "dd", "if=/dev/sdc", "bs=512", "count=1", "iflag=direct").stdout
     assert on_disk.startswith("before\n")
-    assert (lab.places.disks / "sdc.img").stat().st_blocks * 512 < 1024**2, "holes became bytes"
+    assert (lab.paths.disks / "sdc.img").stat().st_blocks * 512 < 1024**2, "holes became bytes"
     assert lab.up_json()["changed"] is False
 
 

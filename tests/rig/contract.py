@@ -72,7 +72,7 @@ class Starts:
 
 
 def _driver(lab: Driver) -> str:
-    return known_lab(lab.places).storage.driver
+    return known_lab(lab.paths).storage.driver
 
 
 class Contracts:
@@ -115,7 +115,7 @@ def patience(lab: Driver) -> float:
 
 
 def place(lab: Driver) -> Place:
-    return place_of(known_lab(lab.places), lab.places)
+    return place_of(known_lab(lab.paths), lab.paths)
 
 
 def print_of(here: Place) -> Prints:

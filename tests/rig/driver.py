@@ -24,7 +24,7 @@ from labctl.engine.base import Engine, State
 from labctl.engine.podman import PodmanEngine
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.engine import engine_of
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.probe.facts import ClusterView
 from labctl.run import Result, run, spawn
 from labctl.wait import wait_until
@@ -138,7 +138,7 @@ class Driver:
         whatever asks a pcsd that `up` has left starting: the command line waits for it.
         """
         timeout = timeout or self.patience
-        late = self.places.pcsd_starts.exists() and asks_pcsd(shlex.join(argv))
+        late = self.paths.pcsd_starts.exists() and asks_pcsd(shlex.join(argv))
         if late or not isinstance(self.engine, PodmanEngine):
             return labctl("exec", node, "--lab", self.name, "--", *argv, timeout=timeout, check=check)
         try:
@@ -151,22 +151,22 @@ class Driver:
     # -- a look past the command line ---------------------------------------------------------
 
     @property
-    def places(self) -> LabPlaces:
-        return lab_places(self.name)
+    def paths(self) -> LabPaths:
+        return lab_paths(self.name)
 
     @property
     def engine(self) -> Engine:
         if self._engine is None:
-            self._engine = engine_of(self.places)
+            self._engine = engine_of(self.paths)
         return self._engine
 
     def bubble(self) -> Bubble:
-        found = bubble.find(self.places)
+        found = bubble.find(self.paths)
         assert found is not None, f"lab {self.name} does not run"
         return found
 
     def runs(self) -> bool:
-        return bubble.find(self.places) is not None
+        return bubble.find(self.paths) is not None
 
     def inside(self, *argv: str, timeout: float = 30, check: bool = True) -> Result:
         """A host's program in the lab's namespaces."""

@@ -50,7 +50,7 @@ def lab(main: Driver) -> Iterator[Driver]:
     """A healthy lab, which must be without a fault and whole again afterwards."""
     yield main
     fault(main, "heal")
-    assert active(main.places) == ()
+    assert active(main.paths) == ()
     assert tables(main) == []
     main.await_online(*nodes(main))
 
@@ -167,7 +167,7 @@ def test_a_node_without_power_stays_off(lab: Driver) -> None:
 def test_a_node_crashes(lab: Driver) -> None:
     before = lab.started("node2")
     inject(lab, "crash", "node2")
-    assert active(lab.places) == ()
+    assert active(lab.paths) == ()
     lab.await_restart("node2", before)
 
 
@@ -176,7 +176,7 @@ def test_a_frozen_node_is_fenced_and_that_ends_the_fault(lab: Driver) -> None:
     inject(lab, "freeze", "node3")
     assert lab.state("node3") is State.FROZEN
     lab.await_restart("node3", before)
-    wait_until("the fault to be over", lambda: not active(lab.places), timeout=lab.patience)
+    wait_until("the fault to be over", lambda: not active(lab.paths), timeout=lab.patience)
 
 
 def test_a_bmc_does_not_answer(lab: Driver) -> None:
@@ -296,6 +296,6 @@ def test_a_fault_ends_by_itself(lab: Driver) -> None:
     began = time.monotonic()
     inject(lab, "cut", "node3", "--network", "storage", "--for", "5s")
     assert not reaches(lab, "node1", "node3", "storage") or time.monotonic() > began + 5
-    wait_until("its end", lambda: not active(lab.places), timeout=lab.patience)
+    wait_until("its end", lambda: not active(lab.paths), timeout=lab.patience)
     assert time.monotonic() - began >= 5
     assert reaches(lab, "node1", "node3", "storage")

@@ -63,8 +63,8 @@ class HostLibvirt:
 
     def leftovers(self) -> list[str]:
         """What it has kept of any of its machines, but for its log and what it knows of QEMU."""
-        places = [self.home / "var/lib/libvirt", self.home / "etc/libvirt/qemu"]
-        return sorted(str(path) for place in places for path in place.rglob("*labctl*"))
+        paths = [self.home / "var/lib/libvirt", self.home / "etc/libvirt/qemu"]
+        return sorted(str(path) for place in paths for path in place.rglob("*labctl*"))
 
 
 @contextmanager

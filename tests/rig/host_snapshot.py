@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.places import image_store, labs_root, state_root, vm_images
+from labctl.paths import image_store, labs_root, state_root, vm_images
 from labctl.run import run
 
 if TYPE_CHECKING:

@@ -18,7 +18,7 @@ from labctl.image.build import node_tag
 from labctl.lab.options import Options
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
-from labctl.places import state_root
+from labctl.paths import state_root
 from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, Driver, labctl
 

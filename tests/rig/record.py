@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.places import state_root
+from labctl.paths import state_root
 from labctl.run import run
 
 ROOT = Path(__file__).parents[2]

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.cli import frame
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 
 @pytest.fixture(autouse=True)
@@ -18,9 +18,9 @@ def anybody(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def places(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPlaces:
+def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
     """The empty folder of a lab x, in a state folder of the test's own."""
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    found = LabPlaces("x", tmp_path / "labs" / "x")
+    found = LabPaths("x", tmp_path / "labs" / "x")
     found.root.mkdir(parents=True)
     return found

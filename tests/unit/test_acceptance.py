@@ -12,7 +12,7 @@ from labctl.cluster import secrets
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.lab import resolved
 from labctl.lab.options import Options
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 
 TESTED = Combination(family="debian", image="abc", driver="userspace", mode="container")
 LAB_FILE = """
@@ -61,19 +61,19 @@ def test_only_a_lasting_failure_is_a_verdict(check, error, load, transient):
 
 
 @pytest.fixture
-def places(tmp_path, monkeypatch):
+def paths(tmp_path, monkeypatch):
     (tmp_path / "lab.yaml").write_text(LAB_FILE)
     monkeypatch.setenv("HIDDEN", "from-the-shell")
     options, lab = Options(overrides=(tmp_path / "lab.yaml",), family="centos").described("x", print)
-    places = lab_places("x")
-    places.logs.mkdir(parents=True)
-    resolved.save(places, resolved.ResolvedLab(options=options, described=lab, lab=lab))
-    return places
+    paths = lab_paths("x")
+    paths.logs.mkdir(parents=True)
+    resolved.save(paths, resolved.ResolvedLab(options=options, described=lab, lab=lab))
+    return paths
 
 
-def test_a_report_has_the_logs_without_their_secrets(places, monkeypatch):
+def test_a_report_has_the_logs_without_their_secrets(paths, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://kim:proxy-word@proxy.example")
-    keys = secrets.load_or_make(places.secrets, "x")
+    keys = secrets.load_or_make(paths.secrets, "x")
     known = ["from-the-file", "from-the-shell", "bmc-word", "chap-word-1234", keys.pcs_token]
     known.append(keys.ssh_private.splitlines()[2])
     others = [
@@ -83,7 +83,7 @@ def test_a_report_has_the_logs_without_their_secrets(places, monkeypatch):
         "Password: old-word",
     ]
     lines = ["x" * LOG_BYTES, *known, *others, "node2 of centos is off"]
-    (places.logs / "labd.log").write_text("\n".join(lines))
+    (paths.logs / "labd.log").write_text("\n".join(lines))
     report = bug_report([])
     assert report["labs"]["x"]["logs"]["labd.log"][-1] == "node2 of centos is off"
     assert "HTTPS_PROXY" in report["variables"]
@@ -91,9 +91,9 @@ def test_a_report_has_the_logs_without_their_secrets(places, monkeypatch):
     assert [word for word in (*known, "r00t", "kim", "word@", "old-word", "xxxx") if word in text] == []
 
 
-def test_a_lab_whose_secrets_are_unknown_contributes_no_logs(places):
-    (places.logs / "labd.log").write_text("bmc-word")
-    places.record.write_text('{"format": 2, "lab": "bmc-word"}')
+def test_a_lab_whose_secrets_are_unknown_contributes_no_logs(paths):
+    (paths.logs / "labd.log").write_text("bmc-word")
+    paths.record.write_text('{"format": 2, "lab": "bmc-word"}')
     report = bug_report([])
     assert "x" in report["labs"]
     assert "bmc-word" not in json.dumps(report)

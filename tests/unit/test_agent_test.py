@@ -16,7 +16,7 @@ from labctl.errors import FAILED, OK, USAGE, ActionFailed
 from labctl.lab import agent_test
 from labctl.lab import engine as lab_engine
 from labctl.lab.agent_alone import FOLDER, ID, seconds
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
@@ -47,11 +47,13 @@ class Cluster:
     def answer(self, argv: Sequence[str], _: str | None) -> Result:
         match argv:
             case ["pcs", "resource", verb, *_]:
-                self.there = verb != "delete"
-                self.at = {"disable": "", "delete": "", "cleanup": self.at}.get(verb, "node1")
+                self.there = True
+                self.at = {"disable": "", "cleanup": self.at}.get(verb, "node1")
                 self.counted = self.counted and verb != "cleanup"
                 if verb == "create" and self.defect == "start":
                     raise ActionFailed("pcs refuses it")
+            case ["cibadmin", "--delete-all", *_]:
+                self.there, self.at, self.counted = False, "", False
             case ["crm_resource", "--move", *_, host]:
                 self.at = host.partition(".")[0]
             case ["python3", "-c", *_]:
@@ -82,18 +84,18 @@ class Cluster:
         codes = {"monitor": 0 if runs else 7, "no-such-action": 3}
         return Result(tuple(argv), codes.get(action, 0), "", "")
 
-    def switch(self, _: LabPlaces, action: str, name: str) -> None:
+    def switch(self, _: LabPaths, action: str, name: str) -> None:
         assert (action, name) == ("off", self.at)
         self.at = "node1"
 
 
 @pytest.fixture
-def cluster(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
+def cluster(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
     played = Cluster()
     monkeypatch.setattr(agent_test, "switch", played.switch)
     monkeypatch.setattr(agent_test, "NOTICE_SECONDS", 0.1)
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: played.engine)
-    monkeypatch.setattr(agent, "require_running", lambda _: (places, None))
+    monkeypatch.setattr(agent, "require_running", lambda _: (paths, None))
     monkeypatch.setattr(agent, "known_lab", lambda _: load_lab("x", nodes=2, environment={}))
     yield played
     assert not played.there, "the resource is still there"

@@ -18,22 +18,22 @@ import pytest
 from labctl.bubble import network, start
 from labctl.bubble.settings import Bridge
 from labctl.engine.container import bridge_name, mac
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import kill_group, spawn
 from labctl.wait import wait_until
 
 
 @pytest.fixture
-def places() -> Iterator[Any]:
+def paths() -> Iterator[Any]:
     """A lab's places with a short path: a socket's may have 107 bytes (unix(7))."""
     with tempfile.TemporaryDirectory() as folder:
         yield SimpleNamespace(socket=Path(folder) / "podman.sock")
 
 
-def test_a_podman_that_still_starts_is_waited_for(places: Any) -> None:
+def test_a_podman_that_still_starts_is_waited_for(paths: Any) -> None:
     """It binds its socket a moment before it listens."""
     service = socket.socket(socket.AF_UNIX)
-    service.bind(str(places.socket))
+    service.bind(str(paths.socket))
     listening = threading.Event()
 
     def listen() -> None:
@@ -42,22 +42,22 @@ def test_a_podman_that_still_starts_is_waited_for(places: Any) -> None:
 
     timer = threading.Timer(0.2, listen)
     timer.start()
-    start.await_podman(places, timeout=30.0)
+    start.await_podman(paths, timeout=30.0)
     assert listening.is_set()
     timer.join()
     service.close()
 
 
-def test_one_that_never_comes_is_left_to_the_first_call(places: Any) -> None:
-    start.await_podman(places, timeout=0.05)
+def test_one_that_never_comes_is_left_to_the_first_call(paths: Any) -> None:
+    start.await_podman(paths, timeout=0.05)
 
 
-def test_one_that_runs_costs_no_wait(places: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_that_runs_costs_no_wait(paths: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     service = socket.socket(socket.AF_UNIX)
-    service.bind(str(places.socket))
+    service.bind(str(paths.socket))
     service.listen()
     monkeypatch.setattr(time, "sleep", lambda _: pytest.fail("it slept"))
-    start.await_podman(places)
+    start.await_podman(paths)
     service.close()
 
 
@@ -67,15 +67,15 @@ def test_one_that_runs_costs_no_wait(places: Any, monkeypatch: pytest.MonkeyPatc
 def test_a_libvirtd_is_found_whatever_it_calls_its_socket(command: str, own: str) -> None:
     """SOCK_PREFIX in libvirt's remote_daemon.c: hosts with modular daemons may have virtqemud alone."""
     with tempfile.TemporaryDirectory() as folder:
-        places = LabPlaces("x", Path(folder))
+        paths = LabPaths("x", Path(folder))
         for left in ("libvirt-sock", "virtqemud-sock"):
-            (places.root / left).touch()
-        start.clear_sockets(places, [command, "--config", "x"])
-        assert not places.libvirt_socket.exists()
+            (paths.root / left).touch()
+        start.clear_sockets(paths, [command, "--config", "x"])
+        assert not paths.libvirt_socket.exists()
         with socket.socket(socket.AF_UNIX) as service, socket.socket(socket.AF_UNIX) as caller:
             service.bind(f"{folder}/{own}")
             service.listen()
-            caller.connect(str(places.libvirt_socket))
+            caller.connect(str(paths.libvirt_socket))
 
 
 def test_networks_whose_names_begin_alike_have_interfaces_of_their_own(

@@ -27,7 +27,7 @@ BASE = "services: {node1: {ports: ['127.0.0.1:8080:80']}}\n"
 
 
 @pytest.fixture
-def change(tmp_path: Path, places):
+def change(tmp_path: Path, paths):
     """The lab of one override, asked for again after the override became another one."""
     file = tmp_path / "my.yaml"
 
@@ -38,7 +38,7 @@ def change(tmp_path: Path, places):
         lab = settled(described, "debian", "none")
         before = ResolvedLab(options=options, described=described, lab=lab)
         file.write_text(new)
-        return asked_for(Request("x"), before, site_of(places), (said if said is not None else []).append)
+        return asked_for(Request("x"), before, site_of(paths), (said if said is not None else []).append)
 
     return change
 
@@ -121,20 +121,20 @@ def test_a_kept_description_is_whole(change) -> None:
     assert differences(before, now).keys() == {"nodes.node1.ports"}
 
 
-def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, places, monkeypatch) -> None:
+def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, monkeypatch) -> None:
     before, now = change(BASE, nodes=2).lab, change(ALL, nodes=2)
     engine = FakeEngine(on=["node1", "node2"])
     seen = "xml\n<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
     engine.script(["sh"], Result((), 0, f"boot running\n{seen}", ""), node="node2")
-    made = secrets.load_or_make(places.secrets, "x")
+    made = secrets.load_or_make(paths.secrets, "x")
     conf = corosync_conf(before, cluster_uuid=made.cluster_uuid, logfile="/log").encode()
     for node in ("node1", "node2"):
         engine.node(node).put([File(amend.COROSYNC, conf)])
     monkeypatch.setattr(amend, "prepare", lambda *_: None)
     monkeypatch.setattr(amend.daemon, "renew", lambda *_: None)
     context = SimpleNamespace(
-        engine=engine, lab=now.lab, known=now, until=Until.ALL, places=places, images=places.root,
-        secrets=made, paths={"corosync_log": "/log"}, say=lambda _: None,
+        engine=engine, lab=now.lab, known=now, until=Until.ALL, paths=paths, images=paths.root,
+        secrets=made, family_paths={"corosync_log": "/log"}, say=lambda _: None,
     )  # fmt: skip
     context.clusters = (context,)
     assert amend.amend(now.changes, context, before, pytest.fail) == set()

@@ -1,4 +1,4 @@
-"""LABCTL_PACE: the timeouts of a lab of containers on a slow host."""
+"""LABCTL_TIMEOUT_FACTOR: the timeouts of a lab of containers on a slow host."""
 
 from __future__ import annotations
 
@@ -9,33 +9,33 @@ from labctl.errors import UsageError
 from labctl.lab.engine import engine_of
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 
 @pytest.fixture
-def places(tmp_path) -> LabPlaces:
-    return LabPlaces("slow", tmp_path)
+def paths(tmp_path) -> LabPaths:
+    return LabPaths("slow", tmp_path)
 
 
-def test_a_lab_keeps_the_pace_that_it_was_created_with(places, monkeypatch) -> None:
-    monkeypatch.setenv("LABCTL_PACE", "10")
-    stored = asked_for(Request("slow"), None, site_of(places)).model_dump_json()
-    monkeypatch.delenv("LABCTL_PACE")
+def test_a_lab_keeps_the_pace_that_it_was_created_with(paths, monkeypatch) -> None:
+    monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "10")
+    stored = asked_for(Request("slow"), None, site_of(paths)).model_dump_json()
+    monkeypatch.delenv("LABCTL_TIMEOUT_FACTOR")
     first = ResolvedLab.model_validate_json(stored)
-    for known in (first, asked_for(Request("slow"), first, site_of(places))):
-        assert known.pace == engine_of(places, known).pace == 10
+    for known in (first, asked_for(Request("slow"), first, site_of(paths))):
+        assert known.pace == engine_of(paths, known).pace == 10
         assert known.lab.cluster.token_ms == 10_000
 
 
-def test_without_it_the_record_has_no_further_key(places, monkeypatch) -> None:
-    monkeypatch.setenv("LABCTL_PACE", "")
-    known = asked_for(Request("slow"), None, site_of(places))
+def test_without_it_the_record_has_no_further_key(paths, monkeypatch) -> None:
+    monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "")
+    known = asked_for(Request("slow"), None, site_of(paths))
     assert (known.pace, known.lab) == (1, known.described)
     assert "container_pace" not in known.model_dump()
 
 
 @pytest.mark.parametrize("given", ["0", "0.5", "-3", "21", "nan", "inf", "slow", "2,5"])
-def test_a_bad_value_is_refused(given, places, monkeypatch) -> None:
-    monkeypatch.setenv("LABCTL_PACE", given)
-    with pytest.raises(UsageError, match="LABCTL_PACE"):
-        asked_for(Request("slow"), None, site_of(places))
+def test_a_bad_value_is_refused(given, paths, monkeypatch) -> None:
+    monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", given)
+    with pytest.raises(UsageError, match="LABCTL_TIMEOUT_FACTOR"):
+        asked_for(Request("slow"), None, site_of(paths))

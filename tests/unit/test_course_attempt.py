@@ -24,7 +24,7 @@ from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
 from labctl.errors import ActionFailed, BadFile, Busy, UsageError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import Result
 from labctl.text import told as in_language
 from tests.fakes import recorded
@@ -97,8 +97,8 @@ def here(host: FakeHost) -> Place:
 
 
 @pytest.fixture
-def places(tmp_path: Path) -> LabPlaces:
-    return LabPlaces("spike", tmp_path)
+def paths(tmp_path: Path) -> LabPaths:
+    return LabPaths("spike", tmp_path)
 
 
 def commands(engine: FakeEngine, word: str) -> list[tuple[str, str]]:
@@ -395,37 +395,37 @@ def test_a_snapshot_that_is_not_there_need_not_go(here: Place, host: FakeHost) -
 # -- an exercise's life -----------------------------------------------------------------------------
 
 
-def test_the_first_exercise_keeps_the_lab_as_it_was(here: Place, host: FakeHost, places: LabPlaces) -> None:
-    assert attempt.begin(here, places, made()) == attempt.BEFORE
-    assert attempt.begin(here, places, made()) == ""
+def test_the_first_exercise_keeps_the_lab_as_it_was(here: Place, host: FakeHost, paths: LabPaths) -> None:
+    assert attempt.begin(here, paths, made()) == attempt.BEFORE
+    assert attempt.begin(here, paths, made()) == ""
     assert host.calls == [("keep", "before-course"), ("go_to", "nodes"), ("go_to", "nodes")]
 
 
-def test_begin_prepares_and_remembers(here: Place, engine: FakeEngine, places: LabPlaces) -> None:
+def test_begin_prepares_and_remembers(here: Place, engine: FakeEngine, paths: LabPaths) -> None:
     said: list[str] = []
-    attempt.begin(here, places, made(), say=said.append)
+    attempt.begin(here, paths, made(), say=said.append)
     assert commands(engine, "prepare it") == [("node1", "prepare it")]
     assert said[-1] == "setting up what day1/small begins with"
-    known = progress.load(places)
+    known = progress.load(paths)
     assert known.active == "day1/small"
     assert known.of("day1/small").started
 
 
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(
-    here: Place, host: FakeHost, places: LabPlaces
+    here: Place, host: FakeHost, paths: LabPaths
 ) -> None:
-    attempt.begin(here, places, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
+    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
     assert host.calls[-1] == ("go_to", "nodes", "fencing later")
 
 
 def test_a_start_worth_keeping_is_restored_the_next_time(
-    here: Place, host: FakeHost, places: LabPlaces
+    here: Place, host: FakeHost, paths: LabPaths
 ) -> None:
     exercise = made(keep=True)
-    attempt.begin(here, places, exercise)
+    attempt.begin(here, paths, exercise)
     kept = attempt.kept_name(exercise)
     assert host.calls[1:] == [("go_to", "nodes"), ("keep", kept)]
-    attempt.begin(here, places, exercise)
+    attempt.begin(here, paths, exercise)
     assert host.calls[3:] == [("restore", kept)]
     other = made(keep=True, prepare=[{"on": ["node1"], "run": "another"}])
     assert attempt.kept_name(other) != kept
@@ -433,7 +433,7 @@ def test_a_start_worth_keeping_is_restored_the_next_time(
 
 @pytest.mark.parametrize("error", [BadFile("damaged"), UsageError("other nodes")])
 def test_a_kept_start_that_cannot_be_restored_is_made_anew(
-    here: Place, host: FakeHost, places: LabPlaces, error: Exception
+    here: Place, host: FakeHost, paths: LabPaths, error: Exception
 ) -> None:
     exercise = made(keep=True)
     kept = attempt.kept_name(exercise)
@@ -444,7 +444,7 @@ def test_a_kept_start_that_cannot_be_restored_is_made_anew(
         "start-day1-smaller-1": 1.0,
     }
     host.fails = error
-    attempt.begin(here, places, exercise)
+    attempt.begin(here, paths, exercise)
     assert host.calls == [
         ("restore", kept),
         ("go_to", "nodes"),
@@ -455,10 +455,10 @@ def test_a_kept_start_that_cannot_be_restored_is_made_anew(
 
 
 def test_a_full_disk_does_not_bar_the_way_to_the_start(
-    here: Place, host: FakeHost, places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    here: Place, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The record cannot be written before the start has made room; then it is."""
-    attempt.begin(here, places, made())
+    attempt.begin(here, paths, made())
     change = progress.change
 
     def full(*words: Any) -> Any:
@@ -468,102 +468,102 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
 
     host.calls.clear()
     monkeypatch.setattr(progress, "change", full)
-    attempt.begin(here, places, made(), anew=True)
+    attempt.begin(here, paths, made(), anew=True)
     assert host.calls == [("go_to", "nodes")]
-    assert progress.load(places).active == "day1/small"
+    assert progress.load(paths).active == "day1/small"
 
 
-def test_what_was_under_way_is_cleared_away_first(here: Place, host: FakeHost, places: LabPlaces) -> None:
+def test_what_was_under_way_is_cleared_away_first(here: Place, host: FakeHost, paths: LabPaths) -> None:
     left = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}])
     host.ages |= {"old": 1.0, attempt.BEFORE: 1.0}
-    attempt.begin(here, places, made(), left=left)
+    attempt.begin(here, paths, made(), left=left)
     assert host.calls == [("snapshot", "delete", "old"), ("go_to", "nodes")]
 
 
 def test_after_finish_the_next_one_needs_no_restore(
-    here: Place, engine: FakeEngine, host: FakeHost, places: LabPlaces
+    here: Place, engine: FakeEngine, host: FakeHost, paths: LabPaths
 ) -> None:
-    attempt.begin(here, places, made())
-    attempt.finish(here, places, made())
-    assert (progress.load(places).active, progress.load(places).at) == ("", "nodes")
+    attempt.begin(here, paths, made())
+    attempt.finish(here, paths, made())
+    assert (progress.load(paths).active, progress.load(paths).at) == ("", "nodes")
     before = len(host.calls)
-    attempt.begin(here, places, made())
+    attempt.begin(here, paths, made())
     assert host.calls[before:] == []
-    attempt.finish(here, places, made())
+    attempt.finish(here, paths, made())
     probed(engine, "node1", corosync_conf=False)
     before = len(host.calls)
-    attempt.begin(here, places, made())
+    attempt.begin(here, paths, made())
     assert host.calls[before:] == [("go_to", "nodes")], "somebody has used the lab meanwhile"
-    attempt.finish(here, places, made())
+    attempt.finish(here, paths, made())
     before = len(host.calls)
-    attempt.begin(here, places, made(), anew=True)
+    attempt.begin(here, paths, made(), anew=True)
     assert host.calls[before:] == [("go_to", "nodes")], "--reset takes nobody's word"
 
 
 def test_a_preparation_that_fails_leaves_no_exercise_under_way(
-    here: Place, engine: FakeEngine, places: LabPlaces
+    here: Place, engine: FakeEngine, paths: LabPaths
 ) -> None:
     engine.script(["bash", "-e"], Result((), 1, "", "broken"))
     with pytest.raises(ActionFailed) as caught:
-        attempt.begin(here, places, made())
-    assert progress.load(places).active == ""
+        attempt.begin(here, paths, made())
+    assert progress.load(paths).active == ""
     # By its id: nothing is under way that a bare --reset could mean.
     assert caught.value.fix == "labctl exercise day1/small --reset --lab spike"
 
 
 def test_an_exercise_of_a_teacher_is_found_without_naming_its_folder_again(
-    here: Place, places: LabPlaces, tmp_path: Path
+    here: Place, paths: LabPaths, tmp_path: Path
 ) -> None:
     example = Path(__file__).parents[2] / "docs" / "writing-exercises.md"
     text = example.read_text(encoding="utf-8").partition("```yaml\n")[2].partition("```")[0]
     (tmp_path / "my course").mkdir()
     (tmp_path / "my course" / "ssh.yaml").write_text(text.replace("extra/motd", "day1/ssh"), encoding="utf-8")
-    attempt.begin(here, places, made(id="day1/ssh"), folders=[tmp_path / "my course"])
-    known = progress.load(places)
+    attempt.begin(here, paths, made(id="day1/ssh"), folders=[tmp_path / "my course"])
+    known = progress.load(paths)
     assert under_way(None, known, "spike").title.en == "A greeting on every node", "not labctl's own"
     assert course_flag(known) == f" --course '{tmp_path}/my course'"
-    attempt.begin(here, places, made(id="day1/ssh"))
-    assert under_way(None, progress.load(places), "spike").title.en != "A greeting on every node"
+    attempt.begin(here, paths, made(id="day1/ssh"))
+    assert under_way(None, progress.load(paths), "spike").title.en != "A greeting on every node"
 
 
 def test_what_is_graded_after_the_exercise_has_ended_does_not_count(
-    here: Place, engine: FakeEngine, places: LabPlaces
+    here: Place, engine: FakeEngine, paths: LabPaths
 ) -> None:
-    attempt.begin(here, places, made())
-    attempt.begin(here, places, made(id="day1/other"))
+    attempt.begin(here, paths, made())
+    attempt.begin(here, paths, made(id="day1/other"))
     with pytest.raises(UsageError, match="not under way any more"):
-        watched(here, places, made())
+        watched(here, paths, made())
     with pytest.raises(UsageError, match="not under way any more"):
-        remember(here, places, made(), [])
-    assert progress.load(places).of("day1/small").passed == ""
-    remember(here, places, made(id="day1/other"), [])
-    assert progress.load(places).of("day1/other").passed
+        remember(here, paths, made(), [])
+    assert progress.load(paths).of("day1/small").passed == ""
+    remember(here, paths, made(id="day1/other"), [])
+    assert progress.load(paths).of("day1/other").passed
 
 
 def test_a_lab_that_is_held_leaves_what_is_under_way(
-    here: Place, host: FakeHost, places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    here: Place, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    attempt.begin(here, places, made())
+    attempt.begin(here, paths, made())
 
     def held(*_: object, **__: object) -> None:
         raise Busy("Lab spike is held by labctl up.")
 
     monkeypatch.setattr(host, "go_to", held)
     with pytest.raises(Busy):
-        attempt.begin(here, places, made(id="day1/other"))
-    assert progress.load(places).active == "day1/small"
+        attempt.begin(here, paths, made(id="day1/other"))
+    assert progress.load(paths).active == "day1/small"
 
 
-def test_solve_is_remembered_as_help(here: Place, places: LabPlaces) -> None:
-    attempt.begin(here, places, made())
-    attempt.solve(here, places, made(), tell=lambda _: None, before=lambda *_: None)
-    assert progress.load(places).of("day1/small").helped
+def test_solve_is_remembered_as_help(here: Place, paths: LabPaths) -> None:
+    attempt.begin(here, paths, made())
+    attempt.solve(here, paths, made(), tell=lambda _: None, before=lambda *_: None)
+    assert progress.load(paths).of("day1/small").helped
 
 
-def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, places: LabPlaces) -> None:
-    attempt.begin(here, places, made())
-    attempt.finish(here, places, made())
-    rest = progress.load(places).rest
+def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, paths: LabPaths) -> None:
+    attempt.begin(here, paths, made())
+    attempt.finish(here, paths, made())
+    rest = progress.load(paths).rest
     assert attempt.at_rest(here, rest)
     engine.stop("node2", timeout=1)
     assert engine.observe()["node2"].state is State.OFF
@@ -582,10 +582,10 @@ def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, plac
     ],
 )
 def test_a_preparation_waits_for_pcsd_only_when_it_asks_it(
-    here: Place, engine: FakeEngine, places: LabPlaces, command: str, order: list[str]
+    here: Place, engine: FakeEngine, paths: LabPaths, command: str, order: list[str]
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
-    attempt.begin(here, places, made(prepare=[{"on": ["node1"], "run": command}]))
+    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": command}]))
     seen = [
         word
         for call in engine.calls
@@ -601,7 +601,7 @@ def test_a_preparation_waits_for_pcsd_only_when_it_asks_it(
     [("pcs host auth node1", True), ("curl -k https://node1:2224/", True), ("pcs resource disable a", False)],
 )
 def test_a_solution_waits_for_pcsd_where_it_asks_it(
-    here: Place, engine: FakeEngine, places: LabPlaces, command: str, waits: bool
+    here: Place, engine: FakeEngine, paths: LabPaths, command: str, waits: bool
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
     for keep in (False, True):
@@ -610,24 +610,24 @@ def test_a_solution_waits_for_pcsd_where_it_asks_it(
         off = [{"on": ["node1"], "run": "systemctl disable --now {unit.pcsd}"}]
         assert not attempt.wants_pcsd(exercise.model_copy(update={"prepare": made(prepare=off).prepare}))
         engine.calls.clear()
-        attempt.begin(here, places, exercise)
+        attempt.begin(here, paths, exercise)
         assert asked_for_boot(engine) == keep, "what is kept is a start that has come to its end"
         engine.calls.clear()
-        attempt.solve(here, places, exercise, tell=lambda _: None, before=lambda *_: None)
+        attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)
         assert asked_for_boot(engine) == waits
     engine.stop("node2", timeout=1)
-    attempt.solve(here, places, exercise, tell=lambda _: None, before=lambda *_: None)  # as far as it goes
+    attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)  # as far as it goes
 
 
 def test_in_machines_pcsd_is_started_before_a_step_that_asks_it(
-    host: FakeHost, engine: FakeEngine, places: LabPlaces
+    host: FakeHost, engine: FakeEngine, paths: LabPaths
 ) -> None:
     """Their boot ends without it, and a timer starts it minutes later."""
     engine.script(["bash", "-e"], Result((), 0, "", ""))
     for lab, started in ((LAB, 0), (LAB.with_mode("vm"), len(ALL))):
         engine.calls.clear()
         there = Place(lab, host, of_lab(lab, {"unit": UNITS}), {**UNITS, "pcsd": "pcsd.service"})
-        attempt.begin(there, places, made(prepare=[{"on": ["node1"], "run": "pcs host auth node1"}]))
+        attempt.begin(there, paths, made(prepare=[{"on": ["node1"], "run": "pcs host auth node1"}]))
         words = [str(call.arguments[0]) for call in engine.calls if call.method == "run"]
         assert len([each for each in words if "systemctl start" in each]) == started
 

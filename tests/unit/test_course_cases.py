@@ -14,7 +14,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import UsageError
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)
@@ -171,14 +171,14 @@ def test_what_follows_is_told_of_a_case_as_of_its_exercise() -> None:
 
 
 def test_the_record_knows_the_case_and_is_of_a_new_format_only_then(tmp_path: Path) -> None:
-    places = LabPlaces("x", tmp_path)
-    progress.change(places, lambda now: now.with_record("day1/names", started="2026-01-01"))
-    written = json.loads(places.course.read_text())
+    paths = LabPaths("x", tmp_path)
+    progress.change(paths, lambda now: now.with_record("day1/names", started="2026-01-01"))
+    written = json.loads(paths.course.read_text())
     assert (written["format"], "cases" in written) == (progress.FORMAT, False), "an older labctl reads it"
     progress.change(
-        places, lambda now: now.with_case(FAULTS.id, "ban").model_copy(update={"active": FAULTS.id})
+        paths, lambda now: now.with_case(FAULTS.id, "ban").model_copy(update={"active": FAULTS.id})
     )
-    assert json.loads(places.course.read_text())["format"] == progress.WITH_CASES
-    record = progress.load(places)
+    assert json.loads(paths.course.read_text())["format"] == progress.WITH_CASES
+    record = progress.load(paths)
     assert under_way(None, record, "x").case == "ban"
     assert gradebook.export(OWN, record, student="kim")["format"] == progress.FORMAT

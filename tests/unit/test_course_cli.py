@@ -23,7 +23,7 @@ from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, BUSY, FAILED, OK, USAGE, Busy
 from labctl.lab import resolved
 from labctl.lab.plan import Until
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
@@ -118,22 +118,22 @@ def test_a_class_report_needs_no_lab(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 
 @pytest.fixture
-def known(tmp_path: Path) -> Callable[..., LabPlaces]:
+def known(tmp_path: Path) -> Callable[..., LabPaths]:
     """Makes the default lab's folder with a record of exercises that are passed, and one under way."""
 
-    def made(*ids: str, active: str = "") -> LabPlaces:
-        places = lab_places("default")
-        places.root.mkdir(parents=True)
+    def made(*ids: str, active: str = "") -> LabPaths:
+        paths = lab_paths("default")
+        paths.root.mkdir(parents=True)
         passed_ones = {each: progress.ExerciseRecord(passed="2026-01-01") for each in ids}
         progress.change(
-            places, lambda now: now.model_copy(update={"active": active, "exercises": passed_ones})
+            paths, lambda now: now.model_copy(update={"active": active, "exercises": passed_ones})
         )
-        return places
+        return paths
 
     return made
 
 
-Known = Callable[..., LabPlaces]
+Known = Callable[..., LabPaths]
 IN_CONTAINERS = ("day3/apache", "day3/apache-second", "day3/tomcat", "day3/mariadb", "day3/postgresql")
 
 
@@ -150,10 +150,10 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
 
 
 def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
-    places = known(active="day1/ssh")
+    paths = known(active="day1/ssh")
     assert run(["exercise", "day1"]) == FAILED
     assert "Lab default is not running." in capsys.readouterr().err, "only the task would have been told"
-    assert progress.load(places).active == "day1/ssh"
+    assert progress.load(paths).active == "day1/ssh"
 
 
 @pytest.mark.parametrize(
@@ -168,8 +168,8 @@ def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.Captu
 def test_up_does_not_do_the_work_of_the_exercise_that_is_under_way(
     known: Known, capsys: pytest.CaptureFixture[str], active: str, until: str, far: Until
 ) -> None:
-    places = known(active=active)
-    resolved.save(places, resolved.known(places).model_copy(update={"until": Until(until)}))
+    paths = known(active=active)
+    resolved.save(paths, resolved.known(paths).model_copy(update={"until": Until(until)}))
     assert life.as_far_as_the_exercise("default") is far
     assert ("labctl up --until all" in capsys.readouterr().err) is (far is not Until.ALL)
 
@@ -229,7 +229,7 @@ def test_the_language_that_was_asked_for_once_holds_for_errors(
 
 
 def test_a_day_that_cannot_begin_anew_keeps_its_record(known: Known, monkeypatch: pytest.MonkeyPatch) -> None:
-    places = known("day1/names", "day1/ssh", "day2/acl", active="day1/time")
+    paths = known("day1/names", "day1/ssh", "day2/acl", active="day1/time")
     lab = load_lab("default", environment={})
     host = FakeHost(FakeEngine(on=[node.name for node in lab.nodes]))
     here = Place(lab, host, {}, {})
@@ -241,10 +241,10 @@ def test_a_day_that_cannot_begin_anew_keeps_its_record(known: Known, monkeypatch
     begin = attempt.begin
     monkeypatch.setattr(attempt, "begin", held)
     assert run(["exercise", "day1", "--reset"]) == BUSY
-    assert progress.load(places).of("day1/names").passed
+    assert progress.load(paths).of("day1/names").passed
     monkeypatch.setattr(attempt, "begin", begin)
     run(["exercise", "day1", "--reset"])
-    after = progress.load(places)
+    after = progress.load(paths)
     assert set(after.exercises) == {"day1/snapshot", "day2/acl"}
     assert (after.active, after.of("day1/snapshot").passed) == ("day1/snapshot", "")
 
@@ -259,11 +259,11 @@ def test_the_whole_course_is_told_in_the_same_keys(known: Known, capsys: pytest.
 def test_the_language_of_one_call_is_not_remembered(
     known: Known, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    places = known()
+    paths = known()
     monkeypatch.setenv("LABCTL_LANG", "ko")
     assert run(["progress"]) == OK
     assert "남음" in capsys.readouterr().out
-    assert progress.load(places).lang == ""
+    assert progress.load(paths).lang == ""
     monkeypatch.setenv("LABCTL_LANG", "fr")  # as for all other commands: none, so the locale's
     assert run(["progress"]) == OK
 
@@ -296,7 +296,7 @@ def test_watching_has_no_moving_line_beside_its_results(
         shown.append("line")
         return steps
 
-    monkeypatch.setattr("labctl.cli.course_results.require_running", lambda lab: (lab_places(lab), None))
+    monkeypatch.setattr("labctl.cli.course_results.require_running", lambda lab: (lab_paths(lab), None))
     monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: place)
     monkeypatch.setattr("labctl.cli.course_results.watched", watched)
     monkeypatch.setattr(console.Steps, "__enter__", line)

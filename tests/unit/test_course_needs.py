@@ -13,7 +13,7 @@ from labctl.errors import UsageError
 from labctl.image.family import families
 from labctl.lab import resolved
 from labctl.lab.options import Options
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from labctl.text import told
 
 COURSE = catalog.load()
@@ -69,9 +69,9 @@ def test_an_existing_lab_is_used_only_if_it_fits():
 def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path_factory):
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
     assert existing_labs() == {}
-    good, damaged = lab_places("good"), lab_places("damaged")
-    for places in (good, damaged):
-        places.root.mkdir(parents=True)
+    good, damaged = lab_paths("good"), lab_paths("damaged")
+    for paths in (good, damaged):
+        paths.root.mkdir(parents=True)
     record = resolved.known(good)
     resolved.save(good, record)
     damaged.record.write_text("{")

@@ -17,7 +17,7 @@ from labctl.course.bilingual import HANGUL
 from labctl.course.progress import CourseProgress, ExerciseRecord
 from labctl.errors import BadFile, UsageError
 from labctl.lab import down
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from labctl.wait import wait_until
 
@@ -25,64 +25,64 @@ COURSE = catalog.load(variables=variable_names())
 
 
 @pytest.fixture
-def places(tmp_path: Path) -> LabPlaces:
-    return LabPlaces("t-progress", tmp_path)
+def paths(tmp_path: Path) -> LabPaths:
+    return LabPaths("t-progress", tmp_path)
 
 
-def test_there_is_none_at_first(places: LabPlaces) -> None:
-    assert progress.load(places) == CourseProgress(lab="t-progress")
-    assert not places.course.exists()
+def test_there_is_none_at_first(paths: LabPaths) -> None:
+    assert progress.load(paths) == CourseProgress(lab="t-progress")
+    assert not paths.course.exists()
 
 
-def test_a_change_is_there_for_the_next_call(places: LabPlaces) -> None:
-    changed = progress.change(places, lambda now: now.with_record("day1/names", hints=2))
-    assert progress.load(places) == changed
+def test_a_change_is_there_for_the_next_call(paths: LabPaths) -> None:
+    changed = progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+    assert progress.load(paths) == changed
     assert changed.of("day1/names").hints == 2
     assert changed.of("day1/ssh") == ExerciseRecord()
 
 
 def test_a_lab_that_was_taken_down_meanwhile_does_not_come_back(tmp_path: Path) -> None:
     """`check` in one terminal, `down` in another."""
-    places = LabPlaces("x", tmp_path / "x")
+    paths = LabPaths("x", tmp_path / "x")
     with pytest.raises(UsageError, match="no lab 'x'"):
-        progress.change(places, lambda now: now.with_record("day1/names", hints=2))
-    assert not places.root.exists()
+        progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+    assert not paths.root.exists()
 
 
 def test_who_still_writes_does_not_keep_a_lab_that_goes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    places = lab_places("x")
+    paths = lab_paths("x")
 
     def check() -> None:
         for _ in range(10_000):
-            progress.change(places, lambda now: now.with_record("day1/names", hints=2))
+            progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
 
     for _ in range(20):
-        places.logs.mkdir(parents=True)
+        paths.logs.mkdir(parents=True)
         with ThreadPoolExecutor(1) as pool:
             writer = pool.submit(check)
-            wait_until("the first record", places.course.exists, timeout=10, every=0.001)
+            wait_until("the first record", paths.course.exists, timeout=10, every=0.001)
             assert down.take_down("x", say=lambda _: None)
             with pytest.raises(UsageError, match="no lab 'x'"):
                 writer.result()
-        assert not places.root.exists()
+        assert not paths.root.exists()
 
 
-def test_a_record_keeps_what_is_not_changed(places: LabPlaces) -> None:
-    progress.change(places, lambda now: now.with_record("day1/names", hints=2))
-    progress.change(places, lambda now: now.with_record("day1/names", solved=True))
-    assert progress.load(places).of("day1/names") == ExerciseRecord(hints=2, solved=True)
+def test_a_record_keeps_what_is_not_changed(paths: LabPaths) -> None:
+    progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+    progress.change(paths, lambda now: now.with_record("day1/names", solved=True))
+    assert progress.load(paths).of("day1/names") == ExerciseRecord(hints=2, solved=True)
 
 
-def test_calls_at_once_lose_nothing(places: LabPlaces) -> None:
+def test_calls_at_once_lose_nothing(paths: LabPaths) -> None:
     def one(number: int) -> None:
-        progress.change(places, lambda now: now.with_record(f"day1/x{number}", hints=number))
+        progress.change(paths, lambda now: now.with_record(f"day1/x{number}", hints=number))
 
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(one, range(24)))
-    known = progress.load(places)
+    known = progress.load(paths)
     assert [known.of(f"day1/x{number}").hints for number in range(24)] == list(range(24))
 
 
@@ -97,37 +97,37 @@ def test_calls_at_once_lose_nothing(places: LabPlaces) -> None:
         "[" * 5000,
     ],
 )
-def test_a_damaged_record_is_kept_aside_and_told(places: LabPlaces, content: str) -> None:
-    path = places.course
+def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str) -> None:
+    path = paths.course
     path.parent.mkdir(parents=True)
     path.write_text(content)
     told: list[Path] = []
-    assert progress.load(places, damaged=told.append) == CourseProgress(lab="t-progress")
+    assert progress.load(paths, damaged=told.append) == CourseProgress(lab="t-progress")
     assert [one.read_text() for one in told] == [content]
     assert not path.exists()
 
 
-def test_a_damaged_record_is_put_aside_by_one_call_only(places: LabPlaces) -> None:
+def test_a_damaged_record_is_put_aside_by_one_call_only(paths: LabPaths) -> None:
     """The other, which has read the damage, too, must not put aside what the first has written since."""
-    progress.change(places, lambda now: now)
-    places.course.write_text("{", encoding="utf-8")
-    with ThreadPoolExecutor(1) as pool, (places.logs / ".course.json.lock").open("w") as lock:
+    progress.change(paths, lambda now: now)
+    paths.course.write_text("{", encoding="utf-8")
+    with ThreadPoolExecutor(1) as pool, (paths.logs / ".course.json.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        second = pool.submit(progress.load, places)
+        second = pool.submit(progress.load, paths)
         wait([second], timeout=0.5)
         good = CourseProgress(lab="x").with_record("day1/names", passed="2026-01-01")
-        places.course.write_text(good.model_dump_json(), encoding="utf-8")
+        paths.course.write_text(good.model_dump_json(), encoding="utf-8")
         fcntl.flock(lock, fcntl.LOCK_UN)
         assert second.result(timeout=10) == good
-    assert progress.load(places) == good
+    assert progress.load(paths) == good
 
 
-def test_a_record_of_a_newer_labctl_is_left_alone(places: LabPlaces) -> None:
-    path = places.course
+def test_a_record_of_a_newer_labctl_is_left_alone(paths: LabPaths) -> None:
+    path = paths.course
     path.parent.mkdir(parents=True)
     path.write_text('{"format": 3}')
     with pytest.raises(BadFile, match="newer"):
-        progress.load(places)
+        progress.load(paths)
     assert path.read_text() == '{"format": 3}'
 
 

@@ -19,7 +19,7 @@ from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import OK, USAGE, HostLacks
 from labctl.host import capacity
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 
@@ -138,7 +138,7 @@ def test_machines_without_room_are_refused_before_anything_starts(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    lab_places("default").root.mkdir(parents=True)
+    lab_paths("default").root.mkdir(parents=True)
     monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.Host(8000, 3000, 99_000, 2))
     assert run(["exercise", "day3/gfs2"]) == HostLacks.exit_code
     told = capsys.readouterr().err

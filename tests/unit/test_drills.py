@@ -261,7 +261,7 @@ def test_only_a_node_that_stays_off_is_switched_on(pace, expected, monkeypatch, 
     """node1 stays off; node2 is fenced again and again, and comes back by itself."""
     now, on, helped = 0.0, [], []
     monkeypatch.setattr("time.monotonic", lambda: now)
-    monkeypatch.setattr(rescue, "switch", lambda places, action, node: on.append((action, node)))
+    monkeypatch.setattr(rescue, "switch", lambda paths, action, node: on.append((action, node)))
     engine = SimpleNamespace(pace=pace)
     members = SimpleNamespace(engine=engine, off=lambda: ["node1", "node2"] if now % 60 else ["node1"])
     look = rescue.Rescue(members, tmp_path, helped)

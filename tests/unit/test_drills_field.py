@@ -25,7 +25,7 @@ from labctl.errors import ActionFailed, Busy
 from labctl.faults import Active, Fault, ask
 from labctl.faults.record import forget, save
 from labctl.lab import lock
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import run
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
@@ -40,16 +40,16 @@ def engine() -> FakeEngine:
 
 
 @pytest.fixture
-def made(places: LabPlaces, engine: FakeEngine) -> Field:
-    places.conf.mkdir()
+def made(paths: LabPaths, engine: FakeEngine) -> Field:
+    paths.conf.mkdir()
     members = Members(engine, load_lab("x", nodes=2, environment={}))
     watch = SimpleNamespace(await_=lambda *_, **__: None)
-    return Field(members, places, watch, "web", runner="node1")
+    return Field(members, paths, watch, "web", runner="node1")
 
 
 @pytest.fixture
 def daemon(made: Field, engine: FakeEngine) -> Iterator[None]:
-    with fault_daemon.at_work(made.places, engine, Power()):
+    with fault_daemon.at_work(made.paths, engine, Power()):
         yield
 
 
@@ -57,7 +57,7 @@ def daemon(made: Field, engine: FakeEngine) -> Iterator[None]:
 def test_a_drill_can_bring_every_fault(name: str, made: Field, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
     steps.any_fault(made, Step(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
-    assert faults.active(made.places) == ()
+    assert faults.active(made.paths) == ()
 
 
 def test_times_count_from_the_fault_itself(made: Field, daemon: None, monkeypatch) -> None:
@@ -96,7 +96,7 @@ def test_a_fault_that_cannot_end_yet_is_waited_for(
     monkeypatch.setattr(engine, "thaw", at_last)
     with made.fault(Fault("freeze", ("node1",))):
         pass
-    assert faults.active(made.places) == ()
+    assert faults.active(made.paths) == ()
 
 
 def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made: Field, monkeypatch) -> None:
@@ -104,13 +104,13 @@ def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made: Field, monk
     healed: list[str] = []
 
     def interrupted(_: object, fault: Fault) -> Active:
-        save(made.places, Active("power-off-1", fault, time.time(), None))
+        save(made.paths, Active("power-off-1", fault, time.time(), None))
         raise KeyboardInterrupt
 
-    def heal(_: LabPlaces, ids: list[str], **__: object) -> None:
+    def heal(_: LabPaths, ids: list[str], **__: object) -> None:
         healed.extend(ids)
-        for one in faults.active(made.places):
-            forget(made.places, one)
+        for one in faults.active(made.paths):
+            forget(made.paths, one)
 
     monkeypatch.setattr(faults, "inject", interrupted)
     monkeypatch.setattr(faults, "heal", heal)
@@ -161,12 +161,12 @@ def test_a_node_gets_its_quorum_device_back(enabled: bool, tmp_path) -> None:
     assert started == ["start corosync pacemaker", *(["start corosync-qdevice"] if enabled else [])]
 
 
-def test_faults_of_others_would_count_as_the_drills_own(places: LabPlaces) -> None:
-    fault.require_no_drill(places)
-    Record("x").save(places)
-    fault.require_no_drill(places)  # that drill was killed
-    with lock.held(places.lab, "labctl drill failover"), pytest.raises(Busy, match="labctl drill failover"):
-        fault.require_no_drill(places)
+def test_faults_of_others_would_count_as_the_drills_own(paths: LabPaths) -> None:
+    fault.require_no_drill(paths)
+    Record("x").save(paths)
+    fault.require_no_drill(paths)  # that drill was killed
+    with lock.held(paths.lab, "labctl drill failover"), pytest.raises(Busy, match="labctl drill failover"):
+        fault.require_no_drill(paths)
 
 
 # -- one fault after the other -------------------------------------------------------------
@@ -192,7 +192,7 @@ def drilled(made: Field, monkeypatch, *, faults_brought: int, answers: bool = Tr
     )
     monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(stage))
     monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)
-    one = drill.Drill(made.members, made.places, None, lambda _: None)
+    one = drill.Drill(made.members, made.paths, None, lambda _: None)
     return one.run(lambda _: [Step(number, "failover") for number in range(1, faults_brought + 1)])
 
 

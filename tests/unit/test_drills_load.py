@@ -15,7 +15,7 @@ from labctl.cli import drill
 from labctl.drills.load import Load, as_called
 from labctl.errors import UsageError
 from labctl.guest.scripts import drill_log
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import spawn
 
 HERE = SimpleNamespace(enter=lambda *_: [])
@@ -23,38 +23,38 @@ PATIENCE = 60.0
 
 
 @contextlib.contextmanager
-def asked(places: LabPlaces, *command: str) -> Iterator[Load]:
-    places.logs.mkdir(exist_ok=True)
-    load = Load(places, HERE, 1.0, "probe", *as_called(command))
+def asked(paths: LabPaths, *command: str) -> Iterator[Load]:
+    paths.logs.mkdir(exist_ok=True)
+    load = Load(paths, HERE, 1.0, "probe", *as_called(command))
     try:
         yield load
     finally:
         load.end()
 
 
-def test_a_probe_runs_as_the_user_would_run_it(places: LabPlaces, tmp_path: Path, monkeypatch) -> None:
+def test_a_probe_runs_as_the_user_would_run_it(paths: LabPaths, tmp_path: Path, monkeypatch) -> None:
     """In the same folder, and without what our own client needs to find its modules."""
     probe = tmp_path / "probe.sh"
     probe.write_text('#!/bin/sh\n[ "$PYTHONPATH" = /own ]\n')
     probe.chmod(0o755)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PYTHONPATH", "/own")
-    with asked(places, "./probe.sh") as load:
+    with asked(paths, "./probe.sh") as load:
         assert load.is_answered(timeout=PATIENCE), load.said()
     monkeypatch.delenv("PYTHONPATH")
-    with asked(places, "sh", "-c", '[ -z "$PYTHONPATH" ]') as load:
+    with asked(paths, "sh", "-c", '[ -z "$PYTHONPATH" ]') as load:
         assert load.is_answered(timeout=PATIENCE), load.said()
 
 
-def test_a_service_acknowledges_what_the_client_sends(places: LabPlaces, tmp_path: Path) -> None:
+def test_a_service_acknowledges_what_the_client_sends(paths: LabPaths, tmp_path: Path) -> None:
     pidfile = tmp_path / "pid"
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as free:
         free.bind(("127.0.0.1", 0))
         port = str(free.getsockname()[1])
     argv = [sys.executable, "-IS", drill_log.__file__, "serve", str(pidfile), "127.0.0.1", port, "drill"]
     service = spawn(argv, log_file=tmp_path / "log")
-    places.logs.mkdir()
-    load = Load(places, HERE, 1.0, "ask", "127.0.0.1", port)
+    paths.logs.mkdir()
+    load = Load(paths, HERE, 1.0, "ask", "127.0.0.1", port)
     try:
         assert load.is_answered(timeout=PATIENCE), load.said()
         service.kill()
@@ -65,20 +65,20 @@ def test_a_service_acknowledges_what_the_client_sends(places: LabPlaces, tmp_pat
     assert len({answer.life for answer in load.answers()}) == 1
 
 
-def test_why_a_probe_fails_is_told(places: LabPlaces) -> None:
+def test_why_a_probe_fails_is_told(paths: LabPaths) -> None:
     """And not why that of the drill before did."""
     for words, said in (
         (("sh", "-c", "echo refused >&2; exit 7"), "refused\nexit code 7"),
         (("nowhere",), "127"),
     ):
-        with asked(places, *words) as load:
+        with asked(paths, *words) as load:
             assert not load.is_answered(timeout=2)
             assert said in load.said()
     assert "refused" not in load.said()
 
 
-def test_a_probe_may_say_more_than_memory_holds(places: LabPlaces) -> None:
-    with asked(places, "sh", "-c", "head -c 300000000 /dev/zero") as load:
+def test_a_probe_may_say_more_than_memory_holds(paths: LabPaths) -> None:
+    with asked(paths, "sh", "-c", "head -c 300000000 /dev/zero") as load:
         assert load.is_answered(timeout=PATIENCE), load.said()
         [peak] = [
             int(line.split()[1])

@@ -15,7 +15,7 @@ from labctl.drills.members import Members
 from labctl.engine.base import File
 from labctl.errors import UsageError
 from labctl.guest import scripts
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
@@ -59,11 +59,11 @@ def test_the_agent_stays_until_its_service_has_stopped(engine: FakeEngine, membe
 
 
 def test_a_cluster_forms_before_its_settings_are_undone(
-    engine: FakeEngine, members: Members, places: LabPlaces
+    engine: FakeEngine, members: Members, paths: LabPaths
 ) -> None:
     """All nodes were stopped in maintenance when somebody pressed Ctrl-C."""
     starts = tuple(Undo(node, ("systemctl", "start", "pacemaker")) for node in NODES)
-    Record(undo=(*starts, Undo("", ("crm_attribute", "--delete")))).save(places)
+    Record(undo=(*starts, Undo("", ("crm_attribute", "--delete")))).save(paths)
     forming, formed = CLUSTER.format("").replace('present="true"', 'present="false"'), CLUSTER.format("")
     views = [forming, forming, formed]
 
@@ -74,11 +74,11 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     engine.script(
         ["crm_attribute"], lambda *_: said("") if views == [formed] else Result(("x",), 1, "", "no DC")
     )
-    assert leftovers.end_fault(members, places) == []
-    assert leftovers.load(places) == Record()
+    assert leftovers.end_fault(members, paths) == []
+    assert leftovers.load(paths) == Record()
 
 
-def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, places: LabPlaces) -> None:
+def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
     engine.script(["cibadmin", "--query"], said(CLONE))
     for name, words in (
         ("locks", "one node at a time"),
@@ -87,23 +87,21 @@ def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, places
     ):
         with (
             pytest.raises(UsageError, match=words),
-            stage.prepared(members, places, SimpleNamespace(), lambda _: None, own=name, probe=()),
+            stage.prepared(members, paths, SimpleNamespace(), lambda _: None, own=name, probe=()),
         ):
             pass
     assert not engine.called("put")
-    assert not places.drill.exists()
+    assert not paths.drill.exists()
 
 
-def test_a_disabled_resource_is_not_waited_for(
-    engine: FakeEngine, members: Members, places: LabPlaces
-) -> None:
+def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
     engine.script(
         ["cibadmin", "--query"], said('<resources><primitive id="web" class="systemd"/></resources>')
     )
     engine.script(
         ["crm_mon"], said(CLUSTER.format('<resource id="web" role="Stopped" target_role="Stopped"/>'))
     )
-    prepared = stage.prepared(members, places, SimpleNamespace(), lambda _: None, own="web", probe=())
+    prepared = stage.prepared(members, paths, SimpleNamespace(), lambda _: None, own="web", probe=())
     with pytest.raises(UsageError) as caught, prepared:
         pass
     assert caught.value.fix == "labctl exec --lab x node1 -- pcs resource enable web"

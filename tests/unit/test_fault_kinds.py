@@ -20,7 +20,7 @@ from labctl.faults.kind import Inside
 from labctl.faults.kinds import ALL
 from labctl.faults.links import flows
 from labctl.faults.record import save
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import Result
 from labctl.storage import saveconfig
 from labctl.wait import wait_until
@@ -42,16 +42,16 @@ def power() -> Power:
 
 
 @pytest.fixture
-def place(places: LabPlaces, engine: FakeEngine) -> Place:
-    places.conf.mkdir()
+def place(paths: LabPaths, engine: FakeEngine) -> Place:
+    paths.conf.mkdir()
     lab = load_lab("x", nodes=3, environment={})
-    return Place(places, lab.model_copy(update={"family": "debian"}), engine)
+    return Place(paths, lab.model_copy(update={"family": "debian"}), engine)
 
 
 @pytest.fixture
 def keeper(place: Place, engine: FakeEngine, power: Power) -> Iterator[Keeper]:
     """The daemon's part, at work."""
-    with fault_daemon.at_work(place.places, engine, power) as found:
+    with fault_daemon.at_work(place.paths, engine, power) as found:
         yield found
 
 
@@ -61,7 +61,7 @@ def refused(place: Place, fault: Fault, code: int = USAGE) -> LabError:
         faults.inject(place, fault)
     assert caught.value.exit_code == code, caught.value
     assert caught.value.fix
-    assert faults.active(place.places) == ()
+    assert faults.active(place.paths) == ()
     return caught.value
 
 
@@ -155,26 +155,26 @@ def test_amounts() -> None:
 def test_a_fault_begins_is_there_and_ends(place: Place, engine: FakeEngine, keeper: Keeper) -> None:
     begun = faults.inject(place, Fault("freeze", ("node2.example.com",)))
     assert (begun.fault.nodes, begun.left) == (("node2",), None)
-    assert [one.id for one in faults.active(place.places)] == [begun.id]
+    assert [one.id for one in faults.active(place.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "frozen"
     with pytest.raises(LabError) as caught:
-        faults.heal(place.places, ["freeze-99"])
+        faults.heal(place.paths, ["freeze-99"])
     assert caught.value.exit_code == USAGE
-    assert [one.id for one in faults.heal(place.places)] == [begun.id]
+    assert [one.id for one in faults.heal(place.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "on"
-    assert faults.active(place.places) == faults.heal(place.places) == ()
+    assert faults.active(place.paths) == faults.heal(place.paths) == ()
 
 
 def test_it_ends_by_itself(place: Place, engine: FakeEngine, keeper: Keeper) -> None:
     faults.inject(place, Fault("freeze", ("node2",), seconds=0.4))
     assert engine.observe()["node2"].state == "frozen"
-    wait_until("its end", lambda: not faults.active(place.places), timeout=20)
+    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
     assert engine.observe()["node2"].state == "on"
 
 
 def test_the_same_again_is_refused(place: Place, keeper: Keeper) -> None:
-    save(place.places, Active("cut-7", Fault("cut", ("node1",)), time.time(), None, {}, "", stage="active"))
-    save(place.places, Active("bmc-gone-8", Fault("bmc-gone", ("node1", "node2")), time.time(), None))
+    save(place.paths, Active("cut-7", Fault("cut", ("node1",)), time.time(), None, {}, "", stage="active"))
+    save(place.paths, Active("bmc-gone-8", Fault("bmc-gone", ("node1", "node2")), time.time(), None))
     for fault, other in ((Fault("cut", ("node1",)), "cut-7"), (Fault("bmc-gone", ("node2",)), "bmc-gone-8")):
         with pytest.raises(LabError) as caught:
             faults.inject(place, fault)
@@ -194,7 +194,7 @@ def test_what_fails_on_its_way_is_undone(
     monkeypatch.setattr(engine, "freeze", only_the_first)
     with pytest.raises(ActionFailed):
         faults.inject(place, Fault("freeze", ("node1", "node2")))
-    assert faults.active(place.places) == ()
+    assert faults.active(place.paths) == ()
     assert engine.called("thaw") == [("thaw", "node1")]
     assert {machine.state for machine in engine.observe().values()} == {"on"}
 
@@ -214,26 +214,26 @@ def test_what_cannot_be_ended_is_told_once(
         broken.setattr(engine, "thaw", refuses)
         faults.inject(place, Fault("freeze", ("node1",), seconds=0.1))
         wait_until("several attempts", lambda: len(tried) > 2, timeout=20)
-        assert [one.trouble for one in faults.active(place.places)] == ["no"]
-    wait_until("its end", lambda: not faults.active(place.places), timeout=20)
+        assert [one.trouble for one in faults.active(place.paths)] == ["no"]
+    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
     assert len([line for line in caplog.messages if "cannot be ended" in line]) == 1
 
 
 def test_a_power_failure_lasts(place: Place, power: Power, keeper: Keeper) -> None:
     faults.inject(place, Fault("power-off", ("node1",)))
     assert power.asked == ["hold node1", "power_off node1"]
-    faults.heal(place.places)
+    faults.heal(place.paths)
     assert power.asked[2:] == ["release node1", "power_on node1"]
 
 
 def left_by_a_former_daemon(place: Place, engine: FakeEngine, power: Power, **about) -> None:
     """A record, and a daemon that starts."""
-    own = Keeper(place.places, Inside(engine, power))
+    own = Keeper(place.paths, Inside(engine, power))
     one = Active("power-off-1", Fault("power-off", ("node1",)), time.time(), None, boot=own._boot)
-    save(place.places, replace(one, **about))
+    save(place.paths, replace(one, **about))
     stop = threading.Event()
     threading.Thread(target=own.watch, args=(stop,), daemon=True).start()
-    wait_until("the daemon to look", lambda: power.asked or not faults.active(place.places), timeout=20)
+    wait_until("the daemon to look", lambda: power.asked or not faults.active(place.paths), timeout=20)
     stop.set()
 
 
@@ -244,7 +244,7 @@ def test_a_daemon_that_starts_again_carries_on(place: Place, engine: FakeEngine,
 
 def test_a_daemon_undoes_what_was_half_done(place: Place, engine: FakeEngine, power: Power) -> None:
     left_by_a_former_daemon(place, engine, power, stage="beginning")
-    wait_until("its end", lambda: not faults.active(place.places), timeout=20)
+    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
     assert power.asked == ["release node1", "power_on node1"]
 
 

@@ -14,7 +14,7 @@ from labctl.bubble import forward, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
 from labctl.errors import ActionFailed
-from labctl.host.callers import CONNECTIONS, Door
+from labctl.host.callers import CONNECTIONS, PeerUidFilter
 from labctl.run import kill_group, run, spawn
 
 
@@ -42,7 +42,7 @@ def test_who_has_said_all_still_hears_the_answer() -> None:
     async def through() -> bytes:
         listener = listen(20000, 29999)
         address = listener.getsockname()
-        door = Door(os.open(CONNECTIONS, os.O_RDONLY), frozenset({os.geteuid()}))
+        door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY), frozenset({os.geteuid()}))
         carrying = await forward.carry(listener, "127.0.0.1", server.getsockname()[1], door)
         try:
             return await asyncio.to_thread(_ask, address)
@@ -67,7 +67,7 @@ def test_another_user_is_sent_away() -> None:
     async def through(uid: int) -> str:
         listener = listen(20000, 29999)
         address = listener.getsockname()
-        door = Door(os.open(CONNECTIONS, os.O_RDONLY), frozenset({0, 1234}))
+        door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY), frozenset({0, 1234}))
         carrying = await forward.carry(listener, "127.0.0.1", server.getsockname()[1], door)
         words = [
             "setpriv",

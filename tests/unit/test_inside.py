@@ -19,7 +19,7 @@ from labctl.cli.reach import Way
 from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE
 from labctl.lab import engine as lab_engine
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
@@ -41,9 +41,9 @@ class Programs:
 
     SIGNALLED, ENDING_SECONDS = real.SIGNALLED, real.ENDING_SECONDS
 
-    def leashed(self, *endings: Sequence[str]) -> nullcontext[real.Leash]:
+    def cleanup_on_exit(self, *endings: Sequence[str]) -> nullcontext[real.CleanupHandle]:
         self.endings += endings
-        return nullcontext(real.Leash())
+        return nullcontext(real.CleanupHandle())
 
     def attach(self, argv: Sequence[str], **_: object) -> int:
         self.attached.append(tuple(argv))
@@ -77,12 +77,12 @@ def engine() -> FakeEngine:
 def lab(
     request: pytest.FixtureRequest, engine: FakeEngine, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    places = LabPlaces("default", tmp_path)
+    paths = LabPaths("default", tmp_path)
     found = load_lab("default", nodes=2, environment={}).with_mode(request.param)
-    monkeypatch.setattr(logs, "require_lab", lambda _: places)
+    monkeypatch.setattr(logs, "require_lab", lambda _: paths)
     for module in (execute, inside, logs):
         monkeypatch.setattr(module, "require_root", lambda _: None)
-        monkeypatch.setattr(module, "require_running", lambda _: (places, Bubble()))
+        monkeypatch.setattr(module, "require_running", lambda _: (paths, Bubble()))
         monkeypatch.setattr(module, "known_lab", lambda _: found)
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: engine)
 

@@ -21,7 +21,7 @@ from labctl.image import build
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots import snapshot as snapshots
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -114,10 +114,10 @@ def test_a_lab_that_cannot_be_ended_bars_no_others_way(
     assert "lab c is far away" in told
 
 
-def known_lab() -> LabPlaces:
-    places = lab_places("default")
-    places.logs.mkdir(parents=True)
-    return places
+def known_lab() -> LabPaths:
+    paths = lab_paths("default")
+    paths.logs.mkdir(parents=True)
+    return paths
 
 
 def test_status_of_a_lab_that_is_off(capsys: pytest.CaptureFixture[str]) -> None:
@@ -137,8 +137,8 @@ def test_status_of_a_lab_that_is_off(capsys: pytest.CaptureFixture[str]) -> None
 def test_the_language_that_was_asked_for_in_the_lab_goes_before_the_locales(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    places = known_lab()
-    progress.change(places, lambda now: now.model_copy(update={"lang": "en"}))
+    paths = known_lab()
+    progress.change(paths, lambda now: now.model_copy(update={"lang": "en"}))
     assert run(["status"]) == 0
     assert capsys.readouterr().out.startswith("Lab default (")
 
@@ -157,7 +157,7 @@ def test_labctl_lang_goes_before_all(
 def test_snapshots_are_listed_in_korean(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    places = known_lab()
+    paths = known_lab()
     assert run(["snapshot", "list"]) == 0
     assert "labctl snapshot create" in capsys.readouterr().out
     one = snapshots.Snapshot(
@@ -173,7 +173,7 @@ def test_snapshots_are_listed_in_korean(
         assert word in told
     assert run(["snapshot", "list", "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["snapshots"][0]["note"] == "made by labctl up"
-    assert places.root.is_dir()
+    assert paths.root.is_dir()
 
 
 def test_storage_is_told_in_korean() -> None:

@@ -18,16 +18,16 @@ from labctl.run import run
 ROOT = Path(__file__).parents[2]
 
 # Layer: (modules, longest prefix wins; layers they may use beside their own).
-GROUND = ("text", "errors", "run", "wait", "places", "packaged", "files", "daemon_socket", "family")
+GROUND = ("text", "errors", "run", "wait", "paths", "packaged", "files", "daemon_socket", "family")
 LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "text": (("labctl.text",), ()),
     "errors": (("labctl.errors",), ("text",)),
     "run": (("labctl.run",), ("text", "errors")),
     "wait": (("labctl.wait",), ("text", "errors")),
-    "places": (("labctl.places",), ("text", "errors")),
+    "paths": (("labctl.paths", "labctl.places"), ("text", "errors")),
     "packaged": (("labctl.packaged",), ("text", "errors")),
     "files": (("labctl.files",), ("text", "wait")),
-    "daemon_socket": (("labctl.daemon_socket",), ("places", "text", "errors")),
+    "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
     "console": (("labctl.console", "labctl.streams"), ("text", "errors")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
@@ -55,7 +55,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("guest", "facts", "description", "engine.base", "host", *GROUND),
     ),
     "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", "text", "errors")),
-    "checks": (("labctl.checks",), ("facts", "text", "description", "places")),
+    "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
     "lab": (
         ("labctl.lab",),
         ("description", "engine.base", "engine", "storage", "cluster", "bmc", "bubble",

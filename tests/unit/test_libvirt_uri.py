@@ -39,12 +39,12 @@ from labctl.host import acceleration
 from labctl.host.trial_guest import Bootable, Kind, Trial
 from labctl.image.vm import VmImage
 from labctl.lab import down
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 
 LAB = load_lab("x").with_mode("vm")
 HARDWARE = domain.Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initrd"), "quiet", "tcg", 8.0)
 HOST = Account(64055, 994, ("apparmor", "dac"))
-PLACES = LabPlaces("x", Path("/labs/x"))
+PLACES = LabPaths("x", Path("/labs/x"))
 FAR = "qemu+ssh://somebody@far:2222/system"
 THERE = FOLDER / "labctl-x-8b40ff05"
 SOCKET = "qemu+unix:///system?socket=/srv/sock/libvirt-sock"
@@ -225,10 +225,10 @@ def test_its_networks_are_sockets_in_the_order_of_its_legs() -> None:
     words = [arg.get("value", "") for arg in found.iterfind(f"{{{site_host.QEMU}}}commandline/*")]
     assert words[::2] == ["-netdev", "-device"] * 3
     values: list[dict[str, Any]] = [json.loads(word) for word in words[1::2]]
-    paths = [value["addr"]["path"] for value in values[::2]]
-    assert paths == [f"/labs/x/wires/node1-eth{n}@br-{name}" for n, name in
+    sockets = [value["addr"]["path"] for value in values[::2]]
+    assert sockets == [f"/labs/x/wires/node1-eth{n}@br-{name}" for n, name in
                      enumerate(("default", "internal", "storage"))]  # fmt: skip
-    assert all(wires.NAME.fullmatch(Path(path).name) for path in paths)
+    assert all(wires.NAME.fullmatch(Path(path).name) for path in sockets)
     assert [value["addr"] for value in values[1::2]] == ["0x10", "0x11", "0x12"]
     assert [value["netdev"] for value in values[1::2]] == [value["id"] for value in values[::2]]
 
@@ -280,10 +280,10 @@ class Domain:
 
 
 @pytest.fixture
-def there(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> list[Domain]:
+def there(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> list[Domain]:
     """The domains of another libvirtd, which this lab's machines are in."""
     domains: list[Domain] = []
-    places.site.write_text(f"{SOCKET}\n")
+    paths.site.write_text(f"{SOCKET}\n")
     api = SimpleNamespace(
         libvirtError=LibvirtError,
         VIR_ERR_NO_DOMAIN=NO_DOMAIN,
@@ -300,66 +300,66 @@ def there(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> list[Domain]:
 
 
 def of_lab(folder: Path) -> Domain:
-    return Domain(machine(HostSite(LabPlaces("x", folder), SOCKET))[1])
+    return Domain(machine(HostSite(LabPaths("x", folder), SOCKET))[1])
 
 
-def test_only_what_bears_the_labs_folder_is_ended(places: LabPlaces, there: list[Domain]) -> None:
+def test_only_what_bears_the_labs_folder_is_ended(paths: LabPaths, there: list[Domain]) -> None:
     """Not a stranger's of our name, not that of a lab of the same name elsewhere on this host."""
     there += [Domain("<domain><name>labctl-x-node1</name></domain>"), of_lab(Path("/other/labs/x"))]
-    assert not site_of(places).end()
-    there.append(of_lab(places.root))
-    assert site_of(places).end()
+    assert not site_of(paths).end()
+    there.append(of_lab(paths.root))
+    assert site_of(paths).end()
     assert [(each.ended, each.gone) for each in there] == [(False, False), (False, False), (True, True)]
 
 
 def test_a_libvirtd_that_ends_meanwhile_is_not_one_without_our_machines(
-    places: LabPlaces, there: list[Domain], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, there: list[Domain], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """`down` would remove the lab, and leave its machines to run for good."""
-    there.append(of_lab(places.root))
+    there.append(of_lab(paths.root))
     code = NO_DOMAIN
 
     def tell() -> str:
         raise LibvirtError(code, 0)
 
     monkeypatch.setattr(there[0], "XMLDesc", tell)
-    assert not site_of(places).end()  # this machine alone has gone
-    assert dict(LibvirtEngine(site_of(places)).observe()) == {}
+    assert not site_of(paths).end()  # this machine alone has gone
+    assert dict(LibvirtEngine(site_of(paths)).observe()) == {}
     code = RPC_FAILED
     with pytest.raises(HostLacks, match="cannot be ended"):
-        site_of(places).end()
+        site_of(paths).end()
 
 
-def test_a_strangers_machine_of_our_name_is_told(places: LabPlaces, there: list[Domain]) -> None:
+def test_a_strangers_machine_of_our_name_is_told(paths: LabPaths, there: list[Domain]) -> None:
     there.append(of_lab(Path("/other/labs/x")))
     with pytest.raises(ActionFailed, match="labctl-x-node1 that is not of this lab"):
-        LibvirtEngine(site_of(places)).power_off("node1")
+        LibvirtEngine(site_of(paths)).power_off("node1")
     assert not there[0].ended
-    assert dict(LibvirtEngine(site_of(places)).observe()) == {}
+    assert dict(LibvirtEngine(site_of(paths)).observe()) == {}
 
 
-def test_the_labs_note_says_where_its_machines_are(places: LabPlaces) -> None:
-    own = site_of(places)
+def test_the_labs_note_says_where_its_machines_are(paths: LabPaths) -> None:
+    own = site_of(paths)
     assert (own.uri, own.title("node1")) == ("", "node1")
     assert own.address.endswith("libvirt-sock")
-    HostSite(places, SOCKET).keep()
-    host = site_of(places)
+    HostSite(paths, SOCKET).keep()
+    host = site_of(paths)
     assert isinstance(host, HostSite)
-    assert (host.uri, host.address, host.owner) == (SOCKET, SOCKET, str(places.root))
-    RemoteSite(places, FAR, "8b40ff05").keep()
-    assert places.site.read_text() == f"{FAR}\n8b40ff05\n"
-    remote = site_of(places)
+    assert (host.uri, host.address, host.owner) == (SOCKET, SOCKET, str(paths.root))
+    RemoteSite(paths, FAR, "8b40ff05").keep()
+    assert paths.site.read_text() == f"{FAR}\n8b40ff05\n"
+    remote = site_of(paths)
     assert isinstance(remote, RemoteSite)
     assert remote.uri == FAR
-    assert remote.address == f"qemu+unix:///system?socket={places.remote}/libvirt-sock"
-    assert (remote.owner, remote.folder) == (f"{places.root} 8b40ff05", THERE)
+    assert remote.address == f"qemu+unix:///system?socket={paths.remote}/libvirt-sock"
+    assert (remote.owner, remote.folder) == (f"{paths.root} 8b40ff05", THERE)
 
 
 def test_down_keeps_a_lab_whose_libvirtd_does_not_answer(
-    places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its machines may still run, and nobody would find them again."""
-    places.site.write_text(f"{SOCKET}\n")
+    paths.site.write_text(f"{SOCKET}\n")
 
     def nobody(*_: str) -> None:
         raise HostLacks("No libvirt answers.")
@@ -368,17 +368,17 @@ def test_down_keeps_a_lab_whose_libvirtd_does_not_answer(
     monkeypatch.setattr(libvirt_host, "connect", nobody)
     with pytest.raises(HostLacks, match="cannot be ended") as caught:
         down.take_down("x", say=lambda _: None)
-    assert str(places.site) in caught.value.fix
-    assert places.root.is_dir()
+    assert str(paths.site) in caught.value.fix
+    assert paths.root.is_dir()
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="gives files away")
-def test_only_disks_are_handed_over_and_folders_stay_roots(places: LabPlaces) -> None:
-    folder = places.vms / "node1"
+def test_only_disks_are_handed_over_and_folders_stay_roots(paths: LabPaths) -> None:
+    folder = paths.vms / "node1"
     folder.mkdir(parents=True, mode=0o700)
     pending.add(folder / pending.NAME, [File("/etc/a", b"one")])
     (folder / "disk.qcow2").touch(mode=0o600)
-    HostSite(places, SOCKET)._hand_over(HOST, [folder])
+    HostSite(paths, SOCKET)._hand_over(HOST, [folder])
     pending.add(folder / pending.NAME, [File("/etc/a", b"two")])
 
     def seen(path: Path) -> tuple[int, int, int]:
@@ -387,9 +387,9 @@ def test_only_disks_are_handed_over_and_folders_stay_roots(places: LabPlaces) ->
 
     assert seen(folder / pending.NAME) == (64055, 994, 0o600)
     assert seen(folder / "disk.qcow2") == (64055, 994, 0o600)
-    for path in (places.root, places.vms, folder):
+    for path in (paths.root, paths.vms, folder):
         assert seen(path) == (0, 994, 0o710)
-    assert seen(places.wires)[0] == 64055
+    assert seen(paths.wires)[0] == 64055
 
 
 class Runner:
@@ -441,14 +441,14 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
 
 
 def test_libvirts_own_log_of_a_machine_goes_with_the_lab(
-    places: LabPlaces, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(libvirt_host, "LOGS", tmp_path)
-    (places.vms / "node1").mkdir(parents=True)
+    (paths.vms / "node1").mkdir(parents=True)
     others = ["labctl-x-node10.log", "labctl-y-node1.log", "win11.log"]
     for name in ("labctl-x-node1.log", "labctl-x-node1.log.0", *others):
         (tmp_path / name).touch()
-    HostSite(places, SOCKET).forget_logs()
+    HostSite(paths, SOCKET).forget_logs()
     assert sorted(path.name for path in tmp_path.glob("*.log*")) == sorted(others)
 
 
@@ -462,9 +462,9 @@ class Connected:
 
 
 def test_a_connection_that_has_ended_is_told_apart_from_a_libvirtd_that_has(
-    places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    places.site.write_text(f"{FAR}\n8b40ff05\n")
+    paths.site.write_text(f"{FAR}\n8b40ff05\n")
 
     def nobody(_: str, named: str) -> None:
         raise HostLacks(f"No libvirt answers at {named}.")
@@ -473,7 +473,7 @@ def test_a_connection_that_has_ended_is_told_apart_from_a_libvirtd_that_has(
     for alive, said in ((False, "connection to the host"), (True, f"answers at {FAR}")):
         monkeypatch.setattr(site_remote, "SshConnection", lambda *_, alive=alive: Connected(alive=alive))
         with pytest.raises(HostLacks, match=re.escape(said)):
-            site_of(places).connect()
+            site_of(paths).connect()
 
 
 # -- the wires -------------------------------------------------------------------------------

@@ -12,7 +12,7 @@ from labctl.cli import life
 from labctl.cli.main import run
 from labctl.errors import FAILED, ActionFailed
 from labctl.lab import down, lock, up
-from labctl.places import lab_places
+from labctl.paths import lab_paths
 
 
 @pytest.mark.parametrize("another", [True, False])
@@ -24,7 +24,7 @@ def test_only_an_own_lab_is_cleared(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     @contextmanager
     def held(lab: str, *_: object, **__: object) -> Iterator[None]:
         if another:
-            lab_places(lab).root.mkdir(parents=True)
+            lab_paths(lab).root.mkdir(parents=True)
         yield
 
     def fail(*_: object) -> None:

@@ -338,11 +338,11 @@ def test_no_mistake_speaks_a_librarys_words(write) -> None:
     """Every value of the file in turn becomes one of each kind: what is said is always a text of ours."""
     import yaml
 
-    from tests.unit.test_load_fuzz import DEFAULT, places
+    from tests.unit.test_load_fuzz import DEFAULT, paths
 
     wrong = [None, True, -1, 10**17, 1.5, "", "ä b", "x" * 300, [], [[]], [1, 2], {}, {"a b": 1}]
     chance = random.Random(3)  # noqa: S311
-    for place in places(DEFAULT):
+    for place in paths(DEFAULT):
         for value in chance.sample(wrong, 2):
             below = value
             for part in reversed(place):

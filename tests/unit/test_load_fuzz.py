@@ -65,13 +65,13 @@ def lab_or_bad_file(content: bytes, *, as_override: bool = False) -> None:
         assert all(node.spec_hash(lab) for node in lab.nodes)
 
 
-def places(data: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
+def paths(data: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
     """Every key path below the top."""
     pairs = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list) else ()
-    return [place for key, value in pairs for place in [(*path, key), *places(value, (*path, key))]]
+    return [place for key, value in pairs for place in [(*path, key), *paths(value, (*path, key))]]
 
 
-PLACES = places(DEFAULT)
+PLACES = paths(DEFAULT)
 
 
 @st.composite

@@ -11,7 +11,7 @@ import pytest
 
 from labctl.errors import Busy
 from labctl.lab import lock
-from labctl.places import lock_file
+from labctl.paths import lock_file
 
 
 @pytest.fixture(autouse=True)
@@ -69,7 +69,7 @@ def test_a_patient_call_gets_the_lab_when_it_is_free() -> None:
         said.append(text)
         free.set()
 
-    with lock.held("x", "second", patience=10, on_wait=heard):
+    with lock.held("x", "second", lock_timeout=10, on_wait=heard):
         order.append("second")
     thread.join(10)
     assert order == ["first", "second"]

@@ -13,7 +13,7 @@ from labctl.engine.site import Site
 from labctl.errors import HostLacks, UsageError
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.lab import machines
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.storage.choose import choose_for_machines
 from tests.fakes.engine import FakeEngine
 
@@ -27,7 +27,7 @@ def a_host(monkeypatch: pytest.MonkeyPatch, available: int) -> None:
 
 @pytest.mark.parametrize("kvm", [True, False])
 def test_a_host_without_room_is_told_before_anything_is_built(
-    places: LabPlaces, monkeypatch: pytest.MonkeyPatch, kvm: bool
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch, kvm: bool
 ) -> None:
     """By what the faster kind takes, while a trial may still find that; there is no lab then."""
     monkeypatch.setattr(vm_needs, "require", lambda: None)
@@ -35,26 +35,26 @@ def test_a_host_without_room_is_told_before_anything_is_built(
     lab = load_lab("x", nodes=2).with_mode("vm")
     a_host(monkeypatch, 1638 + 2 * 768 + 512 + 3 * capacity.OVERHEAD_MIB["kvm"])
     if kvm:
-        machines.require_host(lab, Site(places))
+        machines.require_host(lab, Site(paths))
     else:
         with pytest.raises(HostLacks, match="3 virtual machines"):
-            machines.require_host(lab, Site(places))
+            machines.require_host(lab, Site(paths))
     a_host(monkeypatch, 3 * 1024)
     with pytest.raises(HostLacks, match="3 virtual machines"):
-        machines.require_host(lab, Site(places))
+        machines.require_host(lab, Site(paths))
 
 
-def test_only_machines_that_are_off_need_memory(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
     lab = machines.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
     a_host(monkeypatch, 2800)
     engine = FakeEngine(on=["node1"])
     with pytest.raises(HostLacks, match="node2, target, to be started"):
-        machines.require_memory(lab, HARDWARE, engine, Site(places), runs=True)
+        machines.require_memory(lab, HARDWARE, engine, Site(paths), runs=True)
     with pytest.raises(HostLacks, match="node1, node2, target, to be started"):
-        machines.require_memory(lab, HARDWARE, engine, Site(places), runs=False)
+        machines.require_memory(lab, HARDWARE, engine, Site(paths), runs=False)
     a_host(monkeypatch, 0)
     without = lab.model_copy(update={"storage": lab.storage.model_copy(update={"driver": "none"})})
-    machines.require_memory(without, HARDWARE, FakeEngine(on=["node1", "node2"]), Site(places), runs=True)
+    machines.require_memory(without, HARDWARE, FakeEngine(on=["node1", "node2"]), Site(paths), runs=True)
 
 
 def test_sizes_and_time_outs_follow_from_the_host() -> None:

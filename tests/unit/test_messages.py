@@ -10,7 +10,7 @@ from babel.messages.pofile import read_po
 
 from labctl.cli.language import load
 from labctl.course.bilingual import HANGUL
-from labctl.text import Changed, Joined, Text, Written, recognised, told
+from labctl.text import InlineTranslation, Joined, MappedText, Text, recognised, told
 
 LABCTL = Path(__file__).parents[2] / "labctl"
 KOREAN = load("ko")
@@ -79,8 +79,8 @@ def test_values_that_are_texts_are_told():
     off = Text("{node} does not answer: {reason}", node="node1", reason=Text("it is switched off"))
     assert told(off, KOREAN) == "node1이(가) 응답하지 않습니다: 전원이 꺼져 있습니다"
     assert told(Joined("; ", [off, "x."], end="."), KOREAN).endswith("꺼져 있습니다; x.")
-    assert told(Changed(off, str.upper), KOREAN).startswith("NODE1이(가)")
-    assert told(Written("a", ko="가"), KOREAN) == "가"
+    assert told(MappedText(off, str.upper), KOREAN).startswith("NODE1이(가)")
+    assert told(InlineTranslation("a", ko="가"), KOREAN) == "가"
 
 
 @pytest.mark.parametrize(

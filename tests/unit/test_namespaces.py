@@ -75,10 +75,10 @@ def test_a_bubble_is_found_whoever_started_it(
     way: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Labs that run since before an upgrade were started by unshare(1)."""
-    from labctl.places import LabPlaces
+    from labctl.paths import LabPaths
 
     settings = tmp_path / "lab/conf/bubble.json"
     inner = [sys.executable, "-m", start.MODULE, str(settings)]
     monkeypatch.setattr(start, "processes", lambda: iter([(41, [*way, *ALL, "--", *inner]), (42, inner)]))
     monkeypatch.setattr(start, "outer_of", lambda pid: {42: 41}.get(pid, 0))
-    assert start.find(LabPlaces("lab", tmp_path / "lab")) == start.Bubble("lab", 41, 42)
+    assert start.find(LabPaths("lab", tmp_path / "lab")) == start.Bubble("lab", 41, 42)

@@ -15,50 +15,51 @@ from labctl.cluster.pcs import asks_pcsd
 from labctl.description.load import load_lab
 from labctl.engine.base import LET_PCSD_START
 from labctl.lab import pcsd
+from labctl.lab.options import Options
 from labctl.lab.plan import Until
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from tests.fakes.engine import FakeEngine
 
 ALL = ["node1", "node2", "node3", "node4"]
 
 
-def going(places: LabPlaces, *, pace: float = 1.0, until: Until = Until.ALL) -> list[Any]:
+def going(paths: LabPaths, *, pace: float = 1.0, until: Until = Until.ALL) -> list[Any]:
     """What the nodes are asked from the moment when the cluster has formed."""
-    lab, engine = load_lab("x", environment={}), FakeEngine(on=ALL)
+    lab, engine = Options(mode="vm" if pace > 1 else None).describe("x"), FakeEngine(on=ALL)
     here: Any = SimpleNamespace(
-        engine=engine, lab=lab, pace=pace, pcsd=True, until=until, places=places,
-        patience=lambda _: 5.0, say=lambda _: None,
+        engine=engine, lab=lab, pace=pace, pcsd=True, until=until, paths=paths,
+        timeout=lambda _: 5.0, say=lambda _: None,
     )  # fmt: skip
     pcsd.when_formed(here)
     pcsd.let_start(here)
     return [call.arguments[0] for call in engine.calls if call.method == "run"]
 
 
-def test_containers_are_told_that_the_cluster_has_formed(places: LabPlaces) -> None:
-    assert [tuple(words) for words in going(places)] == [LET_PCSD_START] * len(ALL)
-    assert places.pcsd_starts.exists()
+def test_containers_are_told_that_the_cluster_has_formed(paths: LabPaths) -> None:
+    assert [tuple(words) for words in going(paths)] == [LET_PCSD_START] * len(ALL)
+    assert paths.pcsd_starts.exists()
 
 
-def test_emulated_machines_get_it_started_and_nobody_waits(places: LabPlaces) -> None:
-    asked = going(places, pace=9.0)
+def test_emulated_machines_get_it_started_and_nobody_waits(paths: LabPaths) -> None:
+    asked = going(paths, pace=9.0)
     assert len(asked) == len(ALL)
     assert all("--no-block" in words for words in asked)
-    assert places.pcsd_starts.exists()
+    assert paths.pcsd_starts.exists()
 
 
-def test_without_a_cluster_it_is_waited_for(places: LabPlaces) -> None:
-    asked = going(places, until=Until.NODES)
+def test_without_a_cluster_it_is_waited_for(paths: LabPaths) -> None:
+    asked = going(paths, until=Until.NODES)
     assert len(asked) == len(ALL)
     assert all("until" in words[-1] for words in asked)
-    assert not places.pcsd_starts.exists()
+    assert not paths.pcsd_starts.exists()
 
 
-def test_what_needs_it_waits_once(places: LabPlaces) -> None:
-    going(places)
+def test_what_needs_it_waits_once(paths: LabPaths) -> None:
+    going(paths)
     lab, engine = load_lab("x", environment={}), FakeEngine(on=ALL)
-    pcsd.settle(places, lab, engine)
+    pcsd.settle(paths, lab, engine)
     assert len([call for call in engine.calls if call.method == "run"]) == len(ALL)
-    assert not places.pcsd_starts.exists()
+    assert not paths.pcsd_starts.exists()
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ import pytest
 from labctl.cli import look
 from labctl.cli.main import run
 from labctl.errors import OK, UsageError
-from labctl.places import LabPlaces, lab_places, state_root
+from labctl.paths import LabPaths, lab_paths, state_root
 
 
 def test_labs_of_one_name_in_two_states_have_nothing_in_common(
@@ -19,7 +19,7 @@ def test_labs_of_one_name_in_two_states_have_nothing_in_common(
     groups = set()
     for state in ("one", "two"):
         monkeypatch.setenv("LABCTL_STATE", str(tmp_path / state))
-        groups.add(lab_places("default").cgroup)
+        groups.add(lab_paths("default").cgroup)
     assert len(groups) == 2
     assert {group.name for group in groups} == {"default"}
 
@@ -34,11 +34,11 @@ def test_a_state_that_is_no_folder_is_the_callers_mistake(
 
 
 def test_ls_shows_where_pcsd_is(
-    places: LabPlaces, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Other ports of the lab's file are no pcsd; the JSON has them all."""
     forwards = [[2224, 2224, "192.168.90.110", 2224], [8080, 8080, "192.168.90.110", 80]]
-    places.ready.write_text(json.dumps({"forwards": forwards}))
+    paths.ready.write_text(json.dumps({"forwards": forwards}))
     monkeypatch.setattr("labctl.bubble.start.find", lambda _: object())
     monkeypatch.setattr(look, "require_root", lambda _: None)
     assert run(["ls"]) == OK

@@ -13,17 +13,17 @@ from labctl.cli.main import run
 from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE, ActionFailed
 from labctl.lab import engine as lab_engine
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 
 
 @pytest.fixture
-def engine(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> FakeEngine:
+def engine(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> FakeEngine:
     fake = FakeEngine(on=["node1", "node2"])
-    threading.Thread(target=switch.serve, args=(places.power, fake), daemon=True).start()
-    wait_until("the switch", places.power.exists, timeout=20)
-    monkeypatch.setattr(power, "require_running", lambda _: (places, None))
+    threading.Thread(target=switch.serve, args=(paths.power, fake), daemon=True).start()
+    wait_until("the switch", paths.power.exists, timeout=20)
+    monkeypatch.setattr(power, "require_running", lambda _: (paths, None))
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: fake)
     monkeypatch.setattr(power, "known_lab", lambda _: load_lab("x", nodes=2, environment={}))
     return fake
@@ -62,8 +62,8 @@ def test_a_refusal_is_told(engine: FakeEngine, capsys: pytest.CaptureFixture[str
 
 @pytest.mark.usefixtures("engine")
 def test_a_lab_whose_daemon_has_no_switch_is_to_be_started_again(
-    places: LabPlaces, capsys: pytest.CaptureFixture[str]
+    paths: LabPaths, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    places.power.unlink()
+    paths.power.unlink()
     assert run(["power", "off", "node1"]) == FAILED
     assert "down --keep" in capsys.readouterr().err

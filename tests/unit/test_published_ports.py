@@ -14,10 +14,10 @@ from labctl.lab import bubble
 @pytest.mark.parametrize(
     ("found", "firewall"), [((1, 4, 0), "iptables"), ((1, 9, 0), "iptables"), ((1, 14, 1), "nftables")]
 )
-def test_netavark_is_told_the_firewall_that_it_knows(places, monkeypatch, found, firewall):
+def test_netavark_is_told_the_firewall_that_it_knows(paths, monkeypatch, found, firewall):
     netavark = Path("/usr/lib/podman/netavark")
     monkeypatch.setattr(bubble, "programs", lambda: Programs(None, None, netavark, ()))
     monkeypatch.setattr(containers_conf, "version", lambda _: found)
-    environment = bubble.publishing_environment(places)
+    environment = bubble.publishing_environment(paths)
     assert environment["NETAVARK_FW"] == firewall
-    assert str(places.conf) not in environment["PATH"], "the program that does nothing would be taken"
+    assert str(paths.conf) not in environment["PATH"], "the program that does nothing would be taken"

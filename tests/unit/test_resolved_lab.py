@@ -23,7 +23,7 @@ from labctl.lab.plan import Until
 from labctl.lab.request import Request, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 
 RECORDED = Path(__file__).parent / "recorded" / "0.1.0" / "labs"
 HARDWARE = Hardware(
@@ -47,56 +47,56 @@ def virtual(**changes: object) -> ResolvedLab:
 
 
 @pytest.mark.parametrize("lab", [of(Options(nodes=3)), virtual()], ids=["containers", "machines"])
-def test_it_comes_back_as_it_was(places: LabPlaces, lab: ResolvedLab) -> None:
-    assert resolved.load(places) is None
-    resolved.save(places, lab)
-    found = resolved.load(places)
+def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
+    assert resolved.load(paths) is None
+    resolved.save(paths, lab)
+    found = resolved.load(paths)
     assert found == lab
     assert [node.spec_hash(found.lab) for node in found.lab.nodes] == [
         node.spec_hash(lab.lab) for node in lab.lab.nodes
     ]
-    assert places.record.stat().st_mode & 0o777 == 0o600, "it holds passwords"
-    assert resolved.glance(places) == (lab.version, len(lab.lab.nodes), "debian")
+    assert paths.record.stat().st_mode & 0o777 == 0o600, "it holds passwords"
+    assert resolved.glance(paths) == (lab.version, len(lab.lab.nodes), "debian")
 
 
 @pytest.mark.parametrize(
     "text", ["", "{", "[]", "null", "\x00", '{"format": 1}', '{"format": 2, "lab": "x"}', '{"format": 99}']
 )
-def test_a_damaged_one_names_the_fix(places: LabPlaces, text: str) -> None:
-    places.record.write_text(text)
+def test_a_damaged_one_names_the_fix(paths: LabPaths, text: str) -> None:
+    paths.record.write_text(text)
     for read in (resolved.load, resolved.glance):
         with pytest.raises(BadFile) as caught:
-            read(places)
+            read(paths)
         assert caught.value.fix == "labctl down --lab x && labctl up --lab x"
 
 
-def test_a_lab_of_another_version_is_refused(places: LabPlaces) -> None:
-    places.record.write_text(json.dumps({"format": 99, "version": "9.9"}))
+def test_a_lab_of_another_version_is_refused(paths: LabPaths) -> None:
+    paths.record.write_text(json.dumps({"format": 99, "version": "9.9"}))
     with pytest.raises(BadFile, match=r"made by labctl 9\.9"):
-        resolved.load(places)
+        resolved.load(paths)
 
 
 # -- without the user's file -------------------------------------------------------------------
 
 
 def test_a_lab_needs_its_file_for_up_alone(
-    places: LabPlaces, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    paths: LabPaths, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "mine.yaml"
     shutil.copy(COMPOSE, file)
     lab = of(Options(file=file, nodes=2))
-    resolved.save(places, lab)
+    resolved.save(paths, lab)
     for edit in (lambda: file.write_text("services: {}"), file.unlink):
         edit()
-        assert resolved.known(places) == lab
+        assert resolved.known(paths) == lab
         assert run(["status", "--lab", "x", "--json"]) == 0
         assert [node["name"] for node in json.loads(capsys.readouterr().out)["nodes"]] == ["node1", "node2"]
         with pytest.raises(BadFile):
-            asked_for(Request("x"), lab, site_of(places))
-        assert asked_for(Request("x", None, until=Until.NODES), lab, site_of(places)).lab == lab.lab
+            asked_for(Request("x"), lab, site_of(paths))
+        assert asked_for(Request("x", None, until=Until.NODES), lab, site_of(paths)).lab == lab.lab
 
 
-def test_what_has_changed_in_the_file_is_told_by_key(places: LabPlaces, tmp_path: Path) -> None:
+def test_what_has_changed_in_the_file_is_told_by_key(paths: LabPaths, tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     shutil.copy(COMPOSE, file)
     before = of(Options(file=file))
@@ -108,7 +108,7 @@ def test_what_has_changed_in_the_file_is_told_by_key(places: LabPlaces, tmp_path
         assert old in text
         text = text.replace(old, new, 1)
     file.write_text(text)
-    now = asked_for(Request("x"), before, site_of(places))
+    now = asked_for(Request("x"), before, site_of(paths))
     assert differences(before.described, now.options.describe("x")) == {
         "storage.disks.sdb.size": ("2048MiB", "3072MiB"),
         "nodes.node3.hostname": ("node3.example.com", "node3.example.org"),
@@ -136,9 +136,9 @@ def test_earlier_options_hold_until_another_file_brings_its_own_nodes() -> None:
     )
 
 
-def test_machines_keep_their_sizes_and_mode(places: LabPlaces) -> None:
+def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
     before = virtual()
-    now = asked_for(Request("x"), before, site_of(places))
+    now = asked_for(Request("x"), before, site_of(paths))
     assert now.lab == before.lab
     assert {node.memory_mib for node in now.lab.nodes} == {1280}
     assert mode_of(now.lab) == "vm"
@@ -155,34 +155,34 @@ def test_machines_keep_their_sizes_and_mode(places: LabPlaces) -> None:
         (Request("x", libvirt_uri="qemu+unix:///system"), "libvirt-uri qemu:///system"),
     ],
 )
-def test_what_only_a_new_lab_can_have_is_refused(places: LabPlaces, request_: Request, option: str) -> None:
+def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Request, option: str) -> None:
     hardware = Hardware(**{**vars(HARDWARE), "source": "/images/a"})
     with pytest.raises(UsageError, match=f"was made with --{option}") as caught:
-        asked_for(request_, virtual(machines=hardware), HostSite(places, "qemu:///system"))
+        asked_for(request_, virtual(machines=hardware), HostSite(paths, "qemu:///system"))
     assert caught.value.fix.startswith("labctl down --lab x && labctl up --lab x --")
 
 
-def test_what_it_has_already_is_not_refused(places: LabPlaces) -> None:
+def test_what_it_has_already_is_not_refused(paths: LabPaths) -> None:
     options = Options(family="debian", mode="vm", nodes=2, storage="auto")
-    asked_for(Request("x", options), virtual(), site_of(places))
+    asked_for(Request("x", options), virtual(), site_of(paths))
     with pytest.raises(UsageError, match="was made without --vm-image"):
-        asked_for(Request("x", vm_image=Path("/b")), virtual(), site_of(places))
+        asked_for(Request("x", vm_image=Path("/b")), virtual(), site_of(paths))
     with pytest.raises(UsageError, match="was made without --libvirt-uri"):
-        asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), site_of(places))
+        asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), site_of(paths))
 
 
 @pytest.mark.parametrize("option", ["vm_image", "libvirt_uri"])
-def test_what_is_for_machines_is_refused_for_containers(places: LabPlaces, option: str) -> None:
+def test_what_is_for_machines_is_refused_for_containers(paths: LabPaths, option: str) -> None:
     value = Path("/images/a") if option == "vm_image" else "qemu:///system"
     with pytest.raises(UsageError, match="is for virtual machines") as caught:
-        asked_for(Request("x", **{option: value}), None, site_of(places))
+        asked_for(Request("x", **{option: value}), None, site_of(paths))
     assert f"--mode vm --{option.replace('_', '-')}" in caught.value.fix
 
 
-def test_another_libvirt_is_for_labs_of_machines_alone(places: LabPlaces) -> None:
+def test_another_libvirt_is_for_labs_of_machines_alone(paths: LabPaths) -> None:
     request = Request("x", Options(scenario="mixed"), libvirt_uri="qemu:///system")
     with pytest.raises(UsageError, match="machines alone"):
-        asked_for(request, None, site_of(places))
+        asked_for(request, None, site_of(paths))
 
 
 # -- labs of 0.1.0 (commit fae43a7 wrote them) -------------------------------------------------
@@ -196,31 +196,31 @@ def old(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("old")
 def test_an_old_lab_opens_and_is_kept_resolved() -> None:
-    places = lab_places("course")
-    assert resolved.glance(places) == ("0.1.0", 3, "debian")
+    paths = lab_paths("course")
+    assert resolved.glance(paths) == ("0.1.0", 3, "debian")
     with lock.held("course", "labctl up"):  # whoever holds it may be changing it
-        found = resolved.load(places)
-        assert json.loads(places.record.read_text())["format"] == 1
+        found = resolved.load(paths)
+        assert json.loads(paths.record.read_text())["format"] == 1
     assert found is not None
     assert (len(found.lab.nodes), found.until, found.lab.family) == (3, Until.CLUSTER, "debian")
     assert (found.lab.storage.driver, found.machines) == ("userspace", None)
-    assert resolved.load(places) == found
-    assert json.loads(places.record.read_text())["format"] == 2
-    assert resolved.load(places) == found
-    assert resolved.glance(places) == ("0.1.0", 3, "debian")
+    assert resolved.load(paths) == found
+    assert json.loads(paths.record.read_text())["format"] == 2
+    assert resolved.load(paths) == found
+    assert resolved.glance(paths) == ("0.1.0", 3, "debian")
 
 
 @pytest.mark.usefixtures("old")
 def test_an_old_labs_machines_are_what_they_were() -> None:
-    places = lab_places("vm")
-    found = resolved.load(places)
+    paths = lab_paths("vm")
+    found = resolved.load(paths)
     assert found is not None
     assert found.machines is not None
     assert (found.machines.kind, found.pace, found.machines.source) == ("tcg", 7.5, "")
     assert [(node.mode, node.memory_mib, node.cpus) for node in found.lab.nodes] == [("vm", 1280, 1)] * 2
     assert (found.lab.cluster.token_ms, found.lab.fencing.monitor) == (7500, "450s")
-    assert not (places.root / first_format.MACHINES).exists()
-    assert resolved.load(places) == found
+    assert not (paths.root / first_format.MACHINES).exists()
+    assert resolved.load(paths) == found
 
 
 @pytest.mark.usefixtures("old")
@@ -228,14 +228,14 @@ def test_an_old_snapshot_can_be_restored(monkeypatch: pytest.MonkeyPatch) -> Non
     """Its tree is counted, so nothing in it may change; and its nodes must be those of the lab today."""
     there = SimpleNamespace(podman=lambda *_, **__: SimpleNamespace(ok=True))
     monkeypatch.setattr(restore, "ImageStore", lambda _: there)
-    places = lab_places("course")
-    kept = restore.verify(places, snapshot.load(places, "fresh-cluster"))
+    paths = lab_paths("course")
+    kept = restore.verify(paths, snapshot.load(paths, "fresh-cluster"))
     assert kept.until is Until.CLUSTER
-    assert restore.verify(places, snapshot.load(places, "fresh-cluster")) == kept
+    assert restore.verify(paths, snapshot.load(paths, "fresh-cluster")) == kept
 
 
 @pytest.mark.usefixtures("old")
 def test_an_old_record_of_progress_is_read() -> None:
-    found = progress.load(lab_places("course"), damaged=lambda path: pytest.fail(str(path)))
+    found = progress.load(lab_paths("course"), damaged=lambda path: pytest.fail(str(path)))
     assert (found.active, found.lang) == ("day1/cluster", "ko")
     assert found.of("day1/ssh").passed == "2026-12-18T09:20:00+00:00"

@@ -62,7 +62,7 @@ def test_what_follows_a_journal_may_end_by_itself() -> None:
 LEASHED = """
 import os, sys, time
 from labctl import run
-with run.leashed(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as leash:
+with run.cleanup_on_exit(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as leash:
     leash.pulled = "pulled" in sys.argv
     if "raises" in sys.argv: raise SystemExit(3)
     if "killed" in sys.argv: os.kill(os.getpid(), 9)
@@ -123,7 +123,7 @@ def test_lines_of_both_streams_come_apart() -> None:
 CLIENT = """
 import sys
 from labctl import run
-with run.leashed(["touch", sys.argv[1]]) as leash:
+with run.cleanup_on_exit(["touch", sys.argv[1]]) as leash:
     sys.exit(run.attach(["sh", "-c", sys.argv[2]], leash=leash))
 """
 

@@ -29,7 +29,7 @@ from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
-from labctl.places import LabPlaces, lab_places
+from labctl.paths import LabPaths, lab_paths
 from labctl.run import run
 from labctl.wait import wait_until
 
@@ -39,10 +39,10 @@ root_only = pytest.mark.skipif(os.geteuid() != 0, reason="devices and trusted at
 
 
 @pytest.fixture(autouse=True)
-def places(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPlaces:
+def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
     """A lab's folder as a lab that is off has it."""
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    found = lab_places(NAME)
+    found = lab_paths(NAME)
     for folder in (found.storage / "diff", found.logs, found.root / "disks"):
         folder.mkdir(parents=True)
     (found.storage / "diff" / "motd").write_text("as it was")
@@ -65,15 +65,15 @@ def quiet(_: str) -> None:
     pass
 
 
-def take(places: LabPlaces, name: str | None = "one") -> Snapshot:
-    return capture.create(places, name, say=quiet)
+def take(paths: LabPaths, name: str | None = "one") -> Snapshot:
+    return capture.create(paths, name, say=quiet)
 
 
-def state_of(places: LabPlaces) -> dict[str, bytes]:
+def state_of(paths: LabPaths) -> dict[str, bytes]:
     return {
-        str(path.relative_to(places.root)): path.read_bytes()
-        for name in swap.content(places)
-        for path in [places.root / name, *(places.root / name).rglob("*")]
+        str(path.relative_to(paths.root)): path.read_bytes()
+        for name in swap.content(paths)
+        for path in [paths.root / name, *(paths.root / name).rglob("*")]
         if path.is_file()
     }
 
@@ -81,93 +81,93 @@ def state_of(places: LabPlaces) -> dict[str, bytes]:
 # -- taking ---------------------------------------------------------------------------------
 
 
-def test_a_snapshot_holds_the_lab_and_not_its_noise(lab: Lab, places: LabPlaces) -> None:
-    made = take(places)
+def test_a_snapshot_holds_the_lab_and_not_its_noise(lab: Lab, paths: LabPaths) -> None:
+    made = take(paths)
     assert made.names == ("disks", "lab.json", "storage")
-    assert snapshot.load(places, "one") == made
-    assert stat.S_IMODE(snapshot.folder(places, "one").stat().st_mode) == 0o700
-    image = snapshot.folder(places, "one") / TREE / "disks" / "sdb.img"
+    assert snapshot.load(paths, "one") == made
+    assert stat.S_IMODE(snapshot.folder(paths, "one").stat().st_mode) == 0o700
+    image = snapshot.folder(paths, "one") / TREE / "disks" / "sdb.img"
     assert image.stat().st_size == 64 * 1024**2
     assert image.stat().st_blocks * 512 < 1024**2, "holes were filled"
     assert list(made.nodes) == [node.name for node in lab.nodes]
 
 
-def test_names(lab: Lab, places: LabPlaces) -> None:
+def test_names(lab: Lab, paths: LabPaths) -> None:
     for bad in ("", ".x", "-x", "A", "a/b", "x" * 64, "a b"):
         with pytest.raises(UsageError, match="not a snapshot's name"):
-            take(places, bad)
-    take(places, "a.b_c-1")
+            take(paths, bad)
+    take(paths, "a.b_c-1")
     with pytest.raises(UsageError, match="already"):
-        take(places, "a.b_c-1")
-    dated = take(places, None)
+        take(paths, "a.b_c-1")
+    dated = take(paths, None)
     assert dated.name.startswith("2")
-    assert snapshot.names(places) == sorted(["a.b_c-1", dated.name])
+    assert snapshot.names(paths) == sorted(["a.b_c-1", dated.name])
 
 
 def test_a_full_disk_is_seen_before_anything_is_copied(
-    lab: Lab, places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     monkeypatch.setattr(os, "statvfs", lambda _: SimpleNamespace(f_bavail=1, f_frsize=4096))
     with pytest.raises(HostLacks, match="no room") as refused:
-        take(places)
+        take(paths)
     assert "MiB" in refused.value.details
     assert "snapshot delete" in refused.value.fix
-    assert list(places.snapshots.iterdir()) == []
+    assert list(paths.snapshots.iterdir()) == []
 
 
-def test_a_disk_that_fills_up_meanwhile(lab: Lab, places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> None:
-    before = state_of(places)
+def test_a_disk_that_fills_up_meanwhile(lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
+    before = state_of(paths)
 
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(copying, "copy_all", full)
     with pytest.raises(HostLacks, match="no room left for snapshot one"):
-        take(places)
-    assert list(places.snapshots.iterdir()) == []
-    assert state_of(places) == before
+        take(paths)
+    assert list(paths.snapshots.iterdir()) == []
+    assert state_of(paths) == before
 
 
-def test_half_made_ones_are_not_listed_and_go(lab: Lab, places: LabPlaces) -> None:
-    (places.snapshots / ".two.partial" / TREE).mkdir(parents=True)
-    (places.snapshots / ".three.deleted").mkdir()
-    assert snapshot.names(places) == []
-    take(places)
-    assert [path.name for path in places.snapshots.iterdir()] == ["one"]
+def test_half_made_ones_are_not_listed_and_go(lab: Lab, paths: LabPaths) -> None:
+    (paths.snapshots / ".two.partial" / TREE).mkdir(parents=True)
+    (paths.snapshots / ".three.deleted").mkdir()
+    assert snapshot.names(paths) == []
+    take(paths)
+    assert [path.name for path in paths.snapshots.iterdir()] == ["one"]
 
 
-def test_two_at_once(lab: Lab, places: LabPlaces) -> None:
+def test_two_at_once(lab: Lab, paths: LabPaths) -> None:
     with lock.held(NAME, "labctl up"), pytest.raises(Busy, match="labctl up"):
-        take(places)
+        take(paths)
 
 
 def test_an_end_state_is_labelled_once_and_never_fails_up(
-    lab: Lab, places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    known = resolved.known(places)
-    made = capture.label_end_state(places, known, say=quiet)
+    known = resolved.known(paths)
+    made = capture.label_end_state(paths, known, say=quiet)
     assert made is not None
     assert (made.name, made.quorate) == ("fresh", True)
-    assert capture.label_end_state(places, known, say=quiet) is None
+    assert capture.label_end_state(paths, known, say=quiet) is None
     said: list[str] = []
     monkeypatch.setattr(os, "statvfs", lambda _: SimpleNamespace(f_bavail=1, f_frsize=4096))
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     assert (
-        capture.label_end_state(places, known.model_copy(update={"until": Until.NODES}), say=said.append)
+        capture.label_end_state(paths, known.model_copy(update={"until": Until.NODES}), say=said.append)
         is None
     )
     assert "no room" in said[0]
 
 
-def test_delete(lab: Lab, places: LabPlaces) -> None:
-    take(places, "one")
-    take(places, "two")
+def test_delete(lab: Lab, paths: LabPaths) -> None:
+    take(paths, "one")
+    take(paths, "two")
     with pytest.raises(UsageError, match="did you mean two"):
-        snapshot.delete(places, ["one", "twoo"], say=quiet)
-    assert snapshot.names(places) == ["one", "two"], "all or none"
-    snapshot.delete(places, ["one", "one"], say=quiet)
-    assert [path.name for path in places.snapshots.iterdir()] == ["two"]
+        snapshot.delete(paths, ["one", "twoo"], say=quiet)
+    assert snapshot.names(paths) == ["one", "two"], "all or none"
+    snapshot.delete(paths, ["one", "one"], say=quiet)
+    assert [path.name for path in paths.snapshots.iterdir()] == ["two"]
 
 
 # -- going back ------------------------------------------------------------------------------
@@ -191,18 +191,18 @@ def stored(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     return there
 
 
-def edit(places: LabPlaces, **changes: object) -> Snapshot:
-    path = snapshot.folder(places, "one") / META
+def edit(paths: LabPaths, **changes: object) -> Snapshot:
+    path = snapshot.folder(paths, "one") / META
     path.write_text(json.dumps({**json.loads(path.read_text()), **changes}))
-    return snapshot.load(places, "one")
+    return snapshot.load(paths, "one")
 
 
 @pytest.mark.usefixtures("stored")
-def test_a_sound_snapshot_is_accepted(lab: Lab, places: LabPlaces) -> None:
-    made = take(places)
-    assert restore.verify(places, made).image == IMAGE
+def test_a_sound_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
+    made = take(paths)
+    assert restore.verify(paths, made).image == IMAGE
     hashes = {node.name: node.spec_hash(lab) for node in lab.nodes}
-    restore.verify(places, edit(places, nodes=hashes))
+    restore.verify(paths, edit(paths, nodes=hashes))
 
 
 @pytest.mark.usefixtures("stored")
@@ -221,38 +221,38 @@ def test_a_sound_snapshot_is_accepted(lab: Lab, places: LabPlaces) -> None:
     ids=["nodes", "description", "format", "family", "lab", "image", "tree", "key"],
 )
 def test_what_is_refused(
-    lab: Lab, places: LabPlaces, changes: dict[str, Any], error: type[LabError], words: str
+    lab: Lab, paths: LabPaths, changes: dict[str, Any], error: type[LabError], words: str
 ) -> None:
-    take(places)
-    before = state_of(places)
+    take(paths)
+    before = state_of(paths)
     with pytest.raises(error, match=words) as refused:
-        restore.verify(places, edit(places, **changes))
+        restore.verify(paths, edit(paths, **changes))
     assert refused.value.fix
-    assert state_of(places) == before
+    assert state_of(paths) == before
 
 
 @pytest.mark.usefixtures("stored")
 @pytest.mark.parametrize("part", ["storage/diff/motd", "lab.json", "disks"])
-def test_a_tree_with_a_part_missing_is_refused(lab: Lab, places: LabPlaces, part: str) -> None:
-    made = take(places)
-    lost = snapshot.folder(places, "one") / TREE / part
+def test_a_tree_with_a_part_missing_is_refused(lab: Lab, paths: LabPaths, part: str) -> None:
+    made = take(paths)
+    lost = snapshot.folder(paths, "one") / TREE / part
     copying.remove_tree(lost) if lost.is_dir() else lost.unlink()
     with pytest.raises(BadFile, match="not whole"):
-        restore.verify(places, made)
+        restore.verify(paths, made)
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", '{"format": 1}', "\0"])
-def test_a_damaged_meta_file(lab: Lab, places: LabPlaces, text: str) -> None:
-    take(places)
-    (snapshot.folder(places, "one") / META).write_text(text)
+def test_a_damaged_meta_file(lab: Lab, paths: LabPaths, text: str) -> None:
+    take(paths)
+    (snapshot.folder(paths, "one") / META).write_text(text)
     with pytest.raises(BadFile, match="damaged"):
-        snapshot.load(places, "one")
+        snapshot.load(paths, "one")
 
 
-def test_an_unknown_name(lab: Lab, places: LabPlaces) -> None:
-    take(places, "before-day2")
+def test_an_unknown_name(lab: Lab, paths: LabPaths) -> None:
+    take(paths, "before-day2")
     with pytest.raises(UsageError, match="did you mean before-day2"):
-        snapshot.load(places, "before-day")
+        snapshot.load(paths, "before-day")
 
 
 class Killed(BaseException):
@@ -288,35 +288,35 @@ def killed_at(step: int, changes: Sequence[tuple[Any, str]], what: Callable[[], 
 
 
 @pytest.mark.parametrize("step", range(1, 13))
-def test_a_swap_that_is_killed_anywhere_is_finished(lab: Lab, places: LabPlaces, step: int) -> None:
+def test_a_swap_that_is_killed_anywhere_is_finished(lab: Lab, paths: LabPaths, step: int) -> None:
     """The kill comes before the step-th change of the folder; the next call goes on from there."""
-    take(places)
-    wanted = state_of(places)
-    (places.storage / "diff" / "motd").write_text("broken")
-    copying.remove_tree(places.root / "disks")
-    (places.root / "new-folder").mkdir()
-    (places.root / "new-folder" / "file").write_text("made since")
-    tree = swap.prepare(places)
-    copying.copy_all(snapshot.folder(places, "one") / TREE, ["disks", "lab.json", "storage"], tree)
-    killed = killed_at(step, CHANGES, lambda: swap.commit(places, ["disks", "lab.json", "storage"]))
-    marked = (places.root / ".restore" / "marker").exists()
+    take(paths)
+    wanted = state_of(paths)
+    (paths.storage / "diff" / "motd").write_text("broken")
+    copying.remove_tree(paths.root / "disks")
+    (paths.root / "new-folder").mkdir()
+    (paths.root / "new-folder" / "file").write_text("made since")
+    tree = swap.prepare(paths)
+    copying.copy_all(snapshot.folder(paths, "one") / TREE, ["disks", "lab.json", "storage"], tree)
+    killed = killed_at(step, CHANGES, lambda: swap.commit(paths, ["disks", "lab.json", "storage"]))
+    marked = (paths.root / ".restore" / "marker").exists()
     assert killed == (step <= 9), "the steps of a swap are no longer what this test counts"
-    assert swap.finish_interrupted(places) == marked
-    expected = state_of(places) if step <= 1 else wanted  # the marker comes first
-    assert state_of(places) == expected
+    assert swap.finish_interrupted(paths) == marked
+    expected = state_of(paths) if step <= 1 else wanted  # the marker comes first
+    assert state_of(paths) == expected
     assert marked or step in (1, *range(9, 13))
-    assert not (places.root / ".restore").exists()
-    assert (places.logs / "podman.log").exists()
+    assert not (paths.root / ".restore").exists()
+    assert (paths.logs / "podman.log").exists()
 
 
 @pytest.fixture
-def spoilt(lab: Lab, places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
+def spoilt(lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
     """What snapshot "one" holds; the lab holds something else by now, and there is no room for both."""
-    take(places)
-    wanted = state_of(places)
-    (places.storage / "diff" / "filler").write_bytes(b"x" * 1024**2)
-    copying.remove_tree(places.disks)
-    (places.secrets).mkdir()
+    take(paths)
+    wanted = state_of(paths)
+    (paths.storage / "diff" / "filler").write_bytes(b"x" * 1024**2)
+    copying.remove_tree(paths.disks)
+    (paths.secrets).mkdir()
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     monkeypatch.setattr(restore, "bring_up_held", lambda *_, **__: None)
     return wanted
@@ -328,65 +328,65 @@ def room(monkeypatch: pytest.MonkeyPatch, amount: int) -> None:
 
 @pytest.mark.usefixtures("stored")
 def test_without_room_for_both_a_restore_is_refused(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room(monkeypatch, copying.MARGIN)
-    before = state_of(places)
+    before = state_of(paths)
     assert before != spoilt
     with pytest.raises(HostLacks, match="no room") as refused:
-        restore.restore(places, "one", Progress(say=quiet))
+        restore.restore(paths, "one", Progress(say=quiet))
     assert "snapshot delete" in refused.value.fix
     assert "nodes' disks" in refused.value.fix
-    assert state_of(places) == before
+    assert state_of(paths) == before
 
 
 @pytest.mark.usefixtures("stored")
 def test_without_room_for_both_the_old_content_gives_way(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room(monkeypatch, copying.MARGIN)
     said: list[str] = []
-    restore.restore(places, "one", Progress(say=said.append), give_way=True)
-    assert state_of(places) == spoilt
+    restore.restore(paths, "one", Progress(say=said.append), give_way=True)
+    assert state_of(paths) == spoilt
     assert any("goes first" in line for line in said)
-    assert (places.logs / "podman.log").exists()
-    assert swap.last(places)[0] == "one"
+    assert (paths.logs / "podman.log").exists()
+    assert swap.last(paths)[0] == "one"
 
 
 @pytest.mark.usefixtures("stored")
 def test_what_the_lab_holds_is_not_lost_for_nothing(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Another's file fills the disk: even without the old content there would be no room."""
     room(monkeypatch, 0)
     with pytest.raises(HostLacks, match="no room"):
-        restore.restore(places, "one", Progress(say=quiet), give_way=True)
-    assert state_of(places) != spoilt
-    assert (places.storage / "diff" / "filler").exists()
+        restore.restore(paths, "one", Progress(say=quiet), give_way=True)
+    assert state_of(paths) != spoilt
+    assert (paths.storage / "diff" / "filler").exists()
 
 
 @pytest.mark.parametrize("step", range(1, 17))
 def test_a_swap_without_room_that_is_killed_anywhere_is_finished(
-    places: LabPlaces, spoilt: dict[str, bytes], step: int
+    paths: LabPaths, spoilt: dict[str, bytes], step: int
 ) -> None:
     """The kill comes before the step-th change of the folder. Until the marker is written nothing is lost."""
     names = ["disks", "lab.json", "storage"]
-    before = state_of(places)
-    killed_at(step, CHANGES_AND_COPIES, lambda: swap.commit_without_room(places, names, "one"))
-    marked = (places.root / ".restore" / "marker").exists()
+    before = state_of(paths)
+    killed_at(step, CHANGES_AND_COPIES, lambda: swap.commit_without_room(paths, names, "one"))
+    marked = (paths.root / ".restore" / "marker").exists()
     if step <= 2:
         assert not marked
-        assert state_of(places) == before
+        assert state_of(paths) == before
         return
-    if swap.source(places):
-        assert resolved.load(places) is not None, "every command still knows the lab"
-    assert swap.finish_interrupted(places) is marked
-    assert state_of(places) == spoilt
-    assert not (places.root / ".restore").exists()
+    if swap.source(paths):
+        assert resolved.load(paths) is not None, "every command still knows the lab"
+    assert swap.finish_interrupted(paths) is marked
+    assert state_of(paths) == spoilt
+    assert not (paths.root / ".restore").exists()
 
 
 def test_a_disk_that_is_too_full_for_the_marker(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     mark = swap._mark
     full = iter([True, False, False])
@@ -394,16 +394,16 @@ def test_a_disk_that_is_too_full_for_the_marker(
     def marked(*words: Any, **more: Any) -> None:
         if next(full):
             raise OSError(errno.ENOSPC, "No space left on device")
-        assert not places.storage.exists()
+        assert not paths.storage.exists()
         mark(*words, **more)
 
     monkeypatch.setattr(swap, "_mark", marked)
-    swap.commit_without_room(places, ["disks", "lab.json", "storage"], "one")
-    assert state_of(places) == spoilt
+    swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
+    assert state_of(paths) == spoilt
 
 
 def test_a_copy_that_finds_no_room_is_finished_later(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
@@ -411,60 +411,60 @@ def test_a_copy_that_finds_no_room_is_finished_later(
     with monkeypatch.context() as patched:
         patched.setattr(copying, "copy_all", full)
         with pytest.raises(HostLacks, match="no room left to bring lab unit back") as told:
-            swap.commit_without_room(places, ["disks", "lab.json", "storage"], "one")
+            swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
     assert "labctl up" in told.value.fix
-    assert swap.source(places) == "one"
+    assert swap.source(paths) == "one"
     with pytest.raises(UsageError, match="not finished"):
-        snapshot.delete(places, ["one"], say=quiet)
-    assert swap.finish_interrupted(places)
-    assert state_of(places) == spoilt
-    assert swap.source(places) == ""
+        snapshot.delete(paths, ["one"], say=quiet)
+    assert swap.finish_interrupted(paths)
+    assert state_of(paths) == spoilt
+    assert swap.source(paths) == ""
 
 
 def test_a_snapshot_that_was_taken_away_meanwhile(
-    places: LabPlaces, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patched:
         patched.setattr(swap, "finish_interrupted", lambda _: None)
-        swap.commit_without_room(places, ["disks", "lab.json", "storage"], "one")
-    copying.remove_tree(snapshot.folder(places, "one"))
+        swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
+    copying.remove_tree(snapshot.folder(paths, "one"))
     with pytest.raises(ActionFailed, match="not there any more") as told:
-        swap.finish_interrupted(places)
+        swap.finish_interrupted(paths)
     assert "labctl down" in told.value.fix
-    assert (places.storage / "diff" / "filler").exists(), "nothing is lost for nothing"
-    assert state_of(places) != spoilt
+    assert (paths.storage / "diff" / "filler").exists(), "nothing is lost for nothing"
+    assert state_of(paths) != spoilt
 
 
 @pytest.mark.usefixtures("stored")
 def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
-    places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A snapshot of the user's brings its own description back."""
     monkeypatch.setattr(restore, "bring_up_held", lambda *_, **__: None)
-    take(places)
-    before = resolved.known(places)
+    take(paths)
+    before = resolved.known(paths)
     fewer = before.lab.storage.model_copy(update={"disks": before.lab.storage.disks[:1]})
     now = before.model_copy(update={"lab": before.lab.model_copy(update={"storage": fewer})})
     for for_start, wanted in ((True, now), (False, before)):
-        resolved.save(places, now)
-        restore.restore(places, "one", Progress(say=quiet), for_start=for_start)
-        assert resolved.load(places) == wanted
-    edit(places, nodes={node.name: node.spec_hash(before.lab) for node in before.lab.nodes})
+        resolved.save(paths, now)
+        restore.restore(paths, "one", Progress(say=quiet), for_start=for_start)
+        assert resolved.load(paths) == wanted
+    edit(paths, nodes={node.name: node.spec_hash(before.lab) for node in before.lab.nodes})
     first = before.lab.nodes[0].model_copy(update={"hostname": "node1.example.org"})
     other = before.lab.model_copy(update={"nodes": (first, *before.lab.nodes[1:])})
-    resolved.save(places, before.model_copy(update={"lab": other}))
+    resolved.save(paths, before.model_copy(update={"lab": other}))
     with pytest.raises(UsageError, match="description of node1 has changed since"):
-        restore.restore(places, "one", Progress(say=quiet), for_start=True)
+        restore.restore(paths, "one", Progress(say=quiet), for_start=True)
 
 
 @pytest.mark.usefixtures("stored")
 @pytest.mark.parametrize("ran", [True, False])
-def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(places, monkeypatch, ran):
+def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(paths, monkeypatch, ran):
     asked = []
-    take(places)
+    take(paths)
     monkeypatch.setattr(restore, "bring_up_held", lambda request, *_, **__: asked.append(request))
     monkeypatch.setattr(restore, "bubble", SimpleNamespace(find=lambda _: object() if ran else None))
-    restore.restore(places, "one", Progress(say=quiet))
+    restore.restore(paths, "one", Progress(say=quiet))
     assert [request.replaces for request in asked] == [ran]
 
 
@@ -472,109 +472,109 @@ def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(places, monkeypa
 
 
 @pytest.fixture
-def made_anew(monkeypatch: pytest.MonkeyPatch, places: LabPlaces) -> list[Request]:
+def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[Request]:
     """What `up` is asked for, once the lab's folder is empty."""
     asked: list[Request] = []
 
     def up(request: Request, _: Progress) -> None:
-        assert swap.content(places) == ["lab.json", "secrets"]
-        assert (places.secrets / "key").read_text() == "a secret"
+        assert swap.content(paths) == ["lab.json", "secrets"]
+        assert (paths.secrets / "key").read_text() == "a secret"
         asked.append(request)
 
     monkeypatch.setattr(starts, "bring_up_held", up)
-    places.secrets.mkdir()
-    (places.secrets / "key").write_text("a secret")
+    paths.secrets.mkdir()
+    (paths.secrets / "key").write_text("a secret")
     return asked
 
 
-def test_a_start_without_a_snapshot_is_made_of_nothing(places: LabPlaces, made_anew: list[Request]) -> None:
-    assert starts.go_to(places, "nodes", Progress(say=quiet))
+def test_a_start_without_a_snapshot_is_made_of_nothing(paths: LabPaths, made_anew: list[Request]) -> None:
+    assert starts.go_to(paths, "nodes", Progress(say=quiet))
     assert [(request.until, request.options) for request in made_anew] == [(Until.NODES, None)]
-    assert swap.last(places)[0] == ""
-    assert (places.logs / "podman.log").exists()
+    assert swap.last(paths)[0] == ""
+    assert (paths.logs / "podman.log").exists()
 
 
 @root_only
 @pytest.mark.parametrize("fill", ["data", "entries"])
 def test_a_start_is_made_of_nothing_on_a_full_disk(
-    places: LabPlaces, made_anew: list[Request], fill: str
+    paths: LabPaths, made_anew: list[Request], fill: str
 ) -> None:
     """The lab lies on a small file system that a learner has filled; its snapshot is damaged."""
-    moved = places.root.with_name("moved")
-    places.root.rename(moved)
-    places.root.mkdir()
+    moved = paths.root.with_name("moved")
+    paths.root.rename(moved)
+    paths.root.mkdir()
     options = "mode=700,size=512k" if fill == "data" else "mode=700,nr_inodes=64"
-    run(["mount", "-t", "tmpfs", "-o", options, "small", places.root], timeout=10)
+    run(["mount", "-t", "tmpfs", "-o", options, "small", paths.root], timeout=10)
     try:
         copying.remove_tree(moved / "disks")
-        shutil.copytree(moved, places.root, dirs_exist_ok=True)
-        snapshot.folder(places, "fresh-nodes").mkdir(parents=True)
-        (snapshot.folder(places, "fresh-nodes") / META).write_text("{")
-        with contextlib.suppress(OSError), (places.storage / "filler").open("wb", buffering=0) as filler:
+        shutil.copytree(moved, paths.root, dirs_exist_ok=True)
+        snapshot.folder(paths, "fresh-nodes").mkdir(parents=True)
+        (snapshot.folder(paths, "fresh-nodes") / META).write_text("{")
+        with contextlib.suppress(OSError), (paths.storage / "filler").open("wb", buffering=0) as filler:
             while fill == "data":
                 filler.write(b"x" * 1024)
         with contextlib.suppress(OSError):
             for number in range(64 if fill == "entries" else 0):
-                (places.storage / f"entry{number}").touch()
+                (paths.storage / f"entry{number}").touch()
         with pytest.raises(OSError, match="No space left"):
-            (places.root / "more").write_text("x" * 4096)
-        (places.root / "more").unlink(missing_ok=True)
-        assert starts.go_to(places, "nodes", Progress(say=quiet))
+            (paths.root / "more").write_text("x" * 4096)
+        (paths.root / "more").unlink(missing_ok=True)
+        assert starts.go_to(paths, "nodes", Progress(say=quiet))
         assert len(made_anew) == 1
     finally:
-        run(["umount", places.root], timeout=10)
+        run(["umount", paths.root], timeout=10)
 
 
 def test_machines_whose_base_disk_is_missing_are_not_cleared_away(
-    places: LabPlaces, made_anew: list[Request]
+    paths: LabPaths, made_anew: list[Request]
 ) -> None:
     disk = Path("/none/disk.img")
     hardware = Hardware(disk, disk, disk, "", "kvm")
-    resolved.save(places, resolved.known(places).model_copy(update={"machines": hardware}))
-    before = state_of(places)
+    resolved.save(paths, resolved.known(paths).model_copy(update={"machines": hardware}))
+    before = state_of(paths)
     with pytest.raises(HostLacks, match="base disk"):
-        starts.go_to(places, "nodes", Progress(say=quiet))
-    assert state_of(places) == before, "nothing is lost for nothing"
+        starts.go_to(paths, "nodes", Progress(say=quiet))
+    assert state_of(paths) == before, "nothing is lost for nothing"
     assert made_anew == []
 
 
 @pytest.mark.parametrize("step", range(1, 13))
 @pytest.mark.usefixtures("made_anew")
 def test_a_lab_that_is_killed_while_it_is_cleared_is_cleared_by_the_next_call(
-    places: LabPlaces, step: int
+    paths: LabPaths, step: int
 ) -> None:
-    killed_at(step, CHANGES_AND_COPIES, lambda: swap.clear(places, ["secrets"]))
-    marked = (places.root / ".restore" / "marker").exists()
-    assert swap.finish_interrupted(places) == marked
+    killed_at(step, CHANGES_AND_COPIES, lambda: swap.clear(paths, ["secrets"]))
+    marked = (paths.root / ".restore" / "marker").exists()
+    assert swap.finish_interrupted(paths) == marked
     if step > 2:
-        assert swap.content(places) == ["secrets"]
-    assert (places.secrets / "key").read_text() == "a secret"
+        assert swap.content(paths) == ["secrets"]
+    assert (paths.secrets / "key").read_text() == "a secret"
 
 
 @pytest.mark.usefixtures("made_anew")
-def test_no_room_even_for_a_new_lab_is_told(places: LabPlaces, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_room_even_for_a_new_lab_is_told(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(starts, "bring_up_held", full)
     with pytest.raises(HostLacks, match="no room left to make lab unit from scratch") as told:
-        starts.go_to(places, "nodes", Progress(say=quiet))
+        starts.go_to(paths, "nodes", Progress(say=quiet))
     assert "snapshot delete" in told.value.fix
 
 
-def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: Lab, places: LabPlaces) -> None:
-    assert swap.last(places) == ("", 0.0)
-    take(places)
+def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: Lab, paths: LabPaths) -> None:
+    assert swap.last(paths) == ("", 0.0)
+    take(paths)
     for name in ("one", ""):  # "": made anew
-        tree = swap.prepare(places)
-        copying.copy_all(snapshot.folder(places, "one") / TREE, ["lab.json"], tree)
-        swap.commit(places, ["lab.json"], name)
-        found, since = swap.last(places)
+        tree = swap.prepare(paths)
+        copying.copy_all(snapshot.folder(paths, "one") / TREE, ["lab.json"], tree)
+        swap.commit(paths, ["lab.json"], name)
+        found, since = swap.last(paths)
         assert found == name
         assert 0 <= since < 60
-    assert "restored.json" not in swap.content(places)
-    (places.root / "restored.json").write_text("{")
-    assert swap.last(places) == ("", 0.0)
+    assert "restored.json" not in swap.content(paths)
+    (paths.root / "restored.json").write_text("{")
+    assert swap.last(paths) == ("", 0.0)
 
 
 # -- the copy ----------------------------------------------------------------------------------

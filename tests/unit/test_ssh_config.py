@@ -17,7 +17,7 @@ from labctl.errors import NOT_PERMITTED, OK, USAGE
 from labctl.host import callers
 from labctl.host.callers import caller
 from labctl.lab import bubble, lent_key
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.run import run as start
 
 KEY = "a key\n"
@@ -25,9 +25,9 @@ PORTS = {"node1": 20016, "node2": 20018}
 
 
 @pytest.fixture
-def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPlaces:
+def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
     """A running lab that the user 1234 has made by sudo."""
-    found = LabPlaces("spike", tmp_path / "a lab")
+    found = LabPaths("spike", tmp_path / "a lab")
     found.secrets.mkdir(parents=True)
     found.conf.mkdir()
     (found.secrets / "id_ed25519").write_text(KEY)
@@ -35,7 +35,7 @@ def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPlaces:
     Settings("spike", "", "", [], {}, [], [], [], {}, "none", [], callers=[0, 1234]).save(
         found.conf / "bubble.json"
     )
-    monkeypatch.setattr(LabPlaces, "lent", tmp_path / "run/labctl/state/spike")
+    monkeypatch.setattr(LabPaths, "lent", tmp_path / "run/labctl/state/spike")
     monkeypatch.setattr(ssh_config, "require_root", lambda _: None)
     monkeypatch.setattr(ssh_config, "require_running", lambda _: (found, None))
     monkeypatch.setattr(ssh_config, "known_lab", lambda _: load_lab("spike", nodes=2, environment={}))
@@ -59,7 +59,7 @@ def understood(config: str, name: str, folder: Path) -> dict[str, str]:
 
 @pytest.mark.parametrize("name", ["node2", "node2.example.com", "node2.spike"])
 def test_ssh_understands_it(
-    lab: LabPlaces, capsys: pytest.CaptureFixture[str], tmp_path: Path, name: str
+    lab: LabPaths, capsys: pytest.CaptureFixture[str], tmp_path: Path, name: str
 ) -> None:
     seen = understood(printed(capsys, "ssh-config"), name, tmp_path)
     assert (seen["hostname"], seen["port"], seen["user"]) == ("127.0.0.1", "20018", "root")
@@ -79,7 +79,7 @@ def test_who_called_by_sudo_gets_a_key_of_their_own(
     assert capsys.readouterr().out == ""
 
 
-def test_a_node_without_a_port_is_named(lab: LabPlaces, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_node_without_a_port_is_named(lab: LabPaths, capsys: pytest.CaptureFixture[str]) -> None:
     lab.ready.write_text(json.dumps({"forwards": [], "ssh": {"node1": 20016}}))
     assert run(["ssh-config"]) == OK
     told = capsys.readouterr()
@@ -87,7 +87,7 @@ def test_a_node_without_a_port_is_named(lab: LabPlaces, capsys: pytest.CaptureFi
     assert "node2" in told.err
 
 
-def test_a_lent_key_follows_the_labs_and_goes_with_it(lab: LabPlaces) -> None:
+def test_a_lent_key_follows_the_labs_and_goes_with_it(lab: LabPaths) -> None:
     key = lent_key.lend(lab, 1234)
     (lab.secrets / "id_ed25519").write_text("another\n")
     assert lent_key.lend(lab, 1234) == key
@@ -114,7 +114,7 @@ def test_the_inventory_is_what_ansible_asks_for(capsys: pytest.CaptureFixture[st
 def test_a_lab_has_the_same_ports_after_every_start_and_others_have_others(tmp_path: Path) -> None:
     def asked(name: str) -> list[Forward]:
         found = load_lab(name, environment={})
-        return list(bubble._ssh_listeners(found, LabPlaces(name, tmp_path / name)).values())
+        return list(bubble._ssh_listeners(found, LabPaths(name, tmp_path / name)).values())
 
     first = asked("one")
     assert first == asked("one")

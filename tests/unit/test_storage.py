@@ -20,7 +20,7 @@ from labctl.lab.observe import observe
 from labctl.lab.options import Options
 from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.probe.facts import DiskSeen, NodeFacts, StorageFacts
 from labctl.run import Result
 from labctl.storage import cut, disks, lio_host, saveconfig
@@ -40,8 +40,8 @@ def lab() -> Lab:
 
 
 @pytest.fixture
-def places(tmp_path: Path) -> LabPlaces:
-    return LabPlaces("spike", tmp_path)
+def paths(tmp_path: Path) -> LabPaths:
+    return LabPaths("spike", tmp_path)
 
 
 def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(lab: Lab) -> None:
@@ -131,18 +131,18 @@ def test_a_lab_without_disks_is_told_how_to_get_some(
 # -- the files -------------------------------------------------------------------------------
 
 
-def test_disks_are_made_sparse_private_and_in_their_size(lab: Lab, places: LabPlaces) -> None:
-    assert not disks.current(lab, places, on_host=True)
-    disks.prepare(lab, places, on_host=True)
-    assert disks.current(lab, places, on_host=True)
+def test_disks_are_made_sparse_private_and_in_their_size(lab: Lab, paths: LabPaths) -> None:
+    assert not disks.current(lab, paths, on_host=True)
+    disks.prepare(lab, paths, on_host=True)
+    assert disks.current(lab, paths, on_host=True)
     for disk in lab.storage.disks:
-        about = (places.disks / f"{disk.name}.img").stat()
+        about = (paths.disks / f"{disk.name}.img").stat()
         assert (about.st_size, about.st_blocks, about.st_mode & 0o777) == (disk.size * MIB, 0, 0o600)
-    assert (places.target / "saveconfig.json").stat().st_mode & 0o777 == 0o600
+    assert (paths.target / "saveconfig.json").stat().st_mode & 0o777 == 0o600
 
 
 def test_a_labctl_that_is_killed_leaves_a_disk_whole_or_none(
-    lab: Lab, places: LabPlaces, monkeypatch: pytest.MonkeyPatch
+    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A short one would be taken for a disk that was damaged, and never served."""
 
@@ -156,130 +156,130 @@ def test_a_labctl_that_is_killed_leaves_a_disk_whole_or_none(
         with monkeypatch.context() as patched:
             patched.setattr(step, killed)
             with pytest.raises(Killed):
-                disks.prepare(lab, places, on_host=True)
-    (places.disks / ".sdb.img.new").write_bytes(b"half")  # what kill -9 leaves
-    disks.prepare(lab, places, on_host=True)
-    assert disks.current(lab, places, on_host=True)
-    assert [each.name for each in places.disks.iterdir() if each.name.startswith(".")] == []
+                disks.prepare(lab, paths, on_host=True)
+    (paths.disks / ".sdb.img.new").write_bytes(b"half")  # what kill -9 leaves
+    disks.prepare(lab, paths, on_host=True)
+    assert disks.current(lab, paths, on_host=True)
+    assert [each.name for each in paths.disks.iterdir() if each.name.startswith(".")] == []
 
 
-def test_what_is_on_a_disk_stays(lab: Lab, places: LabPlaces) -> None:
-    disks.prepare(lab, places, on_host=True)
-    with (places.disks / "sdb.img").open("r+b") as image:
+def test_what_is_on_a_disk_stays(lab: Lab, paths: LabPaths) -> None:
+    disks.prepare(lab, paths, on_host=True)
+    with (paths.disks / "sdb.img").open("r+b") as image:
         image.write(b"precious")
-    disks.prepare(lab, places, on_host=True)
-    with (places.disks / "sdb.img").open("rb") as image:
+    disks.prepare(lab, paths, on_host=True)
+    with (paths.disks / "sdb.img").open("rb") as image:
         assert image.read(8) == b"precious"
 
 
-def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: Lab, places: LabPlaces) -> None:
-    disks.prepare(lab, places, on_host=True)
-    (places.disks / "sdb.img").unlink()
-    with (places.disks / "sdc.img").open("r+b") as image:
+def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: Lab, paths: LabPaths) -> None:
+    disks.prepare(lab, paths, on_host=True)
+    (paths.disks / "sdb.img").unlink()
+    with (paths.disks / "sdc.img").open("r+b") as image:
         image.truncate(MIB)
     for call in (disks.prepare, disks.current):
         with pytest.raises(ActionFailed) as caught:
-            call(lab, places, on_host=True)
+            call(lab, paths, on_host=True)
         assert "sdb.img is gone" in caught.value.details
         assert "sdc.img has 1048576 bytes" in caught.value.details
         assert "snapshot restore" in caught.value.fix
-    assert not (places.disks / "sdb.img").exists()
+    assert not (paths.disks / "sdb.img").exists()
 
 
-def test_a_disk_that_changes_its_size_is_refused(lab: Lab, places: LabPlaces) -> None:
-    disks.prepare(lab, places, on_host=True)
+def test_a_disk_that_changes_its_size_is_refused(lab: Lab, paths: LabPaths) -> None:
+    disks.prepare(lab, paths, on_host=True)
     smaller = resized(lab, "sdd", 1024)
     for on_host in (True, False):  # a target that is a machine keeps its files' sizes, too
         with pytest.raises(ActionFailed) as caught:
-            disks.current(smaller, places, on_host=on_host)
+            disks.current(smaller, paths, on_host=on_host)
         assert "sdd.img was made with" in caught.value.details
 
 
-def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, places: LabPlaces) -> None:
+def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, paths: LabPaths) -> None:
     """In containers the disks are the lab's files; a virtual machine's go with it."""
     engine = FakeEngine()
-    storage.serve(VmLio(), engine, lab, places, "i")
-    assert observe(engine, lab, places, image="i", driver=VmLio()).storage.machine_current
+    storage.serve(VmLio(), engine, lab, paths, "i")
+    assert observe(engine, lab, paths, image="i", driver=VmLio()).storage.machine_current
     address = IPv4Address("192.168.100.101")
     moved = lab.model_copy(update={"storage": lab.storage.model_copy(update={"address": address})})
     with pytest.raises(ActionFailed, match="would go"):
-        observe(engine, moved, places, image="i", driver=VmLio())
+        observe(engine, moved, paths, image="i", driver=VmLio())
 
 
-def test_a_disk_that_leaves_the_description_is_named_and_its_file_stays(lab: Lab, places: LabPlaces) -> None:
-    disks.prepare(lab, places, on_host=True)
+def test_a_disk_that_leaves_the_description_is_named_and_its_file_stays(lab: Lab, paths: LabPaths) -> None:
+    disks.prepare(lab, paths, on_host=True)
     two = lab.model_copy(update={"storage": lab.storage.model_copy(update={"disks": lab.storage.disks[:2]})})
-    assert disks.leaving(two, places) == ["sdd"]
-    assert not disks.current(two, places, on_host=True)
-    disks.prepare(two, places, on_host=True)
-    assert (places.disks / "sdd.img").exists()
-    assert disks.leaving(two, places) == []
+    assert disks.leaving(two, paths) == ["sdd"]
+    assert not disks.current(two, paths, on_host=True)
+    disks.prepare(two, paths, on_host=True)
+    assert (paths.disks / "sdd.img").exists()
+    assert disks.leaving(two, paths) == []
 
 
 def without_sdd(lab: Lab) -> Lab:
     return lab.model_copy(update={"storage": lab.storage.model_copy(update={"disks": lab.storage.disks[:2]})})
 
 
-def change_disks(engine: FakeEngine, lab: Lab, places: LabPlaces) -> None:
+def change_disks(engine: FakeEngine, lab: Lab, paths: LabPaths) -> None:
     """What `up` does with a running target when the lab's disks have changed."""
     nothing: Any = None
     known = ResolvedLab(options=Options(), described=lab, lab=lab)
-    context = Context(known, places, nothing, nothing, engine, places.root, lambda _: None, Userspace())
+    context = Context(known, paths, nothing, nothing, engine, paths.root, lambda _: None, Userspace())
     apply([Action(Do.UPDATE_TARGET, "target")], context, {})
 
 
-def test_a_configuration_that_the_target_did_not_take_is_not_current(lab: Lab, places: LabPlaces) -> None:
+def test_a_configuration_that_the_target_did_not_take_is_not_current(lab: Lab, paths: LabPaths) -> None:
     """Or the next `up` would find nothing to do, and the target would keep the old disks for good."""
-    disks.prepare(lab, places, on_host=True)
+    disks.prepare(lab, paths, on_host=True)
     fewer, engine = without_sdd(lab), FakeEngine(["target", *(node.name for node in lab.nodes)])
     engine.script(["labctl-target", "apply"], Result(("labctl-target",), 1, "", "lun3 stays, it is in use"))
     with pytest.raises(ActionFailed, match="labctl-target"):
-        change_disks(engine, fewer, places)
-    assert not disks.current(fewer, places, on_host=True)
-    assert disks.leaving(fewer, places) == ["sdd"]
+        change_disks(engine, fewer, paths)
+    assert not disks.current(fewer, paths, on_host=True)
+    assert disks.leaving(fewer, paths) == ["sdd"]
     engine.script(["labctl-target", "apply"], Result(("labctl-target",), 0, "", ""))
-    change_disks(engine, fewer, places)
-    assert disks.current(fewer, places, on_host=True)
+    change_disks(engine, fewer, paths)
+    assert disks.current(fewer, paths, on_host=True)
 
 
-def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: Lab, places: LabPlaces) -> None:
+def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: Lab, paths: LabPaths) -> None:
     """By hand, or by an `up` that was interrupted then: iscsiadm ends with 21."""
 
     def answer(words: tuple[str, ...], _: str | None) -> Result:
         return Result(words, code if words[-1] == "--logout" else 0, "", "No matching sessions found")
 
-    disks.prepare(lab, places, on_host=True)
+    disks.prepare(lab, paths, on_host=True)
     engine = FakeEngine(["target", *(node.name for node in lab.nodes)])
     engine.script(["iscsiadm"], answer, node="node1")
     code = 10
     with pytest.raises(ActionFailed):
-        change_disks(engine, without_sdd(lab), places)
+        change_disks(engine, without_sdd(lab), paths)
     code = 21
-    change_disks(engine, without_sdd(lab), places)
-    assert disks.current(without_sdd(lab), places, on_host=True)
+    change_disks(engine, without_sdd(lab), paths)
+    assert disks.current(without_sdd(lab), paths, on_host=True)
 
 
-def test_a_machine_that_was_off_serves_the_disks_of_now(lab: Lab, places: LabPlaces) -> None:
+def test_a_machine_that_was_off_serves_the_disks_of_now(lab: Lab, paths: LabPaths) -> None:
     """The target of virtual machines reads its configuration in itself, not in the lab's folder."""
     engine = FakeEngine()
-    storage.serve(VmLio(), engine, lab, places, "image")
+    storage.serve(VmLio(), engine, lab, paths, "image")
     engine.power_off("target")
-    storage.serve(VmLio(), engine, without_sdd(lab), places, "image")
+    storage.serve(VmLio(), engine, without_sdd(lab), paths, "image")
     assert json.loads(engine.node("target").get(CONFIG)) == saveconfig.document(without_sdd(lab))
 
 
-def test_a_damaged_configuration_is_written_anew(lab: Lab, places: LabPlaces) -> None:
-    disks.prepare(lab, places, on_host=True)
-    (places.target / "saveconfig.json").write_text("{")
-    assert not disks.current(lab, places, on_host=True)
-    disks.prepare(lab, places, on_host=True)
-    assert json.loads((places.target / "saveconfig.json").read_text()) == saveconfig.document(lab)
+def test_a_damaged_configuration_is_written_anew(lab: Lab, paths: LabPaths) -> None:
+    disks.prepare(lab, paths, on_host=True)
+    (paths.target / "saveconfig.json").write_text("{")
+    assert not disks.current(lab, paths, on_host=True)
+    disks.prepare(lab, paths, on_host=True)
+    assert json.loads((paths.target / "saveconfig.json").read_text()) == saveconfig.document(lab)
 
 
 def test_a_folder_that_cannot_be_written_is_the_hosts_lack(lab: Lab, tmp_path: Path) -> None:
     (tmp_path / "disks").write_text("a file where the folder belongs")
     with pytest.raises(HostLacks):
-        disks.prepare(lab, LabPlaces("spike", tmp_path), on_host=True)
+        disks.prepare(lab, LabPaths("spike", tmp_path), on_host=True)
 
 
 def resized(lab: Lab, name: str, size: int) -> Lab:
@@ -292,11 +292,11 @@ def resized(lab: Lab, name: str, size: int) -> Lab:
 # -- the userspace driver --------------------------------------------------------------------
 
 
-def test_the_targets_machine_stands_at_its_address(lab: Lab, places: LabPlaces) -> None:
-    appliance = Userspace().appliance(lab, places)
+def test_the_targets_machine_stands_at_its_address(lab: Lab, paths: LabPaths) -> None:
+    appliance = Userspace().appliance(lab, paths)
     assert (appliance.name, appliance.hostname) == ("target", "target.example.com")
     assert (appliance.network, appliance.address) == ("storage", "192.168.100.100")
-    assert (str(places.disks), "/var/lib/iscsi_disks") in appliance.mounts
+    assert (str(paths.disks), "/var/lib/iscsi_disks") in appliance.mounts
 
 
 def test_nodes_get_programs_units_and_only_if_wanted_the_login(lab: Lab) -> None:

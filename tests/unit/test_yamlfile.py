@@ -71,7 +71,11 @@ def test_a_mistake_names_its_line_and_cause(tmp_path, content, line, cause) -> N
             "x-lab.fencing.first_port: must be a whole number, without",
         ),
         ("\nservices:", "\nServices:", "Services: unknown key (did you mean services?)"),
-        ("family: auto", "family: suse", "must be one of: auto, centos, debian"),
+        (
+            "family: auto",
+            "family: suse",
+            "must be one of: auto, alma9, centos, centos10, debian, debian13, rocky9",
+        ),
     ],
 )
 def test_a_slip_in_a_lab_file_names_its_cause(tmp_path, old, new, cause) -> None:

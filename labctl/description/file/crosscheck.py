@@ -80,8 +80,8 @@ def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
 
 def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
     """Compose allows any x- key here, so a misspelled x-lab would be ignored."""
-    places: list[tuple[str, ...]] = [(), *(("services", node) for node in nodes)]
-    for place in places:
+    paths: list[tuple[str, ...]] = [(), *(("services", node) for node in nodes)]
+    for place in paths:
         for key in keys_at(data, *place):
             if key != "x-lab" and key.startswith("x-") and sorted(key) == sorted("x-lab"):
                 near = did_you_mean(key, ["x-lab"])

@@ -12,7 +12,7 @@ from labctl.description.file.form import BuildForm, ServiceForm
 from labctl.description.file.mounts import EnvFileForm, VolumeForm
 from labctl.description.model import Extras, Volume
 from labctl.errors import BadFile
-from labctl.text import Say, Text
+from labctl.text import ProgressCallback, Text
 from labctl.yamlfile.mistake import bad_file
 
 NODE_IMAGE: Final = "localhost/labctl/node"
@@ -27,7 +27,7 @@ class Surroundings:
 
     folder: Path
     environment: Mapping[str, str]
-    say: Say
+    say: ProgressCallback
 
     def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
         """Of one node. packages: those that every node gets."""

@@ -18,7 +18,7 @@ def without_outdated(root: Item) -> Item:
     What one file says of both is a mistake, and stays.
     """
     subnets = {name: _subnet(root, name) for name in keys(root, "networks")}
-    for path, network, decided in list(_places(root)):
+    for path, network, decided in list(_paths(root)):
         address, subnet = at(root, *path), subnets.get(network)
         if address is None or subnet is None or subnet.value is None:
             continue
@@ -28,7 +28,7 @@ def without_outdated(root: Item) -> Item:
     return root
 
 
-def _places(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
+def _paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
     """Where addresses are: the key path, the network, and what says that it is this one."""
     for service in keys(root, "services"):
         for network in keys(root, "services", service, "networks"):

@@ -39,8 +39,8 @@ from labctl.lab.snapshots.snapshot import (
     names,
     new_name,
 )
-from labctl.places import LabPlaces, lab_flag
-from labctl.text import Say, Text
+from labctl.paths import LabPaths, lab_flag
+from labctl.text import ProgressCallback, Text
 
 # The states that `up` reaches from nothing, by how far it went.
 LABELS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}
@@ -72,52 +72,52 @@ class _Seen:
 
 
 def create(
-    places: LabPlaces, wanted: str | None, *, note: str = "", say: Say, patience: float = 0.0
+    paths: LabPaths, wanted: str | None, *, note: str = "", say: ProgressCallback, lock_timeout: float = 0.0
 ) -> Snapshot:
     """Take a snapshot of a lab, running or not; wanted: its name.
 
     Raises UsageError, Busy, HostLacks (no room), ActionFailed; then there is no new snapshot.
     """
-    what = f"labctl snapshot create --lab {places.lab}"
-    with lock.held(places.lab, what, patience=patience, on_wait=say):
-        name = new_name(places, wanted)
-        clear_leftovers(places)
-        let_go_on(places, say)
-        swap.finish_interrupted(places)
-        known = resolved.load(places)
+    what = f"labctl snapshot create --lab {paths.lab}"
+    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
+        name = new_name(paths, wanted)
+        clear_leftovers(paths)
+        let_go_on(paths, say)
+        swap.finish_interrupted(paths)
+        known = resolved.load(paths)
         if known is None:
             raise ActionFailed(
-                Text("Lab {lab} never came up; there is nothing to keep.", lab=places.lab),
-                fix=f"labctl up --lab {places.lab}",
+                Text("Lab {lab} never came up; there is nothing to keep.", lab=paths.lab),
+                fix=f"labctl up --lab {paths.lab}",
             )
-        if bubble.find(places) and (broken := active(places)):
+        if bubble.find(paths) and (broken := active(paths)):
             raise ActionFailed(
-                Text("Lab {lab} is broken on purpose: {faults}.", lab=places.lab, faults=names_of(broken)),
-                fix=f"labctl fault heal{lab_flag(places.lab)}",
+                Text("Lab {lab} is broken on purpose: {faults}.", lab=paths.lab, faults=names_of(broken)),
+                fix=f"labctl fault heal{lab_flag(paths.lab)}",
             )
-        return _take(known, places, name, note, say, fast=False)
+        return _take(known, paths, name, note, say, fast=False)
 
 
-def let_go_on(places: LabPlaces, say: Say) -> None:
+def let_go_on(paths: LabPaths, say: ProgressCallback) -> None:
     """Let a lab continue that a killed create() left standing still. The caller must hold the lab's lock."""
-    if freeze.thaw_if_left(places):
+    if freeze.thaw_if_left(paths):
         say(Text("the lab was left frozen by a snapshot that was killed; it continues"))
-    if bubble.find(places) and memory.go_on_if_left(places):
+    if bubble.find(paths) and memory.go_on_if_left(paths):
         say(Text("the machines were held still by a snapshot that was killed; they continue"))
 
 
-def label_end_state(places: LabPlaces, known: ResolvedLab, *, say: Say) -> Snapshot | None:
+def label_end_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallback) -> Snapshot | None:
     """Label the state that `up` has reached from nothing, so that it is a restore away.
 
     The caller must hold the lab's lock and have made every machine of it just now. None when there is such a
     label already, or when it cannot be made: a lab without it is as good.
     """
     name = LABELS.get(known.until)
-    if name is None or name in names(places):
+    if name is None or name in names(paths):
         return None
     try:
-        clear_leftovers(places)
-        return _take(known, places, name, BY_UP, say, fast=True)
+        clear_leftovers(paths)
+        return _take(known, paths, name, BY_UP, say, fast=True)
     except (LabError, OSError) as error:
         say(
             Text(
@@ -129,26 +129,28 @@ def label_end_state(places: LabPlaces, known: ResolvedLab, *, say: Say) -> Snaps
         return None
 
 
-def keep_again(places: LabPlaces, known: ResolvedLab, name: str, *, say: Say) -> Snapshot:
+def keep_again(paths: LabPaths, known: ResolvedLab, name: str, *, say: ProgressCallback) -> Snapshot:
     """Take a label's snapshot once more, of the lab as it is now, in place of the one that is there.
 
     The caller must hold the lab's lock. Raises what create() raises; then the old one is still there.
     """
-    made = _take(known, places, name, BY_COURSE, say, fast=True)
-    clear_leftovers(places)
+    made = _take(known, paths, name, BY_COURSE, say, fast=True)
+    clear_leftovers(paths)
     return made
 
 
 # -- taking one ----------------------------------------------------------------------------
 
 
-def _take(known: ResolvedLab, places: LabPlaces, name: str, note: str, say: Say, *, fast: bool) -> Snapshot:
+def _take(
+    known: ResolvedLab, paths: LabPaths, name: str, note: str, say: ProgressCallback, *, fast: bool
+) -> Snapshot:
     """fast: leave out what a lab that has just come up does not need: looks, and a flush at the end."""
-    places.snapshots.mkdir(mode=0o700, exist_ok=True)
-    used = copying.usage(places.root, swap.content(places))
-    fix = Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=places.lab)
-    copying.require_room(places.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
-    partial = places.snapshots / f".{name}{PARTIAL}"
+    paths.snapshots.mkdir(mode=0o700, exist_ok=True)
+    used = copying.usage(paths.root, swap.content(paths))
+    fix = Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab)
+    copying.require_room(paths.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
+    partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.full_disk_is(
         Text("There was no room left for snapshot {name}; nothing of it was kept.", name=name),
         Text("The lab takes {size}.", size=copying.text(used.disk)),
@@ -157,8 +159,8 @@ def _take(known: ResolvedLab, places: LabPlaces, name: str, note: str, say: Say,
         try:
             partial.mkdir(mode=0o700)
             (partial / TREE).mkdir(mode=0o700)
-            with contextlib.closing(engine_of(places, known)) as engine:
-                seen = _copy(engine, known.lab, places, partial / TREE, say, used=used, fast=fast)
+            with contextlib.closing(engine_of(paths, known)) as engine:
+                seen = _copy(engine, known.lab, paths, partial / TREE, say, used=used, fast=fast)
             if fast:
                 seen = replace(seen, quorate=known.until != Until.NODES)  # `up` has just waited for it
             made = _described(known, partial, seen, note)
@@ -166,9 +168,9 @@ def _take(known: ResolvedLab, places: LabPlaces, name: str, note: str, say: Say,
             if not fast:
                 say(Text("writing it to disk"))
                 copying.flush(partial)
-            if name in names(places):
-                folder(places, name).rename(places.snapshots / f".{name}.deleted")
-            partial.rename(folder(places, name))
+            if name in names(paths):
+                folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
+            partial.rename(folder(paths, name))
             return made
         except BaseException:
             with contextlib.suppress(OSError):
@@ -177,26 +179,33 @@ def _take(known: ResolvedLab, places: LabPlaces, name: str, note: str, say: Say,
 
 
 def _copy(
-    engine: Engine, lab: Lab, places: LabPlaces, tree: Path, say: Say, *, used: copying.Usage, fast: bool
+    engine: Engine,
+    lab: Lab,
+    paths: LabPaths,
+    tree: Path,
+    say: ProgressCallback,
+    *,
+    used: copying.Usage,
+    fast: bool,
 ) -> _Seen:
     """Copy the lab's content, and see what it is."""
-    if bubble.find(places) is None:
+    if bubble.find(paths) is None:
         say(Text("copying {amount}", amount=copying.text(used.disk)))
-        copying.copy_all(places.root, swap.content(places), tree)
+        copying.copy_all(paths.root, swap.content(paths), tree)
         return _Seen()
     longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
-    with freeze.Freezer(places, longest=longest) as freezer:
-        machines, quorate = _look(engine, places, say, fast=fast)
+    with freeze.Freezer(paths, longest=longest) as freezer:
+        machines, quorate = _look(engine, paths, say, fast=fast)
         if virtual := machines_of_lab.names(lab):
             _write_out(engine, virtual, say)
-            used = copying.usage(places.root, swap.content(places))
-        since = None if copying.can_clone(tree) else _copy_most(places, tree, used, say)
+            used = copying.usage(paths.root, swap.content(paths))
+        since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("the lab stands still for a moment"))
         began = time.monotonic()
-        with memory.kept(engine, places, tree.parent / memory.MEMORY, say):
+        with memory.kept(engine, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
-                _copy_rest(places, tree, since)
+                _copy_rest(paths, tree, since)
             finally:
                 throughout = freezer.thaw()
         frozen = time.monotonic() - began
@@ -212,7 +221,7 @@ def _copy(
     return _Seen(machines, quorate, frozen)
 
 
-def _write_out(engine: Engine, names: Sequence[str], say: Say) -> None:
+def _write_out(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
     """Have virtual machines write to their disks what they hold in memory: only disks are copied."""
     say(Text("the machines write out what they hold in memory"))
 
@@ -226,7 +235,7 @@ def _write_out(engine: Engine, names: Sequence[str], say: Say) -> None:
     memory.together(one, names)
 
 
-def _copy_most(places: LabPlaces, tree: Path, used: copying.Usage, say: Say) -> float | None:
+def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCallback) -> float | None:
     """Copy while the lab runs until little is left to do; the time of the last flush, None for all left."""
     left, since = used.disk, None
     found: copying.Changes | None = None
@@ -235,31 +244,31 @@ def _copy_most(places: LabPlaces, tree: Path, used: copying.Usage, say: Say) -> 
             break
         say(Text("copying {amount} while the lab runs", amount=copying.text(left)))
         since = time.time() - TICK
-        copying.flush(places.root)
-        content = swap.content(places)
+        copying.flush(paths.root)
+        content = swap.content(paths)
         if found is None:
-            copying.copy_all(places.root, content, tree, moving=True)
+            copying.copy_all(paths.root, content, tree, moving=True)
         else:
-            copying.bring(places.root, content, tree, found, moving=True)
-        found = copying.changes(places.root, content, tree, since=since)
+            copying.bring(paths.root, content, tree, found, moving=True)
+        found = copying.changes(paths.root, content, tree, since=since)
         left = found.disk
     return since
 
 
-def _copy_rest(places: LabPlaces, tree: Path, since: float | None) -> None:
-    content = swap.content(places)
+def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
+    content = swap.content(paths)
     if since is None:
-        copying.copy_all(places.root, content, tree)
+        copying.copy_all(paths.root, content, tree)
     else:
-        left = copying.changes(places.root, content, tree, since=since)
-        copying.bring(places.root, content, tree, left, moving=False)
+        left = copying.changes(paths.root, content, tree, since=since)
+        copying.bring(paths.root, content, tree, left, moving=False)
     # A kernel target still writes what had reached it; then the images stand still, too.
     for _ in range(ROUNDS):
-        left = copying.changes(places.root, content, tree, since=None)
+        left = copying.changes(paths.root, content, tree, since=None)
         if not left:
             return
-        copying.bring(places.root, content, tree, left, moving=False)
-    left = copying.changes(places.root, content, tree, since=None)
+        copying.bring(paths.root, content, tree, left, moving=False)
+    left = copying.changes(paths.root, content, tree, since=None)
     if left:
         raise ActionFailed(
             Text("Files of the lab change while all its processes are stopped."),
@@ -268,7 +277,9 @@ def _copy_rest(places: LabPlaces, tree: Path, since: float | None) -> None:
         )
 
 
-def _look(engine: Engine, places: LabPlaces, say: Say, *, fast: bool) -> tuple[Mapping[str, Machine], bool]:
+def _look(
+    engine: Engine, paths: LabPaths, say: ProgressCallback, *, fast: bool
+) -> tuple[Mapping[str, Machine], bool]:
     """The machines, and whether one of them sees a quorate cluster; flushes the shared disks.
 
     A lab in any state can be kept: what does not answer is left out.
@@ -279,7 +290,7 @@ def _look(engine: Engine, places: LabPlaces, say: Say, *, fast: bool) -> tuple[M
         say(Text("the lab's machines are not known: {refused}", refused=error.message))
         return {}, False
     on = [name for name, machine in machines.items() if machine.state is State.ON]
-    disks = places.root / "disks"
+    disks = paths.root / "disks"
     flushed = not fast and disks.is_dir() and any(disks.iterdir())
     if flushed:
         say(Text("flushing the shared disks"))

@@ -21,8 +21,8 @@ from labctl.engine.libvirt import LibvirtEngine
 from labctl.errors import LabError
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 MEMORY = "memory"  # the folder in a snapshot: one file for each machine that was on
 CLOCK_SECONDS = 20.0
@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 
 @contextlib.contextmanager
-def kept(engine: Engine, places: LabPlaces, folder: Path, say: Say) -> Iterator[None]:
+def kept(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -> Iterator[None]:
     """Hold the machines still, and write what is in their memory to the folder; they continue afterwards.
 
     Their clocks stand still, too, so that no cluster notices. Where the memory cannot be written the
@@ -43,14 +43,14 @@ def kept(engine: Engine, places: LabPlaces, folder: Path, say: Say) -> Iterator[
     states = {**engine.observe(), **engine.appliances()}
     on = [name for name, machine in states.items() if machine.state is State.ON]
     there = [name for name, machine in states.items() if machine.state is not State.OFF]
-    _marker(places).write_text(json.dumps(on))
+    _marker(paths).write_text(json.dumps(on))
     try:
         together(engine.freeze, on)
         folder.mkdir(mode=0o700)
         try:
             needed = sum(engine.held_in_memory(name) for name in there)
             copying.require_room(
-                folder, needed, Text("what the machines of {lab} hold in memory", lab=places.lab), ""
+                folder, needed, Text("what the machines of {lab} hold in memory", lab=paths.lab), ""
             )
             say(
                 Text(
@@ -63,22 +63,22 @@ def kept(engine: Engine, places: LabPlaces, folder: Path, say: Say) -> Iterator[
             say(Text("their memory is not kept, so a restore boots them: {refused}", refused=error.text))
         yield
     finally:
-        _go_on(engine, places)
+        _go_on(engine, paths)
 
 
-def go_on_if_left(places: LabPlaces) -> bool:
+def go_on_if_left(paths: LabPaths) -> bool:
     """Let machines continue that a killed labctl left standing still. True when there were some.
 
     The caller must hold the lab's lock, and its libvirt must be running.
     """
-    if not _marker(places).exists():
+    if not _marker(paths).exists():
         return False
-    with contextlib.closing(engine_of(places)) as engine:
-        _go_on(engine, places)
+    with contextlib.closing(engine_of(paths)) as engine:
+        _go_on(engine, paths)
     return True
 
 
-def wake(engine: Engine, folder: Path, say: Say) -> None:
+def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
     """Have the machines continue where they were when the folder was written; those of no file stay off.
 
     All of them wake before the first continues, and get today's time. When one does not wake, all are
@@ -119,12 +119,12 @@ def together(act: Callable[[str], T], names: Sequence[str]) -> list[T]:
         return list(pool.map(act, names))
 
 
-def _go_on(engine: Engine, places: LabPlaces) -> None:
+def _go_on(engine: Engine, paths: LabPaths) -> None:
     states = {**engine.observe(), **engine.appliances()}
-    names = [name for name in json.loads(_marker(places).read_text() or "[]") if name in states]
+    names = [name for name in json.loads(_marker(paths).read_text() or "[]") if name in states]
     together(engine.thaw, [name for name in names if states[name].state is State.FROZEN])
-    _marker(places).unlink()
+    _marker(paths).unlink()
 
 
-def _marker(places: LabPlaces) -> Path:
-    return places.root / "held.json"
+def _marker(paths: LabPaths) -> Path:
+    return paths.root / "held.json"

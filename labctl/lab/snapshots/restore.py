@@ -27,7 +27,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_held
-from labctl.places import LabPlaces, image_store
+from labctl.paths import LabPaths, image_store
 from labctl.text import Joined, Text
 from labctl.wait import wait_until
 
@@ -56,7 +56,7 @@ class Restored:
 
 
 def restore(
-    places: LabPlaces,
+    paths: LabPaths,
     name: str,
     progress: Progress,
     *,
@@ -64,7 +64,7 @@ def restore(
     give_way: bool = False,
     pcsd: bool = True,
     fencing: bool = True,
-    patience: float = 0.0,
+    lock_timeout: float = 0.0,
 ) -> Restored:
     """Make the lab what it was when the snapshot was taken, and start it. The state of today is lost.
 
@@ -75,60 +75,60 @@ def restore(
     then the lab is untouched; and what bring_up() raises.
     """
     began = time.monotonic()
-    what = f"labctl snapshot restore {name} --lab {places.lab}"
-    with lock.held(places.lab, what, patience=patience, on_wait=progress.say):
+    what = f"labctl snapshot restore {name} --lab {paths.lab}"
+    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         with progress.during(Text("restore")):
-            chosen = snapshot.load(places, name)
-            snapshot.clear_leftovers(places)
-            swap.finish_interrupted(places)
-            known = verify(places, chosen)
-            if for_start and (now := resolved.load(places)):
-                require_same_machines(places, chosen, now.lab)
+            chosen = snapshot.load(paths, name)
+            snapshot.clear_leftovers(paths)
+            swap.finish_interrupted(paths)
+            known = verify(paths, chosen)
+            if for_start and (now := resolved.load(paths)):
+                require_same_machines(paths, chosen, now.lab)
                 today = {"options": now.options, "described": now.described, "lab": now.lab}
                 known = known.model_copy(update=today)
-            put = _copied(places, chosen, progress, give_way=give_way)
+            put = _copied(paths, chosen, progress, give_way=give_way)
             progress.say(Text("ending the lab and putting the snapshot in its place"))
-            freeze.thaw_if_left(places)
-            ran = bubble.find(places) is not None
-            put(places, chosen.names, name)
-            resolved.save(places, known)
-        woken = snapshot.folder(places, name) / memory.MEMORY if chosen.memory else None
+            freeze.thaw_if_left(paths)
+            ran = bubble.find(paths) is not None
+            put(paths, chosen.names, name)
+            resolved.save(paths, known)
+        woken = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = Request(
-            places.lab, options=None, until=known.until, pcsd=pcsd, fencing=fencing, replaces=ran
+            paths.lab, options=None, until=known.until, pcsd=pcsd, fencing=fencing, replaces=ran
         )
         bring_up_held(request, progress, memory_in=woken)
         quorate = chosen.quorate  # beyond "nodes", `up` has waited for it
         if quorate and known.until == Until.NODES:
             with progress.during(Text("cluster")):
-                quorate = _await_quorum(known.lab, places, progress)
+                quorate = _await_quorum(known.lab, paths, progress)
     return Restored(chosen, quorate, time.monotonic() - began, progress.times)
 
 
-def verify(places: LabPlaces, chosen: Snapshot) -> ResolvedLab:
+def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
     """The lab as the snapshot has it.
 
     Raises UsageError, BadFile or HostLacks when this snapshot cannot become this lab.
     """
-    own = f"labctl snapshot list --lab {places.lab}"
-    if chosen.lab != places.lab:
+    own = f"labctl snapshot list --lab {paths.lab}"
+    if chosen.lab != paths.lab:
         raise UsageError(
             Text(
                 "Snapshot {name} is of lab {lab}, not of {here}.",
                 name=chosen.name,
                 lab=chosen.lab,
-                here=places.lab,
+                here=paths.lab,
             ),
             details=Text("Machines bear addresses, names and keys of their lab."),
             fix=own,
         )
-    tree = snapshot.folder(places, chosen.name) / TREE
-    kept = resolved.load(places, tree)
+    tree = snapshot.folder(paths, chosen.name) / TREE
+    kept = resolved.load(paths, tree)
     if kept is None:
         raise BadFile(
             Text("Snapshot {name} is not whole: the lab's record is missing.", name=chosen.name),
-            fix=f"labctl snapshot delete {chosen.name} --lab {places.lab}",
+            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
         )
-    require_same_machines(places, chosen, kept.lab)
+    require_same_machines(paths, chosen, kept.lab)
     there = copying.usage(tree, chosen.names)
     if (there.entries, there.size) != (chosen.entries, chosen.bytes):
         raise BadFile(
@@ -140,26 +140,26 @@ def verify(places: LabPlaces, chosen: Snapshot) -> ResolvedLab:
                 kept=chosen.entries,
                 bytes=chosen.bytes,
             ),
-            fix=f"labctl snapshot delete {chosen.name} --lab {places.lab}",
+            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
         )
-    if memory.size(snapshot.folder(places, chosen.name) / memory.MEMORY) != chosen.memory:
+    if memory.size(snapshot.folder(paths, chosen.name) / memory.MEMORY) != chosen.memory:
         raise BadFile(
             Text(
                 "Snapshot {name} is not whole: what its machines held in memory was changed.",
                 name=chosen.name,
             ),
-            fix=f"labctl snapshot delete {chosen.name} --lab {places.lab}",
+            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
         )
-    _verify_images(places, chosen, kept.machines)
+    _verify_images(paths, chosen, kept.machines)
     return kept
 
 
-def _verify_images(places: LabPlaces, chosen: Snapshot, hardware: Hardware | None) -> None:
+def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None) -> None:
     """What the machines' file systems lie upon must still be there. Raises HostLacks."""
     store = ImageStore(image_store())
     for image in chosen.images:
         if hardware is not None and image == hardware.image:
-            machines.require_disk(places.lab, hardware)
+            machines.require_disk(paths.lab, hardware)
             continue
         if not store.podman("image", "exists", image, timeout=PODMAN_SECONDS, check=False).ok:
             raise HostLacks(
@@ -169,11 +169,11 @@ def _verify_images(places: LabPlaces, chosen: Snapshot, hardware: Hardware | Non
                     image=image,
                     path=store.graph_root,
                 ),
-                fix=f"labctl down --lab {places.lab} && labctl up --lab {places.lab}",
+                fix=f"labctl down --lab {paths.lab} && labctl up --lab {paths.lab}",
             )
 
 
-def require_same_machines(places: LabPlaces, chosen: Snapshot, lab: Lab) -> None:
+def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
     """The lab must ask for the machines that are in the snapshot. Raises UsageError, BadFile.
 
     `up` makes a machine again that differs from its description: what was in it would be lost.
@@ -185,13 +185,13 @@ def require_same_machines(places: LabPlaces, chosen: Snapshot, lab: Lab) -> None
             details=Text(
                 "It has {kept}; the lab has {nodes}.", kept=", ".join(chosen.nodes), nodes=", ".join(today)
             ),
-            fix=f"labctl snapshot list --lab {places.lab}",
+            fix=f"labctl snapshot list --lab {paths.lab}",
         )
     if chosen.family != lab.family:
         raise BadFile(
             Text("Snapshot {name} is damaged.", name=chosen.name),
             details=Text("It says {family}, and its lab {other}.", family=chosen.family, other=lab.family),
-            fix=f"labctl snapshot delete {chosen.name} --lab {places.lab}",
+            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
         )
     changed = [node.name for node in lab.nodes if chosen.nodes[node.name] not in ("", node.spec_hash(lab))]
     if changed:
@@ -205,37 +205,37 @@ def require_same_machines(places: LabPlaces, chosen: Snapshot, lab: Lab) -> None
             fix=Text(
                 "put the description back, or: labctl snapshot delete {chosen} --lab {lab}",
                 chosen=chosen.name,
-                lab=places.lab,
+                lab=paths.lab,
             ),
         )
 
 
-Put = Callable[[LabPlaces, Sequence[str], str], None]
+Put = Callable[[LabPaths, Sequence[str], str], None]
 
 
-def _copied(places: LabPlaces, chosen: Snapshot, progress: Progress, *, give_way: bool) -> Put:
+def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, give_way: bool) -> Put:
     """Copy the snapshot aside; what puts it in place. give_way: see restore()."""
     needed = chosen.size - chosen.memory  # memory is read in place
     what = Text("restoring snapshot {name} alongside what the lab holds now", name=chosen.name)
-    lab = places.lab
+    lab = paths.lab
     fix = Text("remove what fills the nodes' disks, or: labctl snapshot delete … --lab {lab}", lab=lab)
     full = Text("There was no room left to restore snapshot {name}; the lab is as it was.", name=chosen.name)
     try:
-        copying.require_room(places.root, needed, what, fix)
+        copying.require_room(paths.root, needed, what, fix)
         progress.say(Text("copying {amount}", amount=copying.text(needed)))
         with copying.full_disk_is(full, Text("Its disks take {size}.", size=copying.text(needed)), fix):
             try:
-                tree = swap.prepare(places)
-                copying.copy_all(snapshot.folder(places, chosen.name) / TREE, chosen.names, tree)
+                tree = swap.prepare(paths)
+                copying.copy_all(snapshot.folder(paths, chosen.name) / TREE, chosen.names, tree)
             except BaseException:
-                swap.give_up(places)
+                swap.give_up(paths)
                 raise
         return swap.commit
     except HostLacks:
         if not give_way:
             raise
-    old = copying.usage(places.root, swap.content(places)).disk
-    copying.require_room(places.root, needed, what, fix, freed=old)
+    old = copying.usage(paths.root, swap.content(paths)).disk
+    copying.require_room(paths.root, needed, what, fix, freed=old)
     progress.say(
         Text(
             "there is no room for both, so what the lab holds now goes first ({amount})",
@@ -245,7 +245,7 @@ def _copied(places: LabPlaces, chosen: Snapshot, progress: Progress, *, give_way
     return swap.commit_without_room
 
 
-def _await_quorum(lab: Lab, places: LabPlaces, progress: Progress) -> bool:
+def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
     """Wait for the cluster that had quorum; False when it is not one that starts at boot.
 
     For a cluster that was made by hand, which is no concern of `up`.
@@ -264,14 +264,14 @@ def _await_quorum(lab: Lab, places: LabPlaces, progress: Progress) -> bool:
         asleep = all(member.booted and not member.corosync for member in members)
         return "asleep" if asleep else ""
 
-    with closing(engine_of(places)) as engine:
+    with closing(engine_of(paths)) as engine:
         found = wait_until(
             Text("the restored cluster to be quorate"),
             settled,
             timeout=(QUORUM_SECONDS + 15 * len(lab.nodes)) * engine.pace,
             every=0.3 * engine.pace,
             last_seen=lambda: last,
-            fix=f"labctl status --lab {places.lab}",
+            fix=f"labctl status --lab {paths.lab}",
         )
     if found == "asleep":
         progress.say(Text("the cluster does not start at boot: pcs cluster start --all"))

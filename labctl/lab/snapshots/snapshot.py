@@ -17,8 +17,8 @@ import labctl
 from labctl.errors import BadFile, UsageError, did_you_mean
 from labctl.lab import lock
 from labctl.lab.snapshots import copying, swap
-from labctl.places import LabPlaces
-from labctl.text import Say, Text
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
 
 FORMAT = 1  # raised whenever older snapshots cannot be restored any more
 NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,62}")
@@ -74,21 +74,21 @@ BY_COURSE = Text("made by labctl exercise")
 NOTES = (BY_UP, BY_COURSE, Text("the lab before the course"), Text("the start of {exercise}"))
 
 
-def folder(places: LabPlaces, name: str) -> Path:
-    return places.snapshots / name
+def folder(paths: LabPaths, name: str) -> Path:
+    return paths.snapshots / name
 
 
-def names(places: LabPlaces) -> list[str]:
+def names(paths: LabPaths) -> list[str]:
     """Every snapshot of the lab, sorted; what is half made or half removed does not count."""
-    if not places.snapshots.is_dir():
+    if not paths.snapshots.is_dir():
         return []
-    return sorted(path.name for path in places.snapshots.iterdir() if not path.name.startswith("."))
+    return sorted(path.name for path in paths.snapshots.iterdir() if not path.name.startswith("."))
 
 
-def load(places: LabPlaces, name: str) -> Snapshot:
+def load(paths: LabPaths, name: str) -> Snapshot:
     """One snapshot. Raises UsageError when there is none, BadFile when it is damaged or of another format."""
-    path = require(places, name) / META
-    away = f"labctl snapshot delete {name} --lab {places.lab}"
+    path = require(paths, name) / META
+    away = f"labctl snapshot delete {name} --lab {paths.lab}"
     try:
         raw = json.loads(path.read_text())
         if raw["format"] != FORMAT:
@@ -112,26 +112,26 @@ def load(places: LabPlaces, name: str) -> Snapshot:
         ) from None
 
 
-def require(places: LabPlaces, name: str) -> Path:
+def require(paths: LabPaths, name: str) -> Path:
     """The folder of a snapshot that is there. Raises UsageError, naming the nearest."""
-    known = names(places)
+    known = names(paths)
     if name not in known:
         raise UsageError(
             Text(
                 "Lab {lab} has no snapshot {name!r}{nearest}.",
-                lab=places.lab,
+                lab=paths.lab,
                 name=name,
                 nearest=did_you_mean(name, known),
             ),
             details=Text("There are: {names}", names=", ".join(known))
             if known
             else Text("It has none at all."),
-            fix=f"labctl snapshot list --lab {places.lab}",
+            fix=f"labctl snapshot list --lab {paths.lab}",
         )
-    return folder(places, name)
+    return folder(paths, name)
 
 
-def new_name(places: LabPlaces, wanted: str | None) -> str:
+def new_name(paths: LabPaths, wanted: str | None) -> str:
     """The name for a new snapshot, of today's date when none is wanted. Raises UsageError."""
     name = wanted if wanted is not None else f"{dt.datetime.now().astimezone():%Y-%m-%d-%H%M%S}"
     if not NAME.fullmatch(name):
@@ -143,40 +143,40 @@ def new_name(places: LabPlaces, wanted: str | None) -> str:
             ),
             fix="labctl snapshot create before-the-exercise",
         )
-    if name in names(places):
+    if name in names(paths):
         raise UsageError(
-            Text("Lab {lab} has a snapshot {name!r} already.", lab=places.lab, name=name),
+            Text("Lab {lab} has a snapshot {name!r} already.", lab=paths.lab, name=name),
             fix=Text(
                 "choose another name, or: labctl snapshot delete {name} --lab {lab}",
                 name=name,
-                lab=places.lab,
+                lab=paths.lab,
             ),
         )
     return name
 
 
-def delete(places: LabPlaces, doomed: list[str], *, say: Say, patience: float = 0.0) -> None:
+def delete(paths: LabPaths, doomed: list[str], *, say: ProgressCallback, lock_timeout: float = 0.0) -> None:
     """Remove snapshots: all of them, or none when one is unknown. Raises UsageError, Busy."""
-    what = f"labctl snapshot delete --lab {places.lab}"
-    with lock.held(places.lab, what, patience=patience, on_wait=say):
+    what = f"labctl snapshot delete --lab {paths.lab}"
+    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
         for name in doomed:
-            require(places, name)
-            if swap.source(places) == name:
+            require(paths, name)
+            if swap.source(paths) == name:
                 raise UsageError(
                     Text(
                         "The lab is being brought back to snapshot {name}, which was not finished.", name=name
                     ),
-                    fix=f"labctl up --lab {places.lab}",
+                    fix=f"labctl up --lab {paths.lab}",
                 )
         for name in dict.fromkeys(doomed):
             say(Text("removing snapshot {name}", name=name))
-            folder(places, name).rename(places.snapshots / f".{name}.deleted")
-        clear_leftovers(places)
+            folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
+        clear_leftovers(paths)
 
 
-def clear_leftovers(places: LabPlaces) -> None:
+def clear_leftovers(paths: LabPaths) -> None:
     """Remove what killed calls left. The caller must hold the lab's lock."""
-    if places.snapshots.is_dir():
-        for path in places.snapshots.iterdir():
+    if paths.snapshots.is_dir():
+        for path in paths.snapshots.iterdir():
             if path.name.startswith("."):
                 copying.remove_tree(path)

@@ -21,7 +21,7 @@ from labctl.lab.snapshots import capture, copying, snapshot, swap
 from labctl.lab.snapshots.capture import LABELS
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up_held
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 STARTS = {"nodes": Until.NODES, "cluster": Until.CLUSTER, "fresh": Until.ALL}
@@ -38,7 +38,7 @@ def label(start: str) -> str:
 
 
 def go_to(
-    places: LabPlaces, start: str, progress: Progress, *, fencing: bool = True, patience: float = 0.0
+    paths: LabPaths, start: str, progress: Progress, *, fencing: bool = True, lock_timeout: float = 0.0
 ) -> bool:
     """Bring the lab to a start, whatever state it is in; what it is now is lost.
 
@@ -47,64 +47,62 @@ def go_to(
     Raises UsageError, BadFile, HostLacks, Busy, and what bring_up() raises.
     """
     name = label(start)
-    if name in snapshot.names(places):
+    if name in snapshot.names(paths):
         try:
             restore(
-                places, name, progress,
-                for_start=True, give_way=True, pcsd=False, fencing=fencing, patience=patience,
+                paths, name, progress,
+                for_start=True, give_way=True, pcsd=False, fencing=fencing, lock_timeout=lock_timeout,
             )  # fmt: skip
-            _keep_with_pcsd(places, name, progress, patience)
+            _keep_with_pcsd(paths, name, progress, lock_timeout)
             return False
         except (BadFile, UsageError) as error:  # damaged, or the lab's description has changed since
             progress.say(Text("{refused} It is made from scratch.", refused=error.message))
-            snapshot.delete(places, [name], say=progress.say, patience=patience)
+            snapshot.delete(paths, [name], say=progress.say, lock_timeout=lock_timeout)
     else:
         progress.say(Text("there is no snapshot of this start: it is made now, and later a restore away"))
-    what = f"labctl exercise --lab {places.lab}"
-    with lock.held(places.lab, what, patience=patience, on_wait=progress.say):
-        _make(places, STARTS[start], progress)
+    what = f"labctl exercise --lab {paths.lab}"
+    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
+        _make(paths, STARTS[start], progress)
     return True
 
 
-def _keep_with_pcsd(places: LabPlaces, name: str, progress: Progress, patience: float) -> None:
+def _keep_with_pcsd(paths: LabPaths, name: str, progress: Progress, lock_timeout: float) -> None:
     """Once for each start of emulated machines: keep it with pcsd running, instead of as `up` left it.
 
     There pcsd starts behind the cluster, for minutes; every restore would bring that back.
     """
-    kept, known = snapshot.load(places, name), resolved.load(places)
+    kept, known = snapshot.load(paths, name), resolved.load(paths)
     if not (known and known.pace > EMULATED and kept.memory and kept.note == snapshot.BY_UP):
         return
-    what = f"labctl exercise --lab {places.lab}"
-    with lock.held(places.lab, what, patience=patience, on_wait=progress.say):
+    what = f"labctl exercise --lab {paths.lab}"
+    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         try:
             progress.say(Text("waiting for pcsd, once; then this start is kept with it"))
-            with closing(engine_of(places, known)) as engine:
+            with closing(engine_of(paths, known)) as engine:
                 pcsd.await_answers(engine, known.lab, waits.BOOT_SECONDS, known.pace)
-            capture.keep_again(places, known, name, say=progress.say)
+            capture.keep_again(paths, known, name, say=progress.say)
         except LabError as error:
             progress.say(Text("the old one is kept: {refused}", refused=error.message))
 
 
-def _make(places: LabPlaces, until: Until, progress: Progress) -> None:
+def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
     """Empty the lab's folder of all but its secrets and its record, and bring the lab up as from nothing.
 
     On a full disk, too: what fills it goes, unless that is something else than the lab. Raises UsageError,
     BadFile, and then nothing is lost; HostLacks, and what bring_up() raises.
     """
-    known = resolved.load(places)
+    known = resolved.load(paths)
     if known is None:
-        raise UsageError(
-            Text("Lab {lab} never came up.", lab=places.lab), fix=f"labctl up --lab {places.lab}"
-        )
-    machines.require_disk(places.lab, known.machines)
-    freeze.thaw_if_left(places)
-    snapshot.clear_leftovers(places)
-    swap.finish_interrupted(places)
-    ran = bubble.find(places) is not None
-    swap.clear(places, [places.secrets.name, *swap.SAYS_WHAT_IT_IS])
+        raise UsageError(Text("Lab {lab} never came up.", lab=paths.lab), fix=f"labctl up --lab {paths.lab}")
+    machines.require_disk(paths.lab, known.machines)
+    freeze.thaw_if_left(paths)
+    snapshot.clear_leftovers(paths)
+    swap.finish_interrupted(paths)
+    ran = bubble.find(paths) is not None
+    swap.clear(paths, [paths.secrets.name, *swap.SAYS_WHAT_IT_IS])
     with copying.full_disk_is(
-        Text("There was no room left to make lab {lab} from scratch.", lab=places.lab),
+        Text("There was no room left to make lab {lab} from scratch.", lab=paths.lab),
         Text("Its snapshots and the record of your progress are still there."),
-        Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=places.lab),
+        Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab),
     ):
-        bring_up_held(Request(places.lab, options=None, until=until, replaces=ran), progress)
+        bring_up_held(Request(paths.lab, options=None, until=until, replaces=ran), progress)

@@ -17,7 +17,7 @@ from labctl.errors import ActionFailed, is_full
 from labctl.lab.down import end_processes
 from labctl.lab.snapshots import copying
 from labctl.lab.snapshots.copying import remove_tree
-from labctl.places import LabPlaces
+from labctl.paths import LabPaths
 from labctl.text import Text
 
 # What belongs to the running lab, to its past, or to this module: in no snapshot, and never replaced.
@@ -31,130 +31,130 @@ KEPT = frozenset(
 SAYS_WHAT_IT_IS = frozenset({"lab.json", "machines.json"})
 
 
-def content(places: LabPlaces) -> list[str]:
+def content(paths: LabPaths) -> list[str]:
     """The entries of the lab's folder that make up the lab, sorted."""
-    return sorted(path.name for path in places.root.iterdir() if path.name not in KEPT)
+    return sorted(path.name for path in paths.root.iterdir() if path.name not in KEPT)
 
 
-def prepare(places: LabPlaces) -> Path:
+def prepare(paths: LabPaths) -> Path:
     """An empty folder for the new content."""
-    remove_tree(_folder(places))
-    tree = _folder(places) / "tree"
-    for folder in (_folder(places), tree):
+    remove_tree(_folder(paths))
+    tree = _folder(paths) / "tree"
+    for folder in (_folder(paths), tree):
         folder.mkdir(mode=0o700)
     return tree
 
 
-def give_up(places: LabPlaces) -> None:
+def give_up(paths: LabPaths) -> None:
     """Throw the new content away; the lab is as it was."""
-    if not _marker(places).exists():
-        remove_tree(_folder(places))
+    if not _marker(paths).exists():
+        remove_tree(_folder(paths))
 
 
-def commit(places: LabPlaces, names: Sequence[str], snapshot: str = "") -> None:
+def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "") -> None:
     """The new content is whole, and has these entries: end the lab's processes and put it in place.
 
     snapshot: the one that it is a copy of.
     """
-    _mark(places, names, snapshot, whole=True)
-    finish_interrupted(places)
+    _mark(paths, names, snapshot, whole=True)
+    finish_interrupted(paths)
 
 
-def commit_without_room(places: LabPlaces, names: Sequence[str], snapshot: str) -> None:
+def commit_without_room(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
     """End the lab's processes, remove its content, and copy the snapshot's in its place.
 
     Raises HostLacks when there is still no room; then a later call finishes it.
     """
-    remove_tree(_folder(places))
+    remove_tree(_folder(paths))
     try:
-        _mark(places, names, snapshot, whole=False)
+        _mark(paths, names, snapshot, whole=False)
     except OSError as error:
         if not is_full(error):
             raise
         # Not even for the marker. A kill from here to there leaves the lab empty, and its snapshots whole.
-        end_processes(places)
-        _empty(places)
-        _mark(places, names, snapshot, whole=False)
-    finish_interrupted(places)
+        end_processes(paths)
+        _empty(paths)
+        _mark(paths, names, snapshot, whole=False)
+    finish_interrupted(paths)
 
 
-def clear(places: LabPlaces, kept: Sequence[str]) -> None:
+def clear(paths: LabPaths, kept: Sequence[str]) -> None:
     """End the lab's processes and remove its content, but for these entries, which stay where they are.
 
     On a full disk, too: nothing is written before there is room for it.
     """
     try:
-        _mark(places, kept, "", whole=True)
-        finish_interrupted(places)
+        _mark(paths, kept, "", whole=True)
+        finish_interrupted(paths)
     except OSError as error:
         if not is_full(error):
             raise
         # As in commit_without_room(): until the marker is there, a kill leaves less of what is to go.
-        end_processes(places)
-        remove_tree(_folder(places) / "old")
-        _empty(places, kept)
-        _mark(places, kept, "", whole=True)
-        finish_interrupted(places)
+        end_processes(paths)
+        remove_tree(_folder(paths) / "old")
+        _empty(paths, kept)
+        _mark(paths, kept, "", whole=True)
+        finish_interrupted(paths)
 
 
-def source(places: LabPlaces) -> str:
+def source(paths: LabPaths) -> str:
     """The snapshot that a killed restore is still to copy from; "" for none."""
     try:
-        wanted = json.loads(_marker(places).read_text())
+        wanted = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
         return ""
     return "" if wanted["whole"] else str(wanted["snapshot"])
 
 
-def last(places: LabPlaces) -> tuple[str, float]:
+def last(paths: LabPaths) -> tuple[str, float]:
     """The snapshot that the lab was last brought back to, and the seconds since; ("", 0.0) for none."""
     try:
-        found = json.loads(_stamp(places).read_text())
+        found = json.loads(_stamp(paths).read_text())
         return str(found["snapshot"]), time.time() - float(found["at"])
     except (OSError, ValueError, TypeError, KeyError):
         return "", 0.0
 
 
-def finish_interrupted(places: LabPlaces) -> bool:
+def finish_interrupted(paths: LabPaths) -> bool:
     """Finish what a killed restore had begun. True when its content is now the lab's, which is off.
 
     The caller must hold the lab's lock. What was not whole yet is removed.
     """
     try:
-        wanted = json.loads(_marker(places).read_text())
+        wanted = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
-        remove_tree(_folder(places))
+        remove_tree(_folder(paths))
         return False
     names, snapshot = frozenset(wanted["names"]), str(wanted["snapshot"])
-    end_processes(places)
+    end_processes(paths)
     if not wanted["whole"]:
-        _copy(places, names, snapshot)
-        _mark(places, names, snapshot, whole=True)
-    old, tree = _folder(places) / "old", _folder(places) / "tree"
+        _copy(paths, names, snapshot)
+        _mark(paths, names, snapshot, whole=True)
+    old, tree = _folder(paths) / "old", _folder(paths) / "tree"
     old.mkdir(exist_ok=True)
-    for name in [*content(places), *sorted(names)]:
-        here = places.root / name
+    for name in [*content(paths), *sorted(names)]:
+        here = paths.root / name
         if name in names and not _there(tree / name):
             continue  # the new one is in its place, or it was to stay
         if _there(here):
             here.rename(old / name)
         if name in names:
             (tree / name).rename(here)
-    _stamp(places).write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
-    _marker(places).unlink()
-    remove_tree(_folder(places))
+    _stamp(paths).write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
+    _marker(paths).unlink()
+    remove_tree(_folder(paths))
     return True
 
 
-def _mark(places: LabPlaces, names: Collection[str], snapshot: str, *, whole: bool) -> None:
+def _mark(paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool) -> None:
     """whole: the new content is all there; else it is still to be copied from the snapshot."""
-    _folder(places).mkdir(mode=0o700, exist_ok=True)
-    files.write(_marker(places), json.dumps({"names": sorted(names), "snapshot": snapshot, "whole": whole}))
+    _folder(paths).mkdir(mode=0o700, exist_ok=True)
+    files.write(_marker(paths), json.dumps({"names": sorted(names), "snapshot": snapshot, "whole": whole}))
 
 
-def _copy(places: LabPlaces, names: Collection[str], snapshot: str) -> None:
+def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
     """The old content goes, and the snapshot's comes; again and again."""
-    lab, origin, tree = places.lab, places.snapshots / snapshot / "tree", _folder(places) / "tree"
+    lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _folder(paths) / "tree"
     if not origin.is_dir():
         raise ActionFailed(
             Text(
@@ -164,7 +164,7 @@ def _copy(places: LabPlaces, names: Collection[str], snapshot: str) -> None:
             ),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab}",
         )
-    _empty(places)
+    _empty(paths)
     remove_tree(tree)
     tree.mkdir(mode=0o700)
     with copying.full_disk_is(
@@ -183,22 +183,22 @@ def _copy(places: LabPlaces, names: Collection[str], snapshot: str) -> None:
             raise
 
 
-def _empty(places: LabPlaces, kept: Collection[str] = ()) -> None:
-    for name in content(places):
+def _empty(paths: LabPaths, kept: Collection[str] = ()) -> None:
+    for name in content(paths):
         if name not in SAYS_WHAT_IT_IS and name not in kept:
-            copying.remove(places.root / name)
+            copying.remove(paths.root / name)
 
 
-def _stamp(places: LabPlaces) -> Path:
-    return places.root / "restored.json"
+def _stamp(paths: LabPaths) -> Path:
+    return paths.root / "restored.json"
 
 
-def _folder(places: LabPlaces) -> Path:
-    return places.root / ".restore"
+def _folder(paths: LabPaths) -> Path:
+    return paths.root / ".restore"
 
 
-def _marker(places: LabPlaces) -> Path:
-    return _folder(places) / "marker"
+def _marker(paths: LabPaths) -> Path:
+    return _folder(paths) / "marker"
 
 
 def _there(path: Path) -> bool:

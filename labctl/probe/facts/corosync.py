@@ -91,9 +91,9 @@ def _members(quorum: str) -> dict[int, str]:
 
 
 def _nodelist(values: Mapping[str, str]) -> dict[int, tuple[str, tuple[str, ...]]]:
-    places = sorted({int(key.split(".")[2]) for key in values if re.match(r"nodelist\.node\.\d+\.", key)})
+    paths = sorted({int(key.split(".")[2]) for key in values if re.match(r"nodelist\.node\.\d+\.", key)})
     found = {}
-    for place in places:
+    for place in paths:
         here = f"nodelist.node.{place}."
         rings = sorted(key for key in values if re.fullmatch(re.escape(here) + r"ring\d_addr", key))
         name = values.get(here + "name", values.get(here + "ring0_addr", ""))

@@ -1,0 +1,152 @@
+"""Where labctl keeps things on the host.
+
+LABCTL_STATE moves everything (tests do, and a disk with more room may need it).
+Lab folders are kept short: a unix socket's path holds at most 107 bytes (unix(7)).
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from dataclasses import dataclass
+from pathlib import Path
+
+import platformdirs
+
+from labctl.errors import UsageError
+from labctl.text import Text
+
+SOCKET_PATH_MAX = 107
+DEFAULT_LAB = "default"
+
+
+def state_root() -> Path:
+    """The folder of all labs and images, /var/lib/labctl unless LABCTL_STATE says otherwise."""
+    chosen = os.environ.get("LABCTL_STATE")
+    root = Path(chosen) if chosen else platformdirs.site_state_path("labctl")
+    if not root.is_absolute():
+        raise UsageError(Text("LABCTL_STATE must be an absolute path, not {path}.", path=root))
+    if root.exists() and not root.is_dir():
+        raise UsageError(Text("LABCTL_STATE must be a folder, and {path} is none.", path=root))
+    return root
+
+
+def image_store() -> Path:
+    """The image store that all labs share."""
+    return state_root() / "images"
+
+
+def vm_images() -> Path:
+    """The disks that virtual machines start from: a folder for each family and in it for each disk's id."""
+    return state_root() / "vm"
+
+
+GONE = ".gone"
+
+
+def labs_root() -> Path:
+    return state_root() / "labs"
+
+
+class _Child:
+    """A file or folder of a lab, by its name in the lab's folder."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __get__(self, paths: LabPaths, _: type[LabPaths]) -> Path:
+        return paths.root / self._name
+
+
+@dataclass(frozen=True)
+class LabPaths:
+    """The files of one lab, all under one folder with mode 0700."""
+
+    lab: str
+    root: Path
+
+    record = _Child("lab.json")  # labctl.lab.resolved
+    secrets = _Child("secrets")
+    conf = _Child("conf")
+    logs = _Child("log")
+    course = _Child("log/course.json")  # what the learner has done; no snapshot brings logs back
+    drill = _Child("drill.json")  # what a drill has put into the lab, while it is there (labctl.drills)
+    snapshots = _Child("snapshots")  # one folder each
+    ready = _Child("ready.json")
+    pcsd_starts = _Child(
+        "pcsd-starts"
+    )  # from when `up` leaves pcsd starting until something has waited for it
+
+    socket = _Child("podman.sock")
+    power = _Child("power.sock")
+    faults = _Child("faults")  # one file for each that is active (labctl.faults)
+    fault_socket = _Child("faults.sock")
+    networks = _Child("networks")
+    storage = _Child("storage")  # the containers' file systems
+    disks = _Child("disks")  # the target's: one sparse file each
+    target = _Child("target")  # the target's configuration, as it sees it under /etc/target
+
+    vms = _Child("vms")  # a folder for each virtual machine: its disk, the files for it, its console
+    libvirt = _Child("libvirt")  # what libvirt keeps for the lab: it sees it where the host's own would be
+    libvirt_socket = _Child("libvirt-sock")
+    virtqemud_socket = _Child("virtqemud-sock")  # what virtqemud calls its own; libvirt_socket leads there
+    site = _Child("libvirt-uri")  # names another libvirt that has the machines (labctl.engine.site)
+    wires = _Child("wires")  # the sockets that are the networks of machines there
+    remote = _Child("remote")  # this end of the connection to another host: sockets of ssh, libvirtd, disks
+
+    @property
+    def cgroup(self) -> Path:
+        """Its control group, below a cgroup2 mount: another state's lab may have the same name."""
+        state = hashlib.sha256(os.fsencode(self.root.parent)).hexdigest()[:8]
+        return Path("labctl", state, self.root.name)
+
+    @property
+    def lent(self) -> Path:
+        """Copies of its ssh key for users who are not root, who cannot enter its folder."""
+        return Path("/run") / self.cgroup
+
+    @property
+    def gone(self) -> Path:
+        """Where the folder is while it is being removed."""
+        return self.root.with_name(f".{self.lab}{GONE}")
+
+
+def lab_paths(lab: str) -> LabPaths:
+    """The paths of a lab. Raises UsageError when the socket's path would be too long."""
+    paths = LabPaths(lab, labs_root() / lab)
+    if len(os.fsencode(paths.socket)) > SOCKET_PATH_MAX:
+        raise UsageError(
+            Text("The path {path} is too long for a socket.", path=paths.socket),
+            fix=Text("choose a shorter folder: LABCTL_STATE=/var/tmp/lab labctl …"),
+        )
+    return paths
+
+
+def lab_flag(lab: str) -> str:
+    """The option that names this lab in a command to type; nothing for the default one."""
+    return "" if lab == DEFAULT_LAB else f" --lab {lab}"
+
+
+def for_lab(lab: str, command: str) -> str:
+    """A labctl command, or several after each other, with the option that names the lab."""
+    parts = []
+    for part in command.split(" && "):
+        if not part.startswith("labctl ") or part.endswith("--help") or part.startswith("labctl doctor"):
+            parts.append(part)  # a group and the host have no --lab of their own
+            continue
+        before, dashes, after = part.partition(" -- ")
+        parts.append(f"{before}{'' if ' --lab ' in before else lab_flag(lab)}{dashes}{after}")
+    return " && ".join(parts)
+
+
+def lock_file(lab: str) -> Path:
+    """One lock per lab, outside its folder, so that down can remove the folder while it holds it."""
+    return labs_root() / f".{lab}.lock"
+
+
+def require_output_path(path: Path) -> None:
+    """Raises UsageError where no file of this path can be written: no folder there, or one in its place."""
+    if not path.parent.is_dir():
+        raise UsageError(Text("There is no folder {path}.", path=path.parent))
+    if path.is_dir():
+        raise UsageError(Text("{path} is a folder: the name of a file is missing.", path=path))

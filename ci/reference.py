@@ -29,8 +29,16 @@ VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
 
 # Each variable that a user may set; "" for one that only takes an option's place.
 VARIABLES = {
+    "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](acceptance.md).",
+    "LABCTL_CONSTRAINTS": "The file of pinned versions that `./lab` installs. Default: `constraints.txt`; "
+    "`/dev/null` takes the newest versions.",
     "LABCTL_COURSE": "As `--course`; several folders have colons between them.",
     "LABCTL_DEBUG": "`1`: as `--debug`.",
+    "LABCTL_FAMILY_PATH": "Directories with [your own families](extending.md#a-node-family), separated by "
+    "colons.",
+    "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` [pulls the node image](portable-images.md) "
+    "instead of building it.",
+    "LABCTL_IMAGE_TIMEOUT": "Seconds after which a push or pull that transfers nothing fails. Default: 60.",
     "LABCTL_LAB": "",
     "LABCTL_LANG": "`en` or `ko`: the language of everything on the terminal. Without it the lab's last "
     "`--lang` decides, then the locale.",
@@ -40,11 +48,13 @@ VARIABLES = {
     "LABCTL_PYTHON": "The Python that `./lab` makes its virtual environment with.",
     "LABCTL_STATE": "The folder of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",
+    "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab of containers, for a very slow host. "
+    "Default: 1.",
     "LABCTL_VENV": "The folder of the virtual environment of `./lab`. Default: `.venv` in the clone.",
 }
 # labctl sets these for the programs that it starts.
 INTERNAL = frozenset(
-    {"LABCTL_ARCHIVES", "LABCTL_CONTEXT", "LABCTL_EXEC", "LABCTL_FAMILY", "LABCTL_FILE_", "LABCTL_INVOKED_AS"}
+    {"LABCTL_ARCHIVES", "LABCTL_CONTEXT", "LABCTL_EXEC", "LABCTL_FILE_", "LABCTL_INVOKED_AS"}
 )
 
 EXIT_CODES = {

@@ -21,7 +21,7 @@ from labctl.image import build
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots import snapshot as snapshots
-from labctl.paths import LabPaths, lab_paths
+from labctl.paths import LabPaths, image_store, lab_paths
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -252,7 +252,9 @@ def test_build_speaks_korean_and_what_podman_says_stays(
     assert run(["build"]) == 0
     told = capsys.readouterr()
     assert "localhost/base을(를) 받는 중입니다" in told.err
-    assert "STEP 1/9: FROM base" in told.err
+    [log] = image_store().glob("logs/build-*.log")
+    assert "STEP 1/9: FROM base" in log.read_text()
+    assert "빌드 단계를 실행하는 중입니다" in told.err
     state = "61초 만에 만들었습니다" if rebuilt else "최신 상태입니다"
     assert told.out == f"node:debian: {state}. 1.00 GB, 패키지 1개\n  pcs 0.11\n"
     monkeypatch.setenv("LABCTL_LANG", "en")

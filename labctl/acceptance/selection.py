@@ -17,7 +17,7 @@ from labctl.lab import storage
 from labctl.lab.options import Options, settled
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, mode_of
-from labctl.lab.settle import node_image
+from labctl.lab.resolve import node_image
 from labctl.paths import image_store
 from labctl.text import Joined, Text
 

@@ -88,11 +88,11 @@ def engine_of(settings: Settings, containers: PodmanEngine) -> Engine:
     """The engine for all machines of the lab."""
     if not settings.machines:
         return containers
+    from labctl.engine.hypervisors import hypervisor_of
     from labctl.engine.libvirt import LibvirtEngine
     from labctl.engine.mixed import MixedEngine
-    from labctl.engine.sites import site_of
 
-    machines = LibvirtEngine(site_of(LabPaths(settings.lab, Path(settings.root))), pace=settings.pace)
+    machines = LibvirtEngine(hypervisor_of(LabPaths(settings.lab, Path(settings.root))), pace=settings.pace)
     if set(settings.addresses) <= set(settings.machines):
         return machines
     return MixedEngine(containers, machines, settings.machines)

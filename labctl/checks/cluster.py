@@ -19,7 +19,7 @@ def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
     return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
 
 
-def witness(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
+def reference_node(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
     """The node whose view counts (labctl.probe.facts.believed). seen: node → its view."""
     by_host = {lab.node(name).hostname: name for name in seen}
     host = believed({host: seen[name] for host, name in by_host.items()})
@@ -28,7 +28,7 @@ def witness(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
 
 def best(lab: Lab, seen: Mapping[str, ClusterView]) -> ClusterView | None:
     """The view that counts."""
-    name = witness(lab, seen)
+    name = reference_node(lab, seen)
     return seen[name] if name is not None else None
 
 
@@ -37,9 +37,9 @@ def best_view(lab: Lab, facts: Facts) -> ClusterView | None:
     return best(lab, views(lab, facts))
 
 
-def spokesman(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
+def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
     """The node whose view counts, with all that it knows; None when no Pacemaker answers."""
-    name = witness(lab, views(lab, facts))
+    name = reference_node(lab, views(lab, facts))
     own = facts.get(name) if name is not None else None
     return (name, own) if name is not None and isinstance(own, NodeFacts) else None
 
@@ -94,7 +94,7 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
             hint = Fix(name, ("corosync-quorumtool", "-e", str(nodes)))
         elif not found.quorate:
             problems.append(Text("{node} has no quorum ({votes} of {expected} votes)", **words))
-    if (seen := spokesman(lab, facts)) and seen[1].configuration:
+    if (seen := reference_facts(lab, facts)) and seen[1].configuration:
         policy = seen[1].configuration.properties.get("no-quorum-policy")
         if policy == "ignore" != lab.cluster.properties.get("no-quorum-policy"):
             problems.append(
@@ -142,7 +142,7 @@ def coordinator(lab: Lab, facts: Facts) -> CheckResult:
 
 def online(lab: Lab, facts: Facts) -> CheckResult:
     """nodes.online: each node is online, clean, and neither standby nor in maintenance."""
-    seen = spokesman(lab, facts)
+    seen = reference_facts(lab, facts)
     view = seen[1].cluster if seen else None
     if seen is None or view is None:
         return failed("nodes.online", None, NO_CLUSTER, "labctl up")

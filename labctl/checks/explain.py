@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from labctl.checks.cluster import spokesman, trouble
+from labctl.checks.cluster import reference_facts, trouble
 from labctl.checks.placement import BUSY, Reason, anywhere, first, on_node, told_of, why_stopped
+from labctl.checks.resource_state import find, is_held, names_of, short, where
 from labctl.checks.result import CheckResult, in_node
 from labctl.checks.timeline import concerning, last_fencing
-from labctl.checks.whereabouts import find, is_held, names_of, short, where
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import (
     INFINITY,
@@ -30,7 +30,7 @@ HELD = ("blocked", "maintenance", "unmanaged")  # what the cluster leaves as it 
 
 
 @dataclass(frozen=True)
-class Place:
+class Candidate:
     """One node, seen from a resource. score: the scheduler's, None when it gives none."""
 
     node: str
@@ -52,13 +52,13 @@ class Answer:
     kind: str
     runs_on: tuple[str, ...]
     lines: tuple[tuple[str, str], ...]
-    places: tuple[Place, ...] = ()
+    places: tuple[Candidate, ...] = ()
     events: tuple[Event, ...] = ()
 
 
 def names(lab: Lab, facts: Facts) -> list[str]:
     """What can be asked for: the resources with their groups and clones, and the nodes."""
-    seen = spokesman(lab, facts)
+    seen = reference_facts(lab, facts)
     resources = seen[1].cluster.resources if seen and seen[1].cluster else ()
     known = [name for one in resources for name in (*one.parents, one.id)]
     return list(dict.fromkeys([*known, *(node.name for node in lab.nodes)]))
@@ -79,7 +79,7 @@ class Scene:
 
 def scene(lab: Lab, facts: Facts) -> Scene | None:
     """None when no Pacemaker answers."""
-    seen = spokesman(lab, facts)
+    seen = reference_facts(lab, facts)
     if seen is None or seen[1].cluster is None:
         return None
     return Scene(seen[0], seen[1].cluster, seen[1].configuration or Configuration(), seen[1].scores)
@@ -93,7 +93,7 @@ def of_resource(lab: Lab, facts: Facts, name: str, events: Sequence[Event]) -> A
     there = where(seen.view, name)
     resource = found[0] if there else next((one for one in found if not one.runs), found[0])
     everywhere = [] if there else list(anywhere(seen.view, seen.told, resource))
-    places = tuple(_place(seen, resource, node.name, there) for node in seen.view.nodes)
+    places = tuple(_candidate(seen, resource, node.name, there) for node in seen.view.nodes)
     if everywhere:
         places = tuple(one if one.reasons else replace(one, text=Text("as above")) for one in places)
     agent = resource.agent if resource.id == name else Text("a group or clone")
@@ -135,21 +135,21 @@ def _stopped_members(seen: Scene, members: Sequence[Resource]) -> Iterator[tuple
             yield text, seen.command(first(reasons))
 
 
-def _place(seen: Scene, resource: Resource, host: str, there: Sequence[str]) -> Place:
+def _candidate(seen: Scene, resource: Resource, host: str, there: Sequence[str]) -> Candidate:
     reasons = tuple(on_node(seen.view, seen.told, resource, host))
     score = seen.scores.get(resource.id, {}).get(host)
     if host in there:
-        return Place(host, True, Text("it runs here"), (), score)
+        return Candidate(host, True, Text("it runs here"), (), score)
     if reasons:
-        return Place(host, False, Joined("; ", [reason.text for reason in reasons]), reasons, score)
+        return Candidate(host, False, Joined("; ", [reason.text for reason in reasons]), reasons, score)
     if score is not None and score <= -INFINITY:
-        return Place(host, False, Text("the cluster's rules forbid it"), (), score)
-    return Place(host, False, Text("it could run here"), (), score)
+        return Candidate(host, False, Text("the cluster's rules forbid it"), (), score)
+    return Candidate(host, False, Text("it could run here"), (), score)
 
 
-def _why_there(seen: Scene, resource: Resource, places: Sequence[Place]) -> list[str]:
+def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> list[str]:
     """What makes the cluster prefer the nodes on which it runs."""
-    mine, own = {place.node for place in places if place.runs}, names_of(resource)
+    mine, own = {candidate.node for candidate in places if candidate.runs}, names_of(resource)
     wishes: list[str] = [
         Text(
             "The constraint {id} wants it on {node} (score {score}).",
@@ -169,10 +169,10 @@ def _why_there(seen: Scene, resource: Resource, places: Sequence[Place]) -> list
         return wishes
     if len(mine) == len(places):
         return [Text("It runs on every node.")]
-    able = [place for place in places if place.runs or not place.reasons]
+    able = [candidate for candidate in places if candidate.runs or not candidate.reasons]
     if len(able) == len(mine):
         return [Text("No other node may run it now.")]
-    if len({place.score for place in able}) > 1:
+    if len({candidate.score for candidate in able}) > 1:
         return [Text("It has the highest score there, and stays.")]
     return [Text("Nothing prefers a node: the cluster spreads its resources.")]
 

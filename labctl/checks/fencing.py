@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.checks.cluster import best_view, spokesman
+from labctl.checks.cluster import best_view, reference_facts
 from labctl.checks.placement import first, on_node
 from labctl.checks.result import CheckResult, Fix, failed, in_node, judged, passed, skipped
 from labctl.description.model import Lab, NodeSpec
@@ -22,7 +22,7 @@ WITHOUT = Text("The lab's file disables fencing.")
 
 def setup(lab: Lab, facts: Facts) -> tuple[str, FenceSetup] | None:
     """(node, its CIB's fencing part) of the node whose view counts, else of the first node that has one."""
-    seen = spokesman(lab, facts)
+    seen = reference_facts(lab, facts)
     if seen and seen[1].fencing:
         return seen[0], seen[1].fencing
     for node in lab.nodes:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from labctl.checks.whereabouts import is_held, names_of, short, where
+from labctl.checks.resource_state import is_held, names_of, short, where
 from labctl.probe.facts import INFINITY, ClusterNode, ClusterView, Configuration, Resource
 from labctl.text import Joined, Text
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from labctl.checks import placement
-from labctl.checks.cluster import NO_CLUSTER, best_view, spokesman
+from labctl.checks.cluster import NO_CLUSTER, best_view, reference_facts
 from labctl.checks.placement import BUSY, Reason, first, told_of
+from labctl.checks.resource_state import is_held, short, stopped, unmanaged, unpromoted
 from labctl.checks.result import CheckResult, Fix, in_node, judged, skipped
-from labctl.checks.whereabouts import is_held, short, stopped, unmanaged, unpromoted
 from labctl.description.model import Lab
 from labctl.probe.facts import ClusterView, Configuration, Facts, NodeFacts
 from labctl.text import Text
@@ -32,7 +32,7 @@ UNITS_OF = {
 
 def every(lab: Lab, facts: Facts) -> list[CheckResult]:
     """All of them, judged by the node whose view counts."""
-    seen = spokesman(lab, facts)
+    seen = reference_facts(lab, facts)
     if seen is None:
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [failed(*seen), running(*seen), moved(*seen), boot(lab, facts, seen[1])]

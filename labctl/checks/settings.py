@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from labctl.checks.cluster import NO_CLUSTER, spokesman
+from labctl.checks.cluster import NO_CLUSTER, reference_facts
 from labctl.checks.result import CheckResult, in_node, judged, skipped
 from labctl.description.file.properties import replaced_values, wrong_properties
 from labctl.description.model import Lab, NodeSpec
@@ -41,7 +41,7 @@ def properties(lab: Lab, facts: Facts) -> CheckResult:
 
     An unreadable value of the lab's file is named by `up`, and is no fault of the cluster.
     """
-    check, seen = "cluster.properties", spokesman(lab, facts)
+    check, seen = "cluster.properties", reference_facts(lab, facts)
     if seen is None or seen[1].configuration is None:
         return skipped(check, None, NO_CLUSTER)
     have, file = seen[1].configuration.properties, lab.cluster.properties

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from labctl.checks.whereabouts import short
+from labctl.checks.resource_state import short
 from labctl.probe.facts import OF_NODES, Event
 from labctl.text import Text, recognised
 

@@ -108,10 +108,12 @@ def console_(node: NodeArgument, lab: LabOption = DEFAULT_LAB) -> int:
             Text("{node} is a container and has no console.", node=name),
             fix=f"{enter}labctl logs {name}{lab_flag(lab)}",
         )
-    from labctl.engine.sites import site_of
+    from labctl.engine.hypervisors import hypervisor_of
 
-    site = site_of(paths)
-    return run.attach(["virsh", "--connect", site.address, "console", "--force", site.title(name)])
+    hypervisor = hypervisor_of(paths)
+    return run.attach(
+        ["virsh", "--connect", hypervisor.address, "console", "--force", hypervisor.title(name)]
+    )
 
 
 def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
@@ -127,11 +129,11 @@ def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
             Text("Lab {lab} has no virtual machines.", lab=lab), fix=f"labctl podman{lab_flag(lab)} -- ps -a"
         )  # fmt: skip
     names = {node.name for node in known.nodes} | {TARGET}
-    from labctl.engine.sites import site_of
+    from labctl.engine.hypervisors import hypervisor_of
 
-    site = site_of(paths)
-    words = [site.title(word) if word in names else word for word in context.args]
-    return run.attach(["virsh", "--connect", site.address, *words])
+    hypervisor = hypervisor_of(paths)
+    words = [hypervisor.title(word) if word in names else word for word in context.args]
+    return run.attach(["virsh", "--connect", hypervisor.address, *words])
 
 
 def forward(

@@ -76,7 +76,7 @@ def why(
 
 def _rows(answer: Answer) -> list[list[str]]:
     from labctl.checks.explain import points
-    from labctl.checks.whereabouts import short
+    from labctl.checks.resource_state import short
 
     return [[short(place.node), points(place.score), place.text] for place in answer.places]
 

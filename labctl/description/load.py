@@ -17,7 +17,7 @@ from labctl.description.file.crosscheck import crosscheck
 from labctl.description.file.extras import Surroundings
 from labctl.description.file.form import REFUSED, ComposeForm, ComposePart
 from labctl.description.file.interpolation import interpolate
-from labctl.description.file.merge import merge, settle
+from labctl.description.file.merge import merge, without_resets
 from labctl.description.file.moved import without_outdated
 from labctl.description.file.nodes import first_nodes
 from labctl.description.file.ports import LOCAL
@@ -110,7 +110,7 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
         mistakes += environment.mistakes
     if len(trees) < len(files):
         return Reading(Item(Where(str(files[0]), 1), {}), None, mistakes)
-    root = settle(trees[0])
+    root = without_resets(trees[0])
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
     root = without_outdated(root)
@@ -178,7 +178,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Surroundings) -> La
     nodes = []
     members_first = sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
     for index, (node, service) in enumerate(members_first, start=1):
-        legs = [
+        nics = [
             Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
             for network, nic in service.networks.items()
         ]
@@ -194,7 +194,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Surroundings) -> La
                 hostname=service.hostname,
                 index=index,
                 mode=service.x_lab.mode,
-                interfaces=tuple(sorted(legs, key=lambda nic: nic.name)),
+                interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
                 aliases=service.x_lab.aliases,
                 ports=tuple(ports),
                 initiator=part.storage.initiator.replace("{node}", node),

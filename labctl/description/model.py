@@ -278,7 +278,7 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
             "name": name,
             "hostname": f"{name}.{domain}" if domain else name,
             "index": index,
-            "interfaces": tuple(_next_leg(lab, nodes, nic, name) for nic in template.interfaces),
+            "interfaces": tuple(_next_interface(lab, nodes, nic, name) for nic in template.interfaces),
             "aliases": (),
             "ports": (),
             "initiator": lab.storage.initiator.replace("{node}", name),
@@ -287,7 +287,7 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     )
 
 
-def _next_leg(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
+def _next_interface(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
     """An interface at the last node's address in that network plus the step, past any taken address."""
     network = lab.network(nic.network)
     taken = {other.address for node in (*nodes, *lab.others) for other in node.interfaces}

@@ -22,7 +22,7 @@ Limits = Mapping[str, tuple[int, int]]
 
 def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
     """A node's container. name: the lab's own; limits: see PodmanEngine."""
-    legs = {
+    nics = {
         network_name(interface.network): {
             "static_ips": [str(interface.address)],
             "static_mac": mac(node.name, interface.name),
@@ -41,7 +41,7 @@ def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> 
         **common,
         "env": {**common["env"], **extras.environment},
         "sysctl": dict(extras.sysctls),
-        "networks": legs,
+        "networks": nics,
         "mounts": [*_binds(()), *_mounts(extras.volumes)],
         "labels": {LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
@@ -54,14 +54,14 @@ def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> 
 
 def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) -> dict[str, Any]:
     """An appliance's container. name: the lab's."""
-    leg = {
+    nic = {
         "static_ips": [appliance.address],
         "static_mac": mac(appliance.name, "eth0"),
         "interface_name": "eth0",
     }
     return {
         **_common(appliance.name, appliance.hostname, image, limits),
-        "networks": {network_name(appliance.network): leg},
+        "networks": {network_name(appliance.network): nic},
         "mounts": _binds(appliance.mounts),
         "labels": {LABEL_LAB: name, LABEL_SPEC: appliance.spec_hash(image), LABEL_APPLIANCE: appliance.name},
         "systemd": "false",
@@ -138,13 +138,13 @@ def bridge_name(network: str) -> str:
     return f"br-{network}"[:15]
 
 
-def mac(machine: str, leg: str) -> str:
+def mac(machine: str, nic: str) -> str:
     """The address of a machine's card, in either mode: the same after every start, as a real one's is.
 
     Others know it by heart for half a minute (arp(7)): with a new one, nothing they send would arrive.
     QEMU's prefix, and three bytes that only need to differ within a lab.
     """
-    digest = hashlib.sha256(f"{machine} {leg}".encode()).digest()
+    digest = hashlib.sha256(f"{machine} {nic}".encode()).digest()
     return "52:54:00:" + ":".join(f"{byte:02x}" for byte in digest[:3])
 
 

@@ -50,7 +50,7 @@ class Hardware:
 
 
 @dataclass(frozen=True)
-class Leg:
+class Nic:
     """A network interface: the bridge it hangs on, its name in the machine."""
 
     bridge: str
@@ -67,7 +67,7 @@ class Machine:
     image: str
     memory_mib: int
     cpus: int
-    legs: tuple[Leg, ...]
+    nics: tuple[Nic, ...]
     folder: Path
     words: str = ""
 
@@ -86,17 +86,17 @@ class Machine:
 
 def of_node(lab: Lab, node: NodeSpec, image: str, folder: Path) -> Machine:
     """A node's machine; its legs come in the order of their names, so that eth0 is the first."""
-    legs = tuple(Leg(bridge_name(leg.network), leg.name) for leg in node.interfaces)
+    nics = tuple(Nic(bridge_name(nic.network), nic.name) for nic in node.interfaces)
     spec = node.spec_hash(lab)
-    return Machine(node.name, NODE, spec, image, node.memory_mib, node.cpus, legs, folder)
+    return Machine(node.name, NODE, spec, image, node.memory_mib, node.cpus, nics, folder)
 
 
 def of_appliance(appliance: Appliance, image: str, folder: Path) -> Machine:
     """An appliance's machine: it starts its one program, and nothing of a cluster."""
-    legs = (Leg(bridge_name(appliance.network), "eth0"),)
+    nics = (Nic(bridge_name(appliance.network), "eth0"),)
     words = f"systemd.unit={APPLIANCE_TARGET}"
     spec = appliance.spec_hash(image)
-    return Machine(appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, legs, folder, words)
+    return Machine(appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, words)
 
 
 def document(machine: Machine, hardware: Hardware) -> ET.Element:
@@ -127,8 +127,8 @@ def document(machine: Machine, hardware: Hardware) -> ET.Element:
         _add(domain, event, action)
     devices = _add(domain, "devices")
     _disks(devices, machine)
-    for leg in machine.legs:
-        _leg(devices, machine.name, leg)
+    for nic in machine.nics:
+        _add_nic(devices, machine.name, nic)
     serial = _add(devices, "serial", type="pty")
     _add(serial, "log", file=str(machine.console), append="on")
     _add(serial, "target", port="0")
@@ -188,22 +188,22 @@ def _disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -
     return disk
 
 
-def _leg(devices: ET.Element, machine: str, leg: Leg) -> None:
+def _add_nic(devices: ET.Element, machine: str, nic: Nic) -> None:
     interface = _add(devices, "interface", type="bridge")
-    _add(interface, "mac", address=mac(machine, leg.name))
-    _add(interface, "source", bridge=leg.bridge)
-    _add(interface, "target", dev=port_name(machine, leg))
+    _add(interface, "mac", address=mac(machine, nic.name))
+    _add(interface, "source", bridge=nic.bridge)
+    _add(interface, "target", dev=port_name(machine, nic))
     _add(interface, "model", type="virtio")
     _add(interface, "driver", name="qemu")  # vhost_net may not be there
 
 
-def port_name(machine: str, leg: Leg) -> str:
+def port_name(machine: str, nic: Nic) -> str:
     """The interface at the bridge's side; a name has 15 characters at most.
 
     Of a longer one neither end tells it from all others; what its hardware address ends in does.
     """
-    name = f"{machine}-{leg.name}"
-    return name if len(name) <= 15 else f"{machine[:8]}-{mac(machine, leg.name)[9:].replace(':', '')}"
+    name = f"{machine}-{nic.name}"
+    return name if len(name) <= 15 else f"{machine[:8]}-{mac(machine, nic.name)[9:].replace(':', '')}"
 
 
 def _add(parent: ET.Element, tag: str, text: str = "", **attributes: str) -> ET.Element:

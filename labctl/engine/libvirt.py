@@ -27,8 +27,8 @@ from labctl.engine.guest_files import (
     peer_files,
 )
 from labctl.engine.handle import Handle
+from labctl.engine.hypervisor import Hypervisor, undefine
 from labctl.engine.libvirt_link import Link
-from labctl.engine.site import Site, undefine
 from labctl.errors import ActionFailed, TimedOut
 from labctl.host.libvirt_binding import agent_binding, binding
 from labctl.run import Result, run
@@ -61,9 +61,11 @@ class LibvirtNode(Handle["LibvirtEngine"]):
 class LibvirtEngine(Link):
     """One lab's virtual machines. Safe to use from several threads."""
 
-    def __init__(self, site: Site, hardware: Hardware | None = None, *, pace: float = 1.0) -> None:
+    def __init__(
+        self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, pace: float = 1.0
+    ) -> None:
         """hardware: needed to make machines.  pace: of those that are there, without it."""
-        super().__init__(site)
+        super().__init__(hypervisor)
         self._hardware = hardware
         self._pace = hardware.pace if hardware else pace
 
@@ -84,7 +86,7 @@ class LibvirtEngine(Link):
         machines = {}
         with self._errors(Text("libvirt does not list the machines.")):
             for found in self._connection().listAllDomains():
-                about = self._site.about(found)
+                about = self._hypervisor.about(found)
                 if about.get("role") == role:
                     name, started = about.get("name", found.name()), found.ID()
                     machines[name] = Machine(
@@ -126,19 +128,19 @@ class LibvirtEngine(Link):
         pending.add(machine.files, files)
         connection = self._connection()
         with self._errors(Text("libvirt refused to make {node}.", node=machine.name)):
-            self._site.define(connection, machine, hardware)
+            self._hypervisor.define(connection, machine, hardware)
 
     def start(self, name: str) -> None:
         found = self._domain(name)
         self._require_room(name)
-        with self._site.turn(name), self._errors(Text("libvirt refused to start {node}.", node=name)):
+        with self._hypervisor.turn(name), self._errors(Text("libvirt refused to start {node}.", node=name)):
             state = self._state_of(found)
             if state is State.FROZEN:
                 found.resume()
             elif state is State.OFF:
                 # What stands above this line in the console's log is of an earlier boot.
-                self._site.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
-                self._site.serve(found, name)
+                self._hypervisor.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
+                self._hypervisor.serve(found, name)
                 try:
                     found.create()
                 except binding().libvirtError:
@@ -164,7 +166,7 @@ class LibvirtEngine(Link):
             self.power_off(name)
             with self._errors(Text("libvirt refused to remove {node}.", node=name)):
                 undefine(found)
-        self._site.remove(name)
+        self._hypervisor.remove(name)
         shutil.rmtree(self._folder(name), ignore_errors=True)
 
     # -- power ----------------------------------------------------------------------------
@@ -206,7 +208,7 @@ class LibvirtEngine(Link):
 
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
-        path, found = self._site.memory_file(file), self._domain(name)
+        path, found = self._hypervisor.memory_file(file), self._domain(name)
         with self._errors(Text("libvirt does not keep the memory of {node}.", node=name)):
             document = domain.memory_only(found.XMLDesc(), path)
             found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
@@ -273,7 +275,7 @@ class LibvirtEngine(Link):
         return None
 
     def console(self, name: str) -> str:
-        return "\n".join(self._site.console(name).splitlines()[-CONSOLE_LINES:])
+        return "\n".join(self._hypervisor.console(name).splitlines()[-CONSOLE_LINES:])
 
     def _folder(self, name: str) -> Path:
         return self._paths.vms / name

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from labctl.engine.base import State
-from labctl.engine.site import Site
+from labctl.engine.hypervisor import Hypervisor
 from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut
 from labctl.host.libvirt_binding import binding
 from labctl.text import Text
@@ -22,9 +22,9 @@ STOPS_AGAIN = 2.0  # s; a write that found no room is repeated as soon as the ma
 class Link:
     """Opened at the first question, and again when it was lost. Safe to use from several threads."""
 
-    def __init__(self, site: Site) -> None:
-        self._site = site
-        self._paths = site.paths
+    def __init__(self, hypervisor: Hypervisor) -> None:
+        self._hypervisor = hypervisor
+        self._paths = hypervisor.paths
         self._connected: Any = None
         self._lock = threading.Lock()
 
@@ -38,7 +38,7 @@ class Link:
     def _connection(self) -> Any:
         with self._lock:
             if self._connected is None or not self._answers():
-                self._connected = self._site.connect()
+                self._connected = self._hypervisor.connect()
             return self._connected
 
     def _answers(self) -> bool:
@@ -51,7 +51,7 @@ class Link:
     def _found(self, name: str) -> Any | None:
         api, connection = binding(), self._connection()
         try:
-            return self._site.find(connection, name)
+            return self._hypervisor.find(connection, name)
         except api.libvirtError as error:
             if error.get_error_code() == api.VIR_ERR_NO_DOMAIN:
                 return None

@@ -35,7 +35,7 @@ SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60
 
 
 @dataclass(frozen=True)
-class Place:
+class GuestFiles:
     """Where one guest runs. kernel, initramfs, serial: paths for its QEMU, which runs as this account.
 
     said: gives what it has written to its serial port.
@@ -48,11 +48,11 @@ class Place:
     said: Callable[[], str]
 
 
-MakePlace = Callable[[Bootable, Account], AbstractContextManager[Place]]
+PrepareGuest = Callable[[Bootable, Account], AbstractContextManager[GuestFiles]]
 
 
 @contextlib.contextmanager
-def here(image: Bootable, account: Account) -> Iterator[Place]:
+def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
     """For a libvirt of this host."""
     for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
         if folder.is_relative_to(vm_images()):
@@ -64,11 +64,11 @@ def here(image: Bootable, account: Account) -> Iterator[Place]:
         Path(made).chmod(0o710)
         os.chown(serial, account.uid, account.gid)
         said = partial(serial.read_text, errors="replace")
-        yield Place(str(image.kernel), str(image.initramfs), str(serial), account, said)
+        yield GuestFiles(str(image.kernel), str(image.initramfs), str(serial), account, said)
 
 
 @contextlib.contextmanager
-def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[Place]:
+def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[GuestFiles]:
     """For a libvirt of another host."""
     folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
     try:
@@ -80,7 +80,7 @@ def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[Pla
             f"{folder}/{name}" for name in (image.kernel.name, image.initramfs.name, "serial")
         )
         said = partial(ssh.read, serial, SERIAL_BYTES)
-        yield Place(kernel, initramfs, serial, replace(account, gid=gid), said)
+        yield GuestFiles(kernel, initramfs, serial, replace(account, gid=gid), said)
     finally:
         with contextlib.suppress(LabError):
             ssh.remove_folder(folder)
@@ -97,11 +97,11 @@ class ByLibvirt:
 
     unusable = ""  # only the trial tells
 
-    def __init__(self, connection: Any, account: Account, make_place: MakePlace) -> None:
+    def __init__(self, connection: Any, account: Account, prepare_guest: PrepareGuest) -> None:
         self._name = f"labctl-trial-{secrets.token_hex(4)}"
         self._connection = connection
         self._account = account
-        self._make_place = make_place
+        self._prepare_guest = prepare_guest
 
     @property
     def version(self) -> str:
@@ -110,16 +110,16 @@ class ByLibvirt:
 
     def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
         """Start the guest and wait for its marker, at most limit seconds."""
-        with self._make_place(image, self._account) as place:
-            return self._attempt(kind, place, limit)
+        with self._prepare_guest(image, self._account) as guest_files:
+            return self._attempt(kind, guest_files, limit)
 
-    def _attempt(self, kind: Kind, place: Place, limit: float) -> Trial:
+    def _attempt(self, kind: Kind, guest_files: GuestFiles, limit: float) -> Trial:
         api = binding()
         guest: Any = None
         start = time.monotonic()
 
         def told() -> str:
-            if MARKER in place.said():
+            if MARKER in guest_files.said():
                 return "began"
             try:
                 return "" if guest.isActive() else "ended"
@@ -130,7 +130,9 @@ class ByLibvirt:
 
         try:
             # It goes with our connection, so a killed labctl leaves none.
-            guest = self._connection.createXML(self._document(kind, place), api.VIR_DOMAIN_START_AUTODESTROY)
+            guest = self._connection.createXML(
+                self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
+            )
             if wait_until("the guest", told, timeout=limit, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
@@ -144,13 +146,17 @@ class ByLibvirt:
             forget_log(self._name)
         return Trial(None, Text("a guest ended by itself"))
 
-    def _document(self, kind: Kind, place: Place) -> str:
+    def _document(self, kind: Kind, guest_files: GuestFiles) -> str:
         domain = ET.Element("domain", type="kvm" if kind == "kvm" else "qemu")
         ET.SubElement(domain, "name").text = self._name
         ET.SubElement(domain, "memory", unit="MiB").text = str(MEMORY_MIB)
         system = ET.SubElement(domain, "os")
         ET.SubElement(system, "type", arch="x86_64", machine="pc").text = "hvm"
-        for tag, value in (("kernel", place.kernel), ("initrd", place.initramfs), ("cmdline", CMDLINE)):
+        for tag, value in (
+            ("kernel", guest_files.kernel),
+            ("initrd", guest_files.initramfs),
+            ("cmdline", CMDLINE),
+        ):
             ET.SubElement(system, tag).text = value
         ET.SubElement(domain, "cpu", mode="host-passthrough" if kind == "kvm" else "maximum")
         for event in ("on_poweroff", "on_reboot", "on_crash"):
@@ -158,8 +164,8 @@ class ByLibvirt:
         devices = ET.SubElement(domain, "devices")
         port = ET.SubElement(devices, "serial", type="file")
         # Without append libvirt makes a new file, for itself alone.
-        ET.SubElement(port, "source", path=place.serial, append="on")
+        ET.SubElement(port, "source", path=guest_files.serial, append="on")
         ET.SubElement(devices, "controller", type="usb", model="none")
         ET.SubElement(devices, "memballoon", model="none")
-        confine(domain, place.account)
+        confine(domain, guest_files.account)
         return ET.tostring(domain, encoding="unicode")

@@ -14,7 +14,7 @@ from labctl.engine.base import File, Node
 from labctl.image.family import load_family
 from labctl.lab.apply import Context, set_passwords, together
 from labctl.lab.bubble import prepare
-from labctl.lab.changes import OF_CLUSTER, Changes, Part
+from labctl.lab.changes import OF_CLUSTER, Changes, Component
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
 from labctl.text import ProgressCallback, Text
@@ -45,7 +45,7 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
             continue
         context.say(Text("changing {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
-        if part is Part.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
+        if part is Component.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
             words = {"keys": ", ".join(keys)}
             note(Text("corosync.conf was edited by hand and stays: {keys} not changed", **words))
             left |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
@@ -142,13 +142,13 @@ def _devices(context: Context, before: Lab) -> None:
     write_fence_devices(context)
 
 
-_DO: Final[Mapping[Part, Callable[[Context, Lab], None]]] = {
-    Part.HOSTS: _hosts,
-    Part.PASSWORDS: _passwords,
-    Part.TIME: _time,
-    Part.DAEMON: _daemon,
-    Part.COROSYNC: _corosync,
-    Part.PROPERTIES: _properties,
-    Part.DEFAULTS: _defaults,
-    Part.DEVICES: _devices,
+_DO: Final[Mapping[Component, Callable[[Context, Lab], None]]] = {
+    Component.HOSTS: _hosts,
+    Component.PASSWORDS: _passwords,
+    Component.TIME: _time,
+    Component.DAEMON: _daemon,
+    Component.COROSYNC: _corosync,
+    Component.PROPERTIES: _properties,
+    Component.DEFAULTS: _defaults,
+    Component.DEVICES: _devices,
 }

@@ -16,14 +16,14 @@ from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File, Node
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.pace import EMULATED
-from labctl.engine.sites import site_of
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.image.build import BuiltImage
 from labctl.image.family import load_family
 from labctl.lab import lent_key, storage
 from labctl.lab.bubble import prepare
-from labctl.lab.plan import Action, Do, Part, Until
+from labctl.lab.plan import Action, ClusterSetup, Do, Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import LabPaths
 from labctl.storage import disks
@@ -129,14 +129,14 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
     wanted = {action.do for action in actions}
     if Do.START_BUBBLE in wanted:
         context.say(Text("starting the lab's namespaces and services"))
-        site = site_of(context.paths)
-        site.end()  # what has outlived its bubble
+        hypervisor = hypervisor_of(context.paths)
+        hypervisor.end()  # what has outlived its bubble
         hardware = context.known.machines
         settings = prepare(context.lab, context.paths, context.images, hardware, context.pace)
         bubble.start(context.paths, settings)
         for user in settings.callers:
             lent_key.lend(context.paths, user)
-        site.bring([hardware.kernel, hardware.initramfs] if hardware else [])
+        hypervisor.bring([hardware.kernel, hardware.initramfs] if hardware else [])
     living = {
         node.cluster: member.conf
         for node in reversed(context.lab.members)
@@ -162,7 +162,7 @@ def _on_node(name: str, actions: Sequence[Action], context: Context, living: Map
             engine.remove(name)
         elif action.do is Do.CREATE_NODE:
             node = context.lab.node(name)
-            _create(context, node, action.part, living.get(node.cluster, ""))
+            _create(context, node, action.setup, living.get(node.cluster, ""))
         elif action.do is Do.START_NODE:
             if engine.is_on(name):
                 engine.power_off(name)
@@ -172,7 +172,7 @@ def _on_node(name: str, actions: Sequence[Action], context: Context, living: Map
             engine.thaw(name)
         elif action.do is Do.JOIN_CLUSTER:
             node = context.lab.node(name)
-            engine.node(name).put(_cluster_files(context, node, action.part, living.get(node.cluster, "")))
+            engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.cluster, "")))
             engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
             _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
         elif action.do is Do.START_CLUSTER:
@@ -224,7 +224,7 @@ def _on_storage(action: Action, context: Context) -> None:
 def _await_departure(context: Context, name: str) -> None:
     """Wait until the others no longer count a node in whose corosync is gone (see state.still_member)."""
     node = context.lab.node(name)
-    addresses = [str(leg.address) for leg in node.interfaces]
+    addresses = [str(nic.address) for nic in node.interfaces]
     others = state.witnesses(context.engine, name)
     with contextlib.suppress(TimedOut):
         wait_until(
@@ -239,12 +239,12 @@ def _systemctl_start(context: Context, name: str, *units: str) -> None:
     context.engine.node(name).run(["systemctl", "start", *units], timeout=SYSTEMCTL_SECONDS)
 
 
-def _create(context: Context, node: NodeSpec, part: Part, living: str) -> None:
+def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> None:
     """Make a node with all its files, and switch it on."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
-    if part in (Part.FIRST, Part.JOIN):
-        files += _cluster_files(context, node, part, living)
+    if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
+        files += _cluster_files(context, node, setup, living)
     elif not node.is_member and context.until is not Until.NODES:
         files += other_files(lab, node, context.secrets)
     if driver:
@@ -253,7 +253,7 @@ def _create(context: Context, node: NodeSpec, part: Part, living: str) -> None:
         if volume.type == "bind" and not Path(volume.source).exists():  # as Compose does
             Path(volume.source).mkdir(parents=True)
     engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
-    if part is Part.JOIN:
+    if setup is ClusterSetup.JOIN:
         _await_departure(context, node.name)
     _start(context, node)
     wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
@@ -273,15 +273,15 @@ def set_passwords(node: Node, wanted: Mapping[str, str]) -> None:
         node.run(["chpasswd"], stdin=lines, timeout=30)
 
 
-def _cluster_files(context: Context, node: NodeSpec, part: Part, living: str) -> list[File]:
+def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> list[File]:
     own = context.of_cluster(node)
     return cluster_files(
         own.lab,
         own.secrets,
         empty_cib=context.image.empty_cib,
         corosync_log=context.family_paths["corosync_log"],
-        first=part is Part.FIRST,
-        conf=living if part is Part.JOIN else "",
+        first=setup is ClusterSetup.FIRST,
+        conf=living if setup is ClusterSetup.JOIN else "",
         whole=context.lab,
     )
 

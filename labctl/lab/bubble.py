@@ -15,7 +15,7 @@ from labctl.bubble.settings import Bridge, Forward, Settings
 from labctl.description.model import Lab
 from labctl.engine.container import bridge_name, mac, network_name, of_network
 from labctl.engine.domain import Hardware
-from labctl.engine.sites import site_of
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.host.callers import callers
 from labctl.host.containers_conf import (
     NETAVARK_WITH_NFTABLES,
@@ -97,13 +97,13 @@ def prepare(
             BmcSpec(node.name, str(lab.bmc_address), node.bmc_port, lab.fencing.user, lab.fencing.password)
             for node in lab.nodes
         ],
-        addresses={node.name: [str(leg.address) for leg in node.interfaces] for node in lab.nodes},
+        addresses={node.name: [str(nic.address) for nic in node.interfaces] for node in lab.nodes},
         storage=lab.storage.driver,
         subnets=[str(network.subnet) for network in lab.networks],
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
         pace=hardware.pace if hardware else pace,
-        **(site_of(paths).services() if hardware else {}),
+        **(hypervisor_of(paths).services() if hardware else {}),
     )
 
 

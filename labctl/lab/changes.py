@@ -15,7 +15,7 @@ from typing import Any, Final
 from labctl.description.model import Lab
 
 
-class Part(StrEnum):
+class Component(StrEnum):
     """What of a running lab a key decides, in the order in which it is changed."""
 
     HOSTS = "hosts"
@@ -30,24 +30,26 @@ class Part(StrEnum):
 
 
 # Parts of a cluster: without one, its first configuration will have them.
-OF_CLUSTER: Final = frozenset({Part.COROSYNC, Part.PROPERTIES, Part.DEFAULTS, Part.DEVICES})
+OF_CLUSTER: Final = frozenset(
+    {Component.COROSYNC, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
+)
 
 # A key of the description, and the parts that it decides. One that is not here only a new lab can have.
 _RULES: Final = (
-    (r"nodes\.[^.]+\.aliases", (Part.HOSTS,)),
-    (r"nodes\.[^.]+\.ports", (Part.DAEMON,)),
-    (r"nodes\.[^.]+\.bmc_port", (Part.DAEMON, Part.DEVICES)),
+    (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
+    (r"nodes\.[^.]+\.ports", (Component.DAEMON,)),
+    (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
     (r"nodes\.[^.]+\.(interfaces|extras)\..*", ()),  # the plan makes the node again
-    (r"nodes\.[^.]+\.(memory_mib|cpus)", (Part.RECORD,)),
-    (r"credentials\..*", (Part.PASSWORDS,)),
-    (r"time\.server", (Part.TIME,)),
-    (r"cluster\.(links|token_ms|token_coefficient_ms)", (Part.COROSYNC,)),
-    (r"cluster\.(dc_deadtime|properties.*)", (Part.PROPERTIES,)),
-    (r"cluster\.op_timeout", (Part.DEFAULTS,)),
-    (r"fencing\.enabled", (Part.PROPERTIES, Part.DEVICES)),
-    (r"fencing\.monitor", (Part.DEVICES,)),
-    (r"fencing\..*", (Part.DAEMON, Part.DEVICES)),
-    (r"packages|(vips|scale|vm)\..*|storage\.(disks|chap).*", (Part.RECORD,)),
+    (r"nodes\.[^.]+\.(memory_mib|cpus)", (Component.RECORD,)),
+    (r"credentials\..*", (Component.PASSWORDS,)),
+    (r"time\.server", (Component.TIME,)),
+    (r"cluster\.(links|token_ms|token_coefficient_ms)", (Component.COROSYNC,)),
+    (r"cluster\.(dc_deadtime|properties.*)", (Component.PROPERTIES,)),
+    (r"cluster\.op_timeout", (Component.DEFAULTS,)),
+    (r"fencing\.enabled", (Component.PROPERTIES, Component.DEVICES)),
+    (r"fencing\.monitor", (Component.DEVICES,)),
+    (r"fencing\..*", (Component.DAEMON, Component.DEVICES)),
+    (r"packages|(vips|scale|vm)\..*|storage\.(disks|chap).*", (Component.RECORD,)),
 )
 # Who is where: either all of it can change, or none, since addresses must fit their networks.
 _PLACES: Final = re.compile(
@@ -66,7 +68,7 @@ class Changes:
     """
 
     described: Lab
-    parts: Mapping[Part, tuple[str, ...]] = field(default_factory=dict)
+    parts: Mapping[Component, tuple[str, ...]] = field(default_factory=dict)
     held: tuple[str, ...] = ()
     nodes: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
@@ -87,7 +89,7 @@ def compare(before: Lab, now: Lab, *, made: Lab, whole: bool = False) -> Changes
         name = name.partition(".")[0]
         return f"services.{name}" if name in others else file_key(key)
 
-    parts: dict[Part, tuple[str, ...]] = {}
+    parts: dict[Component, tuple[str, ...]] = {}
     nodes: dict[str, tuple[str, ...]] = {}
     for key in found:
         if key in held:
@@ -99,11 +101,11 @@ def compare(before: Lab, now: Lab, *, made: Lab, whole: bool = False) -> Changes
             name = key.split(".")[1]
             nodes[name] = tuple(dict.fromkeys([*nodes.get(name, ()), word]))
     described = merged(before, now, held) if held else now
-    ordered = {part: parts[part] for part in Part if part in parts}
+    ordered = {part: parts[part] for part in Component if part in parts}
     return Changes(described, ordered, tuple(dict.fromkeys(map(told, sorted(held)))), nodes)
 
 
-def _parts(key: str) -> tuple[Part, ...] | None:
+def _parts(key: str) -> tuple[Component, ...] | None:
     return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
 
 
@@ -113,8 +115,8 @@ def _can_change(key: str, before: Lab, now: Lab, *, made: Lab, whole: bool) -> b
     if key in ("family", "storage.driver"):
         return _value(now, key) in ("auto", _value(made, key))
     if ".interfaces." in key:  # the other members know a node by its addresses in the cluster's links
-        changed = {leg.network for lab in (before, now) for leg in lab.node(key.split(".")[1]).interfaces
-                   if leg.name == key.split(".")[3]}  # fmt: skip
+        changed = {nic.network for lab in (before, now) for nic in lab.node(key.split(".")[1]).interfaces
+                   if nic.name == key.split(".")[3]}  # fmt: skip
         return not changed & {*before.cluster.links, *now.cluster.links}
     if key == "cluster.links":  # names lead to the first one
         return before.cluster.links[0] == now.cluster.links[0]

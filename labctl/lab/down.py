@@ -9,7 +9,7 @@ from pathlib import Path
 from labctl.bubble import loops
 from labctl.bubble import start as bubble
 from labctl.bubble.settings import made_for_libvirt
-from labctl.engine.sites import site_of
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.errors import ActionFailed, LabError
 from labctl.image.own import remove_unused
 from labctl.image.store import ImageStore
@@ -38,7 +38,7 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
     with lock.held(name, f"labctl down --lab {name}", lock_timeout=lock_timeout, on_wait=say):
         ran = end_processes(paths)
         existed = paths.root.exists() or paths.gone.exists()
-        site_of(paths).forget_logs()
+        hypervisor_of(paths).forget_logs()
         _forget_libvirt(paths.root.parent)
         lent_key.take_back(paths)
         _remove(paths)
@@ -76,7 +76,7 @@ def end_processes(paths: LabPaths) -> bool:
     else:
         ran = bubble.stop(paths)
     # After the lab's daemon, which would switch a machine on again.
-    return site_of(paths).end() or ran
+    return hypervisor_of(paths).end() or ran
 
 
 def _forget_libvirt(labs: Path) -> None:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from labctl.engine.base import Engine
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.podman import PodmanEngine
-from labctl.engine.sites import site_of
 from labctl.errors import HostLacks
 from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
@@ -31,7 +31,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     from labctl.engine.libvirt import LibvirtEngine
     from labctl.engine.mixed import MixedEngine
 
-    virtual = LibvirtEngine(site_of(paths), known.machines)
+    virtual = LibvirtEngine(hypervisor_of(paths), known.machines)
     if not known.lab.has_containers:
         return virtual
     return MixedEngine(containers, virtual, machines.names(known.lab))

@@ -18,7 +18,7 @@ from labctl.storage.base import NONE, TARGET
 from labctl.text import ProgressCallback, Text
 
 if TYPE_CHECKING:
-    from labctl.engine.site import Site
+    from labctl.engine.hypervisor import Hypervisor
     from labctl.host.capacity import Guest
     from labctl.image.build import BuiltImage
     from labctl.image.store import ImageStore
@@ -41,14 +41,14 @@ def names(lab: Lab) -> list[str]:
     return [*(node.name for node in nodes(lab)), TARGET] if lab.has_machines else []
 
 
-def require_host(lab: Lab, site: Site) -> None:
+def require_host(lab: Lab, hypervisor: Hypervisor) -> None:
     """What choose() raises HostLacks for, as far as it is known before anything is built or tried."""
     from labctl.host import capacity, vm_needs
 
     vm_needs.require()
     guests, disks = _guests(lab)
-    least = "kvm" if site.may_have_kvm() else "tcg"  # machines under KVM take less of the host
-    capacity.fit(guests, site.host(), least, disk=site.paths.root, disks_mib=disks)
+    least = "kvm" if hypervisor.may_have_kvm() else "tcg"  # machines under KVM take less of the host
+    capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
 
 
 def _guests(lab: Lab) -> tuple[list[Guest], int]:
@@ -63,7 +63,7 @@ def _guests(lab: Lab) -> tuple[list[Guest], int]:
 
 def choose(
     lab: Lab,
-    site: Site,
+    hypervisor: Hypervisor,
     image: BuiltImage,
     *,
     store: ImageStore,
@@ -82,15 +82,15 @@ def choose(
     if base is None:
         say(Text("building the disk of the virtual machines; this happens once"))
         base = build_vm_image(image, store=store, on_line=say)
-    fast = site.tried(base, say)
+    fast = hypervisor.tried(base, say)
     if fast.kind != "kvm":
         say(fast.reason)
     guests, disks = _guests(lab)
-    host = site.host()
-    fit = capacity.fit(guests, host, fast.kind, disk=site.paths.root, disks_mib=disks)
+    host = hypervisor.host()
+    fit = capacity.fit(guests, host, fast.kind, disk=hypervisor.paths.root, disks_mib=disks)
     if fit.reason:
         say(fit.reason)
-    words = "" if fast.kind == "kvm" else f"{EMULATED_WORDS} {site.clock_words()}"
+    words = "" if fast.kind == "kvm" else f"{EMULATED_WORDS} {hypervisor.clock_words()}"
     hardware = Hardware(
         disk=base.disk,
         kernel=base.kernel,
@@ -152,7 +152,9 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
         )
 
 
-def require_memory(lab: Lab, hardware: Hardware, engine: Engine, site: Site, *, runs: bool) -> None:
+def require_memory(
+    lab: Lab, hardware: Hardware, engine: Engine, hypervisor: Hypervisor, *, runs: bool
+) -> None:
     """Whether the host has the memory for those machines of a lab that are off now.
 
     runs: whether the lab's libvirt does.  Raises HostLacks.
@@ -166,4 +168,4 @@ def require_memory(lab: Lab, hardware: Hardware, engine: Engine, site: Site, *, 
     off = {name: mib for name, mib in memory.items() if name not in seen or seen[name].state is State.OFF}
     if off:
         overhead = capacity.DEVICES_MIB + (0 if hardware.kind == "kvm" else hardware.translations_mib)
-        capacity.require_memory(off, site.host(), overhead, lab.name)
+        capacity.require_memory(off, hypervisor.host(), overhead, lab.name)

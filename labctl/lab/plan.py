@@ -54,7 +54,7 @@ class Do(StrEnum):
     RESTORE_FENCING = "restore-fencing"
 
 
-class Part(StrEnum):
+class ClusterSetup(StrEnum):
     """How a node comes to its cluster configuration."""
 
     NONE = "none"
@@ -73,7 +73,7 @@ class Action:
     do: Do
     node: str = ""
     reason: str = ""
-    part: Part = Part.NONE
+    setup: ClusterSetup = ClusterSetup.NONE
     argv: tuple[str, ...] = ()
 
 
@@ -122,18 +122,20 @@ def _for_node(
     lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
 ) -> list[Action]:
     """observed: of the node's own cluster."""
-    part = _part(node, observed, until)
-    if machine := _for_machine(lab, node, observed, changed, part):
+    setup = _cluster_setup(node, observed, until)
+    if machine := _for_machine(lab, node, observed, changed, setup):
         return machine
     if until is Until.NODES:
         return []
     member = observed.members[node.name]
     actions = []
-    if not member.conf and part is not Part.NONE:
-        actions.append(Action(Do.JOIN_CLUSTER, node.name, Text("it is in no cluster"), part))
+    if not member.conf and setup is not ClusterSetup.NONE:
+        actions.append(Action(Do.JOIN_CLUSTER, node.name, Text("it is in no cluster"), setup))
     elif member.conf and not (member.corosync and member.pacemaker):
         actions.append(
-            Action(Do.START_CLUSTER, node.name, Text("its cluster daemons are not running"), Part.KEEP)
+            Action(
+                Do.START_CLUSTER, node.name, Text("its cluster daemons are not running"), ClusterSetup.KEEP
+            )
         )
     if not member.pcsd:
         actions.append(Action(Do.START_PCSD, node.name, Text("pcsd is not running")))
@@ -147,7 +149,7 @@ def _for_other(
     lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
 ) -> list[Action]:
     """For a machine that is no member."""
-    if machine := _for_machine(lab, node, observed, changed, Part.NONE):
+    if machine := _for_machine(lab, node, observed, changed, ClusterSetup.NONE):
         return machine
     if until is Until.NODES:
         return []
@@ -160,21 +162,21 @@ def _for_other(
 
 
 def _for_machine(
-    lab: Lab, node: NodeSpec, observed: Observed, changed: tuple[str, ...], part: Part
+    lab: Lab, node: NodeSpec, observed: Observed, changed: tuple[str, ...], setup: ClusterSetup
 ) -> list[Action]:
     """What it takes to have the machine there and answering; nothing when it is."""
     machine = observed.machines.get(node.name)
     if machine is None:
-        return [Action(Do.CREATE_NODE, node.name, Text("it does not exist"), part)]
+        return [Action(Do.CREATE_NODE, node.name, Text("it does not exist"), setup)]
     if machine.spec_hash != node.spec_hash(lab):
         reason = Text("its description changed")
         if changed:
             reason = Text("{keys} changed", keys=", ".join(changed))
-        return [Action(Do.REMOVE_NODE, node.name, reason), Action(Do.CREATE_NODE, node.name, reason, part)]
+        return [Action(Do.REMOVE_NODE, node.name, reason), Action(Do.CREATE_NODE, node.name, reason, setup)]
     if machine.state is State.OFF:
-        return [Action(Do.START_NODE, node.name, Text("it is switched off"), Part.KEEP)]
+        return [Action(Do.START_NODE, node.name, Text("it is switched off"), ClusterSetup.KEEP)]
     if machine.state is State.FROZEN:
-        return [Action(Do.THAW_NODE, node.name, Text("it is frozen"), Part.KEEP)]
+        return [Action(Do.THAW_NODE, node.name, Text("it is frozen"), ClusterSetup.KEEP)]
     member = observed.members[node.name]
     if member.silent:
         return [
@@ -182,23 +184,27 @@ def _for_machine(
                 Do.START_NODE,
                 node.name,
                 Text("it does not answer: {reason}", reason=member.silent),
-                Part.KEEP,
+                ClusterSetup.KEEP,
             )
         ]
     return []
 
 
-def _part(node: NodeSpec, observed: Observed, until: Until) -> Part:
+def _cluster_setup(node: NodeSpec, observed: Observed, until: Until) -> ClusterSetup:
     """A node joins the cluster that lives, if that counts it in; without any, all form a new one.
 
     A cluster that a learner built differently is theirs: nobody is pushed into it.
     """
     if until is Until.NODES:
-        return Part.NONE
+        return ClusterSetup.NONE
     configured = [member for member in observed.members.values() if member.conf]
     if configured:
-        return Part.JOIN if any(node.hostname in member.nodelist for member in configured) else Part.NONE
+        return (
+            ClusterSetup.JOIN
+            if any(node.hostname in member.nodelist for member in configured)
+            else ClusterSetup.NONE
+        )
     others = [name for name in observed.machines if name != node.name]
     off = [name for name in others if observed.machines[name].state is not State.ON]
     # Machines that are off may hold a configuration that we cannot see; they come up first.
-    return Part.NONE if off else Part.FIRST
+    return ClusterSetup.NONE if off else ClusterSetup.FIRST

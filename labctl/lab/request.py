@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.description.model import Lab, resized
+from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.libvirt_uri import absolute, require_usable
 from labctl.engine.pace import configured_pace
-from labctl.engine.site import Site
 from labctl.errors import UsageError
 from labctl.lab import machines
 from labctl.lab.changes import compare
@@ -57,20 +57,20 @@ class Request:
 def asked_for(
     request: Request,
     before: ResolvedLab | None,
-    site: Site,
+    hypervisor: Hypervisor,
     note: ProgressCallback = lambda _: None,
 ) -> ResolvedLab:
     """The lab as its file and the options of all calls say, with what was settled when it was made.
 
     Of a lab that is still to be made all that is "auto" is open.  before: the lab until now, None for a new
-    one.  site: where its machines are.  note: gets what is to be said of the file.
+    one.  hypervisor: where its machines are.  note: gets what is to be said of the file.
     Raises BadFile, UsageError.
     """
     if before and request.options is None:
         return before.model_copy(update={"until": request.until})
     options = request.options or Options()
     if before:
-        _require_unchanged(request, options, before, site)
+        _require_unchanged(request, options, before, hypervisor)
         options = options.over(before.options)
     options, described = options.described(request.lab, note)
     _require_machines(described, request)
@@ -118,7 +118,9 @@ def mode_of(lab: Lab) -> str:
     return modes.pop() if len(modes) == 1 else MIXED
 
 
-def _require_unchanged(request: Request, options: Options, before: ResolvedLab, site: Site) -> None:
+def _require_unchanged(
+    request: Request, options: Options, before: ResolvedLab, hypervisor: Hypervisor
+) -> None:
     """Raises UsageError for an option that asks for what only a new lab can have."""
     lab, image, uri = before.lab, request.vm_image, request.libvirt_uri
     if uri:
@@ -129,7 +131,7 @@ def _require_unchanged(request: Request, options: Options, before: ResolvedLab, 
         ("nodes", options.nodes, len(lab.members)),
         ("storage", options.storage, lab.storage.driver),
         ("vm-image", image and str(image.absolute()), before.machines.source if before.machines else ""),
-        ("libvirt-uri", uri and absolute(uri), site.uri),
+        ("libvirt-uri", uri and absolute(uri), hypervisor.uri),
     ):
         if wanted in (None, "auto", has):
             continue

@@ -17,7 +17,7 @@ from labctl.description.model import Lab
 from labctl.description.sections import Frozen
 from labctl.engine.domain import Hardware
 from labctl.errors import BadFile, Busy
-from labctl.lab import first_format, lock
+from labctl.lab import lock, migrate_v1
 from labctl.lab.changes import Changes, merged
 from labctl.lab.options import Options
 from labctl.lab.plan import Until
@@ -72,7 +72,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     try:
         if raw["format"] == FORMAT:
             return ResolvedLab.model_validate(raw)
-        found = ResolvedLab.model_validate(first_format.converted(raw, path.parent, paths.lab))
+        found = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
         raise _damaged(path, paths.lab, error) from None
     if folder is None:
@@ -92,7 +92,7 @@ def known(paths: LabPaths) -> ResolvedLab:
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
     """Write it, whole or not at all; it holds the lab's passwords."""
     files.write(paths.record, resolved.model_dump_json(indent=1) + "\n", mode=0o600)
-    (paths.root / first_format.MACHINES).unlink(missing_ok=True)
+    (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 
 def glance(paths: LabPaths) -> tuple[str, int, str] | None:

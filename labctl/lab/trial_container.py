@@ -39,7 +39,7 @@ TOP = ("bin", "sbin", "lib", "lib32", "lib64", "libx32")
 
 
 @dataclass(frozen=True)
-class Part:
+class Program:
     """A program that takes part in a container's start, as podman names it in its /info."""
 
     name: str
@@ -54,7 +54,7 @@ class Part:
 class Verdict:
     """What ran, and what went wrong. at_fault: one of parts, "" when all went well or it cannot be told."""
 
-    parts: Mapping[str, Part]
+    parts: Mapping[str, Program]
     at_fault: str = ""
     said: str = ""
 
@@ -149,14 +149,14 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> Verdict:
         shutil.rmtree(root, ignore_errors=True)
 
 
-def _netavark() -> Part:
+def _netavark() -> Program:
     """For a podman whose /info does not name it."""
     chosen = programs()
     number = chosen.netavark_version()
-    return Part("netavark", ".".join(map(str, number or ())), str(chosen.netavark or ""))
+    return Program("netavark", ".".join(map(str, number or ())), str(chosen.netavark or ""))
 
 
-def _by_itself(paths: LabPaths, runtime: Part, identity: str) -> str:
+def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
     """What the runtime says of the container that podman has written for it, without podman and conmon."""
     found = bubble.find(paths)
     if found is None:
@@ -237,17 +237,17 @@ def _remove(api: Api, path: str) -> None:
     api.call("DELETE", path, params=params, timeout=SECONDS, accept=(404,))
 
 
-def _parts(api: Api, netavark: Part) -> dict[str, Part]:
+def _parts(api: Api, netavark: Program) -> dict[str, Program]:
     """What podman runs: podman, runtime, conmon, netavark; the last as given where podman does not tell."""
     info = api.call("GET", "/info", timeout=SECONDS).json()
     host = info["host"]
     runtime, conmon = host["ociRuntime"], host["conmon"]
     network = host.get("networkBackendInfo") or {}
     return {
-        "podman": Part("podman", str(info["version"]["Version"]), ""),
-        "runtime": Part(runtime["name"], _number(runtime["version"]), runtime["path"]),
-        "conmon": Part("conmon", _number(conmon["version"]), conmon["path"]),
-        "netavark": Part("netavark", _number(network["version"]), network["path"])
+        "podman": Program("podman", str(info["version"]["Version"]), ""),
+        "runtime": Program(runtime["name"], _number(runtime["version"]), runtime["path"]),
+        "conmon": Program("conmon", _number(conmon["version"]), conmon["path"]),
+        "netavark": Program("netavark", _number(network["version"]), network["path"])
         if network.get("path")
         else netavark,
     }

@@ -11,8 +11,8 @@ from labctl.checks.cluster import best_view
 from labctl.checks.result import CheckResult
 from labctl.cluster import secrets
 from labctl.description.model import Lab
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.pace import EMULATED
-from labctl.engine.sites import site_of
 from labctl.errors import LabError
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
@@ -28,9 +28,9 @@ from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Action, Do, plan
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
+from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, with_own_images
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import carry_out
-from labctl.lab.settle import kept_image, selected, settle, site_for, with_own_images
 from labctl.lab.snapshots import capture, swap
 from labctl.paths import LabPaths, image_store, lab_paths
 from labctl.storage.base import NONE
@@ -60,18 +60,18 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         _finish_what_was_killed(paths, progress)
     before, from_nothing = resolved.load(paths), not paths.storage.exists()
     _end_faults(paths, before, progress, dry_run=request.dry_run)
-    asked = asked_for(request, before, site_of(paths), progress.notes.append)
+    asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
     if bubble.find(paths) is None:
         require_podman()  # before anything else reads what an old one prints
     held = asked.changes.held if asked.changes else ()
-    site = site_for(asked, request, paths, progress)
-    asked = asked if before else selected(asked, request, site, progress)
+    hypervisor = hypervisor_for(asked, request, paths, progress)
+    asked = asked if before else selected(asked, request, hypervisor, progress)
     store = ImageStore(image_store())
     if request.dry_run:
         lab, actions, wrong = _planned(asked, request, paths, store, progress)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
         return Outcome(lab, time.monotonic() - began, {}, tuple(actions), (), wrong=wrong, held=held)
-    known, image = settle(asked, request, site, store, progress)
+    known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = apply.Context(
         known=known,
@@ -87,7 +87,7 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
     )
     if before and before.machines and not request.replaces:
         running = bubble.find(paths) is not None
-        machines.require_memory(lab, before.machines, context.engine, site, runs=running)
+        machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=running)
     changes = known.changes if before else None
     # Until all is done, the next call must find the same changes again.
     resolved.save(
@@ -182,7 +182,7 @@ def _finish_what_was_killed(paths: LabPaths, progress: Progress) -> None:
     capture.let_go_on(paths, progress.say)
     if paths.root.is_dir() and swap.finish_interrupted(paths):
         progress.say(Text("finished the restore that was killed"))
-    if bubble.find(paths) and site_of(paths).is_lost():
+    if bubble.find(paths) and hypervisor_of(paths).is_lost():
         progress.say(
             Text("the connection to the machines' host, and with it their disks, was lost: they boot again")
         )

@@ -19,7 +19,7 @@ from labctl.image import reference
 from labctl.image.identity import published_tag
 from labctl.image.registry import pull, pull_matching, push
 from labctl.lab.progress import Progress
-from labctl.lab.settle import node_image
+from labctl.lab.resolve import node_image
 from labctl.text import Measured
 from tests.rig.driver import PATIENCE, refused
 from tests.rig.registry import LOGIN, plain_http, serving

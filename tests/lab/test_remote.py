@@ -22,8 +22,8 @@ import pytest
 
 from labctl.engine import exports
 from labctl.engine.base import State
+from labctl.engine.hypervisor_remote import RemoteHypervisor
 from labctl.engine.libvirt import LibvirtEngine
-from labctl.engine.site_remote import RemoteSite
 from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
 from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.host.packages import find_program
@@ -317,13 +317,13 @@ def test_two_who_start_a_machine_at_once_leave_it_its_disks(
 ) -> None:
     """Its BMC and `up` may both find it off; the later one must not serve its disks anew."""
     machine = _Machine(at(served, exports.SYSTEM))
-    site = RemoteSite(served, "qemu+ssh://far/system", "token")
-    monkeypatch.setattr(site, "add_to_console", lambda *_: sleep(0.2))  # by ssh
+    hypervisor = RemoteHypervisor(served, "qemu+ssh://far/system", "token")
+    monkeypatch.setattr(hypervisor, "add_to_console", lambda *_: sleep(0.2))  # by ssh
     monkeypatch.setattr(LibvirtEngine, "_domain", lambda *_: machine)
     monkeypatch.setattr(LibvirtEngine, "_state_of", lambda *_: State.ON if machine.qemu else State.OFF)
     monkeypatch.setattr(LibvirtEngine, "_require_room", lambda *_: None)
     with ThreadPoolExecutor(2) as pool:
-        list(pool.map(lambda _: LibvirtEngine(site).start("node1"), range(2)))
+        list(pool.map(lambda _: LibvirtEngine(hypervisor).start("node1"), range(2)))
     assert machine.qemu is not None
     out, _ = machine.qemu.communicate("read 0 512\nquit\n", timeout=30)
     assert out.count("read 512/512 bytes") == 2, out

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.engine.sites import site_of
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.ssh import FOLDER
 from labctl.errors import HOST_LACKS
 from labctl.wait import wait_until
@@ -116,7 +116,7 @@ def test_a_snapshot_holds_disks_and_a_restore_boots(vm: Driver) -> None:
 def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
     vm.on("node1", "sh", "-c", "echo kept >/root/kept && sync")
     os.kill(master(vm), signal.SIGKILL)
-    wait_until("the connection to be gone", lambda: not site_of(vm.paths).ssh.alive, timeout=10)
+    wait_until("the connection to be gone", lambda: not hypervisor_of(vm.paths).ssh.alive, timeout=10)
     refused(vm("status", check=False), HOST_LACKS, "has ended", fix="labctl up --lab t-remote")
     done = vm("up", timeout=UP_SECONDS)
     assert "was lost" in done.stderr

@@ -13,9 +13,9 @@ from labctl.bubble.settings import Forward
 from labctl.cluster import secrets
 from labctl.cluster.corosync import corosync_conf
 from labctl.engine.base import File
-from labctl.engine.sites import site_of
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab import amend
-from labctl.lab.changes import Part, compare, differences
+from labctl.lab.changes import Component, compare, differences
 from labctl.lab.options import Options, settled
 from labctl.lab.plan import Do, Until
 from labctl.lab.request import Request, asked_for
@@ -38,7 +38,9 @@ def change(tmp_path: Path, paths):
         lab = settled(described, "debian", "none")
         before = ResolvedLab(options=options, described=described, lab=lab)
         file.write_text(new)
-        return asked_for(Request("x"), before, site_of(paths), (said if said is not None else []).append)
+        return asked_for(
+            Request("x"), before, hypervisor_of(paths), (said if said is not None else []).append
+        )
 
     return change
 
@@ -56,12 +58,12 @@ def test_most_is_changed_while_the_lab_runs(change) -> None:
     found = change(ALL).changes
     assert found.held == ()
     assert found.parts == {
-        Part.HOSTS: ("services.node1.x-lab.aliases",),
-        Part.PASSWORDS: ("x-lab.credentials.root_password", "x-lab.credentials.hacluster_password"),
-        Part.DAEMON: ("services.node1.ports",),
-        Part.COROSYNC: ("x-lab.cluster.links", "x-lab.cluster.token_ms"),
-        Part.PROPERTIES: ("x-lab.fencing.enabled", "x-lab.cluster.properties.no-quorum-policy"),
-        Part.DEVICES: ("x-lab.fencing.enabled",),
+        Component.HOSTS: ("services.node1.x-lab.aliases",),
+        Component.PASSWORDS: ("x-lab.credentials.root_password", "x-lab.credentials.hacluster_password"),
+        Component.DAEMON: ("services.node1.ports",),
+        Component.COROSYNC: ("x-lab.cluster.links", "x-lab.cluster.token_ms"),
+        Component.PROPERTIES: ("x-lab.fencing.enabled", "x-lab.cluster.properties.no-quorum-policy"),
+        Component.DEVICES: ("x-lab.fencing.enabled",),
     }
     assert [action.do for action in amend.planned(found, Until.ALL)] == [Do.CHANGE_LAB] * 6
     assert len(amend.planned(found, Until.NODES)) == 3, "there is no cluster of labctl's"
@@ -97,7 +99,7 @@ def test_what_only_a_new_lab_can_have_stays_and_is_named(change, new, held) -> N
 
 def test_what_nothing_in_the_lab_depends_on_is_a_change_all_the_same(change) -> None:
     found = change(f"{BASE}x-lab: {{vips: {{web: 192.168.90.7}}, family: debian}}").changes
-    assert found.parts == {Part.RECORD: ("x-lab.vips.web",)}
+    assert found.parts == {Component.RECORD: ("x-lab.vips.web",)}
     assert len(amend.planned(found, Until.ALL)) == 1
     assert change(BASE).changes.parts == {}
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from labctl.checks.placement import anywhere, first, on_node, why_stopped
+from labctl.checks.resource_state import find, stopped, unpromoted
 from labctl.checks.resources import moved, units_of
-from labctl.checks.whereabouts import find, stopped, unpromoted
 from labctl.probe.facts import (
     ClusterView,
     Configuration,

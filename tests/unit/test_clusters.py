@@ -20,7 +20,7 @@ from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
 from labctl.errors import BadFile, UsageError
 from labctl.lab.observe import Observed
-from labctl.lab.plan import Action, Do, Part, Until, plan
+from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.status import status_document
 from labctl.probe.facts import NodeFacts, Unit
 from labctl.probe.gather import request
@@ -138,8 +138,8 @@ def seen(lab: Lab, **changed: Member) -> Observed:
     return Observed(image="i", bubble=True, machines=machines, members={**members, **changed})
 
 
-def does(actions: list[Action]) -> list[tuple[Do, str, Part]]:
-    return [(action.do, action.node, action.part) for action in actions]
+def does(actions: list[Action]) -> list[tuple[Do, str, ClusterSetup]]:
+    return [(action.do, action.node, action.setup) for action in actions]
 
 
 @pytest.mark.parametrize("scenario", ["qdevice", "dr", "booth"])
@@ -151,12 +151,12 @@ def test_nothing_to_do_where_all_is_well(scenario: str) -> None:
 def test_a_host_for_qnetd_is_healed_and_joins_no_cluster() -> None:
     lab = lab_of("qdevice")
     stopped = seen(lab, qdevice=Member(booted=True, pcsd=True))
-    assert does(plan(lab, stopped, Until.ALL)) == [(Do.START_QNETD, "qdevice", Part.NONE)]
+    assert does(plan(lab, stopped, Until.ALL)) == [(Do.START_QNETD, "qdevice", ClusterSetup.NONE)]
     assert plan(lab, stopped, Until.NODES) == []
     gone = replace(
         stopped, machines={name: one for name, one in stopped.machines.items() if name != "qdevice"}
     )
-    assert does(plan(lab, gone, Until.ALL))[-1] == (Do.CREATE_NODE, "qdevice", Part.NONE)
+    assert does(plan(lab, gone, Until.ALL))[-1] == (Do.CREATE_NODE, "qdevice", ClusterSetup.NONE)
 
 
 def test_a_lost_node_joins_its_own_cluster() -> None:
@@ -164,10 +164,12 @@ def test_a_lost_node_joins_its_own_cluster() -> None:
     bare = Member(booted=True, pcsd=True)
     both = seen(lab, node3=bare, node4=bare)
     assert does(plan(lab, both, Until.ALL)) == [
-        (Do.JOIN_CLUSTER, "node3", Part.FIRST),
-        (Do.JOIN_CLUSTER, "node4", Part.FIRST),
+        (Do.JOIN_CLUSTER, "node3", ClusterSetup.FIRST),
+        (Do.JOIN_CLUSTER, "node4", ClusterSetup.FIRST),
     ]
-    assert does(plan(lab, seen(lab, node3=bare), Until.ALL)) == [(Do.JOIN_CLUSTER, "node3", Part.JOIN)]
+    assert does(plan(lab, seen(lab, node3=bare), Until.ALL)) == [
+        (Do.JOIN_CLUSTER, "node3", ClusterSetup.JOIN)
+    ]
 
 
 # -- checks and status -----------------------------------------------------------------------------

@@ -35,7 +35,7 @@ def document(machine: domain.Machine, kind: str = "tcg") -> ET.Element:
 def test_a_nodes_machine_has_its_legs_in_order_and_knows_what_made_it() -> None:
     machine = domain.of_node(LAB, NODE1, "an-image", Path("/vms/node1"))
     found = document(machine)
-    assert [leg.get("bridge") for leg in found.iterfind(".//interface/source")] == [
+    assert [nic.get("bridge") for nic in found.iterfind(".//interface/source")] == [
         "br-default",
         "br-internal",
         "br-storage",
@@ -52,9 +52,9 @@ def test_a_nodes_machine_has_its_legs_in_order_and_knows_what_made_it() -> None:
 
 
 def test_machines_whose_long_names_end_alike_have_interfaces_of_their_own() -> None:
-    leg = domain.Leg("br-default", "eth0")
-    assert domain.port_name("node1", leg) == "node1-eth0"
-    names = {domain.port_name(name, leg) for name in ("frontend-node-1", "backend-node-1", "backend-node-2")}
+    nic = domain.Nic("br-default", "eth0")
+    assert domain.port_name("node1", nic) == "node1-eth0"
+    names = {domain.port_name(name, nic) for name in ("frontend-node-1", "backend-node-1", "backend-node-2")}
     assert len(names) == 3
     assert max(map(len, names)) <= 15
 
@@ -94,7 +94,7 @@ def test_a_foreign_domain_is_none_of_ours() -> None:
 
 
 def test_hardware_addresses_differ_within_a_lab() -> None:
-    addresses = {mac(node.name, leg.name) for node in LAB.nodes for leg in node.interfaces}
+    addresses = {mac(node.name, nic.name) for node in LAB.nodes for nic in node.interfaces}
     assert len(addresses) == 12
     assert all(address.startswith("52:54:00:") for address in addresses)
 

@@ -18,21 +18,21 @@ from labctl.bubble import wires
 from labctl.description.load import load_lab
 from labctl.engine import (
     domain,
+    hypervisor,
+    hypervisor_host,
+    hypervisor_remote,
     libvirt_host,
     libvirt_link,
     pending,
-    site,
-    site_host,
-    site_remote,
     trial_domain,
 )
 from labctl.engine.base import File
+from labctl.engine.hypervisor_host import HostHypervisor
+from labctl.engine.hypervisor_remote import RemoteHypervisor
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.libvirt import LibvirtEngine
 from labctl.engine.libvirt_host import Account, account_of
 from labctl.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
-from labctl.engine.site_host import HostSite
-from labctl.engine.site_remote import RemoteSite
-from labctl.engine.sites import site_of
 from labctl.engine.ssh import FOLDER
 from labctl.errors import USAGE, ActionFailed, HostLacks, NotPermitted, UsageError
 from labctl.host import acceleration
@@ -198,10 +198,10 @@ def test_a_folder_that_its_account_cannot_enter_is_named(tmp_path: Path) -> None
         libvirt_host.require_reachable(closed, Account(64055, 64055, ()))
 
 
-def machine(at: HostSite | None = None) -> tuple[ET.Element, str]:
+def machine(at: HostHypervisor | None = None) -> tuple[ET.Element, str]:
     """node1 as it is described to another libvirt, the host's or this one."""
     made = domain.of_node(LAB, LAB.node("node1"), "i", PLACES.vms / "node1")
-    found = (at or HostSite(PLACES, SOCKET)).document(made, HARDWARE, HOST)
+    found = (at or HostHypervisor(PLACES, SOCKET)).document(made, HARDWARE, HOST)
     return found, domain.text(found)
 
 
@@ -222,7 +222,7 @@ def test_its_files_stay_ours_and_its_profile_is_none() -> None:
 def test_its_networks_are_sockets_in_the_order_of_its_legs() -> None:
     found, _ = machine()
     assert found.find("devices/interface") is None
-    words = [arg.get("value", "") for arg in found.iterfind(f"{{{site_host.QEMU}}}commandline/*")]
+    words = [arg.get("value", "") for arg in found.iterfind(f"{{{hypervisor_host.QEMU}}}commandline/*")]
     assert words[::2] == ["-netdev", "-device"] * 3
     values: list[dict[str, Any]] = [json.loads(word) for word in words[1::2]]
     sockets = [value["addr"]["path"] for value in values[::2]]
@@ -234,7 +234,7 @@ def test_its_networks_are_sockets_in_the_order_of_its_legs() -> None:
 
 
 def test_on_another_host_all_that_its_qemu_opens_is_in_one_folder_there() -> None:
-    found, text = machine(RemoteSite(PLACES, FAR, "8b40ff05"))
+    found, text = machine(RemoteHypervisor(PLACES, FAR, "8b40ff05"))
     assert domain.about(text)["folder"] == "/labs/x 8b40ff05"
     assert found.findtext("os/kernel") == f"{THERE}/vmlinuz"
     assert found.findtext("os/initrd") == f"{THERE}/initrd"
@@ -283,7 +283,7 @@ class Domain:
 def there(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> list[Domain]:
     """The domains of another libvirtd, which this lab's machines are in."""
     domains: list[Domain] = []
-    paths.site.write_text(f"{SOCKET}\n")
+    paths.libvirt_uri_file.write_text(f"{SOCKET}\n")
     api = SimpleNamespace(
         libvirtError=LibvirtError,
         VIR_ERR_NO_DOMAIN=NO_DOMAIN,
@@ -293,22 +293,22 @@ def there(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> list[Domain]:
     connection = SimpleNamespace(
         listAllDomains=lambda: domains, lookupByName=lambda _: domains[0], close=lambda: None
     )
-    for module in (site, site_host, libvirt_host, libvirt_link):
+    for module in (hypervisor, hypervisor_host, libvirt_host, libvirt_link):
         monkeypatch.setattr(module, "binding", lambda: api)
     monkeypatch.setattr(libvirt_host, "connect", lambda *_: connection)
     return domains
 
 
 def of_lab(folder: Path) -> Domain:
-    return Domain(machine(HostSite(LabPaths("x", folder), SOCKET))[1])
+    return Domain(machine(HostHypervisor(LabPaths("x", folder), SOCKET))[1])
 
 
 def test_only_what_bears_the_labs_folder_is_ended(paths: LabPaths, there: list[Domain]) -> None:
     """Not a stranger's of our name, not that of a lab of the same name elsewhere on this host."""
     there += [Domain("<domain><name>labctl-x-node1</name></domain>"), of_lab(Path("/other/labs/x"))]
-    assert not site_of(paths).end()
+    assert not hypervisor_of(paths).end()
     there.append(of_lab(paths.root))
-    assert site_of(paths).end()
+    assert hypervisor_of(paths).end()
     assert [(each.ended, each.gone) for each in there] == [(False, False), (False, False), (True, True)]
 
 
@@ -323,33 +323,33 @@ def test_a_libvirtd_that_ends_meanwhile_is_not_one_without_our_machines(
         raise LibvirtError(code, 0)
 
     monkeypatch.setattr(there[0], "XMLDesc", tell)
-    assert not site_of(paths).end()  # this machine alone has gone
-    assert dict(LibvirtEngine(site_of(paths)).observe()) == {}
+    assert not hypervisor_of(paths).end()  # this machine alone has gone
+    assert dict(LibvirtEngine(hypervisor_of(paths)).observe()) == {}
     code = RPC_FAILED
     with pytest.raises(HostLacks, match="cannot be ended"):
-        site_of(paths).end()
+        hypervisor_of(paths).end()
 
 
 def test_a_strangers_machine_of_our_name_is_told(paths: LabPaths, there: list[Domain]) -> None:
     there.append(of_lab(Path("/other/labs/x")))
     with pytest.raises(ActionFailed, match="labctl-x-node1 that is not of this lab"):
-        LibvirtEngine(site_of(paths)).power_off("node1")
+        LibvirtEngine(hypervisor_of(paths)).power_off("node1")
     assert not there[0].ended
-    assert dict(LibvirtEngine(site_of(paths)).observe()) == {}
+    assert dict(LibvirtEngine(hypervisor_of(paths)).observe()) == {}
 
 
 def test_the_labs_note_says_where_its_machines_are(paths: LabPaths) -> None:
-    own = site_of(paths)
+    own = hypervisor_of(paths)
     assert (own.uri, own.title("node1")) == ("", "node1")
     assert own.address.endswith("libvirt-sock")
-    HostSite(paths, SOCKET).keep()
-    host = site_of(paths)
-    assert isinstance(host, HostSite)
+    HostHypervisor(paths, SOCKET).keep()
+    host = hypervisor_of(paths)
+    assert isinstance(host, HostHypervisor)
     assert (host.uri, host.address, host.owner) == (SOCKET, SOCKET, str(paths.root))
-    RemoteSite(paths, FAR, "8b40ff05").keep()
-    assert paths.site.read_text() == f"{FAR}\n8b40ff05\n"
-    remote = site_of(paths)
-    assert isinstance(remote, RemoteSite)
+    RemoteHypervisor(paths, FAR, "8b40ff05").keep()
+    assert paths.libvirt_uri_file.read_text() == f"{FAR}\n8b40ff05\n"
+    remote = hypervisor_of(paths)
+    assert isinstance(remote, RemoteHypervisor)
     assert remote.uri == FAR
     assert remote.address == f"qemu+unix:///system?socket={paths.remote}/libvirt-sock"
     assert (remote.owner, remote.folder) == (f"{paths.root} 8b40ff05", THERE)
@@ -359,16 +359,16 @@ def test_down_keeps_a_lab_whose_libvirtd_does_not_answer(
     paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its machines may still run, and nobody would find them again."""
-    paths.site.write_text(f"{SOCKET}\n")
+    paths.libvirt_uri_file.write_text(f"{SOCKET}\n")
 
     def nobody(*_: str) -> None:
         raise HostLacks("No libvirt answers.")
 
-    monkeypatch.setattr(site_host, "binding", lambda: SimpleNamespace(libvirtError=LibvirtError))
+    monkeypatch.setattr(hypervisor_host, "binding", lambda: SimpleNamespace(libvirtError=LibvirtError))
     monkeypatch.setattr(libvirt_host, "connect", nobody)
     with pytest.raises(HostLacks, match="cannot be ended") as caught:
         down.take_down("x", say=lambda _: None)
-    assert str(paths.site) in caught.value.fix
+    assert str(paths.libvirt_uri_file) in caught.value.fix
     assert paths.root.is_dir()
 
 
@@ -378,7 +378,7 @@ def test_only_disks_are_handed_over_and_folders_stay_roots(paths: LabPaths) -> N
     folder.mkdir(parents=True, mode=0o700)
     pending.add(folder / pending.NAME, [File("/etc/a", b"one")])
     (folder / "disk.qcow2").touch(mode=0o600)
-    HostSite(paths, SOCKET)._hand_over(HOST, [folder])
+    HostHypervisor(paths, SOCKET)._hand_over(HOST, [folder])
     pending.add(folder / pending.NAME, [File("/etc/a", b"two")])
 
     def seen(path: Path) -> tuple[int, int, int]:
@@ -448,7 +448,7 @@ def test_libvirts_own_log_of_a_machine_goes_with_the_lab(
     others = ["labctl-x-node10.log", "labctl-y-node1.log", "win11.log"]
     for name in ("labctl-x-node1.log", "labctl-x-node1.log.0", *others):
         (tmp_path / name).touch()
-    HostSite(paths, SOCKET).forget_logs()
+    HostHypervisor(paths, SOCKET).forget_logs()
     assert sorted(path.name for path in tmp_path.glob("*.log*")) == sorted(others)
 
 
@@ -464,16 +464,18 @@ class Connected:
 def test_a_connection_that_has_ended_is_told_apart_from_a_libvirtd_that_has(
     paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    paths.site.write_text(f"{FAR}\n8b40ff05\n")
+    paths.libvirt_uri_file.write_text(f"{FAR}\n8b40ff05\n")
 
     def nobody(_: str, named: str) -> None:
         raise HostLacks(f"No libvirt answers at {named}.")
 
     monkeypatch.setattr(libvirt_host, "connect", nobody)
     for alive, said in ((False, "connection to the host"), (True, f"answers at {FAR}")):
-        monkeypatch.setattr(site_remote, "SshConnection", lambda *_, alive=alive: Connected(alive=alive))
+        monkeypatch.setattr(
+            hypervisor_remote, "SshConnection", lambda *_, alive=alive: Connected(alive=alive)
+        )
         with pytest.raises(HostLacks, match=re.escape(said)):
-            site_of(paths).connect()
+            hypervisor_of(paths).connect()
 
 
 # -- the wires -------------------------------------------------------------------------------

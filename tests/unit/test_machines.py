@@ -9,7 +9,7 @@ import pytest
 
 from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
-from labctl.engine.site import Site
+from labctl.engine.hypervisor import Hypervisor
 from labctl.errors import HostLacks, UsageError
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.lab import machines
@@ -35,13 +35,13 @@ def test_a_host_without_room_is_told_before_anything_is_built(
     lab = load_lab("x", nodes=2).with_mode("vm")
     a_host(monkeypatch, 1638 + 2 * 768 + 512 + 3 * capacity.OVERHEAD_MIB["kvm"])
     if kvm:
-        machines.require_host(lab, Site(paths))
+        machines.require_host(lab, Hypervisor(paths))
     else:
         with pytest.raises(HostLacks, match="3 virtual machines"):
-            machines.require_host(lab, Site(paths))
+            machines.require_host(lab, Hypervisor(paths))
     a_host(monkeypatch, 3 * 1024)
     with pytest.raises(HostLacks, match="3 virtual machines"):
-        machines.require_host(lab, Site(paths))
+        machines.require_host(lab, Hypervisor(paths))
 
 
 def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -49,12 +49,14 @@ def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: py
     a_host(monkeypatch, 2800)
     engine = FakeEngine(on=["node1"])
     with pytest.raises(HostLacks, match="node2, target, to be started"):
-        machines.require_memory(lab, HARDWARE, engine, Site(paths), runs=True)
+        machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=True)
     with pytest.raises(HostLacks, match="node1, node2, target, to be started"):
-        machines.require_memory(lab, HARDWARE, engine, Site(paths), runs=False)
+        machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=False)
     a_host(monkeypatch, 0)
     without = lab.model_copy(update={"storage": lab.storage.model_copy(update={"driver": "none"})})
-    machines.require_memory(without, HARDWARE, FakeEngine(on=["node1", "node2"]), Site(paths), runs=True)
+    machines.require_memory(
+        without, HARDWARE, FakeEngine(on=["node1", "node2"]), Hypervisor(paths), runs=True
+    )
 
 
 def test_sizes_and_time_outs_follow_from_the_host() -> None:

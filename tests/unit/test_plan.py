@@ -11,7 +11,7 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
 from labctl.lab.observe import Observed, StorageSeen
-from labctl.lab.plan import Action, Do, Part, Until, plan
+from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.storage.base import NodeDisks
 
 NAMES = ("node1", "node2", "node3", "node4")
@@ -41,8 +41,8 @@ def healthy(lab: Lab, **changed: Member) -> Observed:
     )
 
 
-def does(actions: list[Action]) -> list[tuple[Do, str, Part]]:
-    return [(action.do, action.node, action.part) for action in actions]
+def does(actions: list[Action]) -> list[tuple[Do, str, ClusterSetup]]:
+    return [(action.do, action.node, action.setup) for action in actions]
 
 
 def test_nothing_to_do_on_a_healthy_lab(lab: Lab) -> None:
@@ -52,22 +52,24 @@ def test_nothing_to_do_on_a_healthy_lab(lab: Lab) -> None:
 def test_from_nothing_every_node_is_made_into_a_new_cluster(lab: Lab) -> None:
     actions = plan(lab, Observed(image="", bubble=False), Until.ALL)
     assert does(actions) == [
-        (Do.BUILD_IMAGE, "", Part.NONE),
-        (Do.START_BUBBLE, "", Part.NONE),
-        *((Do.CREATE_NODE, name, Part.FIRST) for name in NAMES),
+        (Do.BUILD_IMAGE, "", ClusterSetup.NONE),
+        (Do.START_BUBBLE, "", ClusterSetup.NONE),
+        *((Do.CREATE_NODE, name, ClusterSetup.FIRST) for name in NAMES),
     ]
     assert all(action.reason for action in actions)
 
 
 def test_until_nodes_makes_no_cluster(lab: Lab) -> None:
     actions = plan(lab, Observed(image="i", bubble=True), Until.NODES)
-    assert {action.part for action in actions} == {Part.NONE}
+    assert {action.setup for action in actions} == {ClusterSetup.NONE}
 
 
 def test_bare_nodes_are_joined_into_a_new_cluster_later(lab: Lab) -> None:
     bare = Member(booted=True, pcsd=True)
     observed = healthy(lab, **dict.fromkeys(NAMES, bare))
-    assert does(plan(lab, observed, Until.ALL)) == [(Do.JOIN_CLUSTER, name, Part.FIRST) for name in NAMES]
+    assert does(plan(lab, observed, Until.ALL)) == [
+        (Do.JOIN_CLUSTER, name, ClusterSetup.FIRST) for name in NAMES
+    ]
     assert plan(lab, observed, Until.NODES) == []
 
 
@@ -80,7 +82,7 @@ def test_a_removed_node_joins_the_cluster_that_lives(lab: Lab) -> None:
         members={name: whole.members[name] for name in NAMES[:3]},
     )
     assert does(plan(lab, observed, Until.ALL)) == [
-        (Do.CREATE_NODE, "node4", Part.JOIN),
+        (Do.CREATE_NODE, "node4", ClusterSetup.JOIN),
     ]
 
 
@@ -98,9 +100,9 @@ def test_no_new_cluster_while_a_machine_that_is_off_may_hold_the_old_one(lab: La
         members={},
     )
     actions = plan(lab, observed, Until.ALL)
-    assert (Do.START_NODE, "node1", Part.KEEP) in does(actions)
+    assert (Do.START_NODE, "node1", ClusterSetup.KEEP) in does(actions)
     created = [action for action in actions if action.do is Do.CREATE_NODE]
-    assert [action.part for action in created] == [Part.NONE] * 3
+    assert [action.setup for action in created] == [ClusterSetup.NONE] * 3
 
 
 @pytest.mark.parametrize(("state", "expected"), [(State.OFF, Do.START_NODE), (State.FROZEN, Do.THAW_NODE)])
@@ -109,14 +111,14 @@ def test_a_machine_that_is_not_on_comes_back(lab: Lab, state: State, expected: D
     members = {name: member for name, member in whole.members.items() if name != "node2"}
     machines = {**whole.machines, "node2": machine(lab, "node2", state)}
     actions = plan(lab, Observed("i", bubble=True, machines=machines, members=members), Until.ALL)
-    assert does(actions) == [(expected, "node2", Part.KEEP)]
+    assert does(actions) == [(expected, "node2", ClusterSetup.KEEP)]
 
 
 def test_daemons_that_do_not_run_are_started(lab: Lab) -> None:
     stopped = Member(conf=conf(lab, *NAMES), booted=True, corosync=True, pacemaker=False, pcsd=False)
     assert does(plan(lab, healthy(lab, node3=stopped), Until.ALL)) == [
-        (Do.START_CLUSTER, "node3", Part.KEEP),
-        (Do.START_PCSD, "node3", Part.NONE),
+        (Do.START_CLUSTER, "node3", ClusterSetup.KEEP),
+        (Do.START_PCSD, "node3", ClusterSetup.NONE),
     ]
 
 
@@ -131,8 +133,8 @@ def test_a_changed_description_makes_the_node_anew(lab: Lab) -> None:
     machines = {**whole.machines, "node2": machine(lab, "node2", spec="old")}
     actions = plan(lab, Observed("i", bubble=True, machines=machines, members=whole.members), Until.ALL)
     assert does(actions) == [
-        (Do.REMOVE_NODE, "node2", Part.NONE),
-        (Do.CREATE_NODE, "node2", Part.JOIN),
+        (Do.REMOVE_NODE, "node2", ClusterSetup.NONE),
+        (Do.CREATE_NODE, "node2", ClusterSetup.JOIN),
     ]
 
 
@@ -140,7 +142,7 @@ def test_a_machine_that_is_not_described_goes(lab: Lab) -> None:
     whole = healthy(lab)
     machines = {**whole.machines, "node9": Machine("node9", State.ON)}
     actions = plan(lab, Observed("i", bubble=True, machines=machines, members=whole.members), Until.ALL)
-    assert does(actions) == [(Do.REMOVE_NODE, "node9", Part.NONE)]
+    assert does(actions) == [(Do.REMOVE_NODE, "node9", ClusterSetup.NONE)]
 
 
 # -- shared disks ----------------------------------------------------------------------------
@@ -161,8 +163,8 @@ def test_from_nothing_the_target_is_served_along_with_the_nodes(lab: Lab) -> Non
     nothing = Observed(image="i", bubble=True, storage=StorageSeen(wanted=True))
     actions = plan(lab, nothing, Until.ALL)
     assert does(actions) == [
-        (Do.SERVE_DISKS, "target", Part.NONE),
-        *((Do.CREATE_NODE, name, Part.FIRST) for name in NAMES),
+        (Do.SERVE_DISKS, "target", ClusterSetup.NONE),
+        *((Do.CREATE_NODE, name, ClusterSetup.FIRST) for name in NAMES),
     ]
 
 

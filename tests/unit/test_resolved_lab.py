@@ -13,10 +13,10 @@ from labctl.cli.main import run
 from labctl.course import progress
 from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
-from labctl.engine.site_host import HostSite
-from labctl.engine.sites import site_of
+from labctl.engine.hypervisor_host import HostHypervisor
+from labctl.engine.hypervisors import hypervisor_of
 from labctl.errors import BadFile, UsageError
-from labctl.lab import first_format, lock, machines, resolved
+from labctl.lab import lock, machines, migrate_v1, resolved
 from labctl.lab.changes import differences
 from labctl.lab.options import Options, settled
 from labctl.lab.plan import Until
@@ -92,8 +92,8 @@ def test_a_lab_needs_its_file_for_up_alone(
         assert run(["status", "--lab", "x", "--json"]) == 0
         assert [node["name"] for node in json.loads(capsys.readouterr().out)["nodes"]] == ["node1", "node2"]
         with pytest.raises(BadFile):
-            asked_for(Request("x"), lab, site_of(paths))
-        assert asked_for(Request("x", None, until=Until.NODES), lab, site_of(paths)).lab == lab.lab
+            asked_for(Request("x"), lab, hypervisor_of(paths))
+        assert asked_for(Request("x", None, until=Until.NODES), lab, hypervisor_of(paths)).lab == lab.lab
 
 
 def test_what_has_changed_in_the_file_is_told_by_key(paths: LabPaths, tmp_path: Path) -> None:
@@ -108,7 +108,7 @@ def test_what_has_changed_in_the_file_is_told_by_key(paths: LabPaths, tmp_path: 
         assert old in text
         text = text.replace(old, new, 1)
     file.write_text(text)
-    now = asked_for(Request("x"), before, site_of(paths))
+    now = asked_for(Request("x"), before, hypervisor_of(paths))
     assert differences(before.described, now.options.describe("x")) == {
         "storage.disks.sdb.size": ("2048MiB", "3072MiB"),
         "nodes.node3.hostname": ("node3.example.com", "node3.example.org"),
@@ -138,7 +138,7 @@ def test_earlier_options_hold_until_another_file_brings_its_own_nodes() -> None:
 
 def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
     before = virtual()
-    now = asked_for(Request("x"), before, site_of(paths))
+    now = asked_for(Request("x"), before, hypervisor_of(paths))
     assert now.lab == before.lab
     assert {node.memory_mib for node in now.lab.nodes} == {1280}
     assert mode_of(now.lab) == "vm"
@@ -158,31 +158,31 @@ def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
 def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Request, option: str) -> None:
     hardware = Hardware(**{**vars(HARDWARE), "source": "/images/a"})
     with pytest.raises(UsageError, match=f"was made with --{option}") as caught:
-        asked_for(request_, virtual(machines=hardware), HostSite(paths, "qemu:///system"))
+        asked_for(request_, virtual(machines=hardware), HostHypervisor(paths, "qemu:///system"))
     assert caught.value.fix.startswith("labctl down --lab x && labctl up --lab x --")
 
 
 def test_what_it_has_already_is_not_refused(paths: LabPaths) -> None:
     options = Options(family="debian", mode="vm", nodes=2, storage="auto")
-    asked_for(Request("x", options), virtual(), site_of(paths))
+    asked_for(Request("x", options), virtual(), hypervisor_of(paths))
     with pytest.raises(UsageError, match="was made without --vm-image"):
-        asked_for(Request("x", vm_image=Path("/b")), virtual(), site_of(paths))
+        asked_for(Request("x", vm_image=Path("/b")), virtual(), hypervisor_of(paths))
     with pytest.raises(UsageError, match="was made without --libvirt-uri"):
-        asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), site_of(paths))
+        asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), hypervisor_of(paths))
 
 
 @pytest.mark.parametrize("option", ["vm_image", "libvirt_uri"])
 def test_what_is_for_machines_is_refused_for_containers(paths: LabPaths, option: str) -> None:
     value = Path("/images/a") if option == "vm_image" else "qemu:///system"
     with pytest.raises(UsageError, match="is for virtual machines") as caught:
-        asked_for(Request("x", **{option: value}), None, site_of(paths))
+        asked_for(Request("x", **{option: value}), None, hypervisor_of(paths))
     assert f"--mode vm --{option.replace('_', '-')}" in caught.value.fix
 
 
 def test_another_libvirt_is_for_labs_of_machines_alone(paths: LabPaths) -> None:
     request = Request("x", Options(scenario="mixed"), libvirt_uri="qemu:///system")
     with pytest.raises(UsageError, match="machines alone"):
-        asked_for(request, None, site_of(paths))
+        asked_for(request, None, hypervisor_of(paths))
 
 
 # -- labs of 0.1.0 (commit fae43a7 wrote them) -------------------------------------------------
@@ -219,7 +219,7 @@ def test_an_old_labs_machines_are_what_they_were() -> None:
     assert (found.machines.kind, found.pace, found.machines.source) == ("tcg", 7.5, "")
     assert [(node.mode, node.memory_mib, node.cpus) for node in found.lab.nodes] == [("vm", 1280, 1)] * 2
     assert (found.lab.cluster.token_ms, found.lab.fencing.monitor) == (7500, "450s")
-    assert not (paths.root / first_format.MACHINES).exists()
+    assert not (paths.root / migrate_v1.MACHINES).exists()
     assert resolved.load(paths) == found
 
 

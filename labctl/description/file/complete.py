@@ -66,8 +66,8 @@ def _changed(model: M, **fields: object) -> M:
 
 
 def _attached(service: ServiceForm, usual: list[str]) -> ServiceForm:
-    legs = service.networks or {name: AttachmentForm() for name in usual}
-    return _changed(service, networks=legs)
+    nics = service.networks or {name: AttachmentForm() for name in usual}
+    return _changed(service, networks=nics)
 
 
 def _joined(service: ServiceForm) -> ServiceForm:
@@ -119,19 +119,19 @@ def _with_roles(
 def _named(name: str, service: ServiceForm, addresses: _Addresses, wanted: int) -> ServiceForm:
     """The service with its host name, and each interface with name and address."""
     names = _interfaces(service)
-    legs = {
+    nics = {
         network: _changed(
-            leg,
-            interface_name=leg.interface_name or next(names),
-            ipv4_address=addresses.chosen(leg.ipv4_address, network, wanted),
+            nic,
+            interface_name=nic.interface_name or next(names),
+            ipv4_address=addresses.chosen(nic.ipv4_address, network, wanted),
         )
-        for network, leg in service.networks.items()
+        for network, nic in service.networks.items()
     }
-    return _changed(service, hostname=service.hostname or f"{name}.{service.domainname}", networks=legs)
+    return _changed(service, hostname=service.hostname or f"{name}.{service.domainname}", networks=nics)
 
 
 def _interfaces(service: ServiceForm) -> Iterator[str]:
-    taken = {leg.interface_name for leg in service.networks.values()}
+    taken = {nic.interface_name for nic in service.networks.values()}
     return (name for name in (f"eth{number}" for number in count()) if name not in taken)
 
 
@@ -142,10 +142,10 @@ class _Addresses:
         self, networks: Mapping[str, NetworkForm], services: Mapping[str, ServiceForm], lab: LabSections
     ) -> None:
         self._subnets = {name: network.ipam.config[0].subnet for name, network in networks.items()}
-        legs = [leg.ipv4_address for service in services.values() for leg in service.networks.values()]
+        nics = [nic.ipv4_address for service in services.values() for nic in service.networks.values()]
         bridges = [network.ipam.config[0].gateway for network in networks.values()]
         firsts = [subnet[1] for subnet in self._subnets.values()]
-        self._taken = {*legs, *bridges, *firsts, lab.storage.address, *(address for _, address in lab.vips)}
+        self._taken = {*nics, *bridges, *firsts, lab.storage.address, *(address for _, address in lab.vips)}
 
     def chosen(self, given: IPv4Address, network: str, last: int) -> IPv4Address:
         """The file's address, or a free one in this network. last: its last byte, if possible."""

@@ -37,7 +37,7 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     yield from _clusters(form, nodes)
     yield from _extensions(data, nodes)
     yield from _names(form)
-    yield from _legs(form, networks)
+    yield from _interfaces_of(form, networks)
     yield from _bridges(networks)
     yield from _subnets(form)
     yield from _addresses(form)
@@ -104,7 +104,7 @@ def _names(form: ComposePart) -> Iterator[Problem]:
             taken.setdefault(word, f"services.{name}")
 
 
-def _legs(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:
+def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:
     for name, service in form.services.items():
         taken: dict[str, str] = {}
         for network, nic in service.networks.items():

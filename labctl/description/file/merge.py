@@ -31,7 +31,7 @@ PAIRS: Final = (
 SUBNETS: Final = "networks.ipam.config"
 
 
-def settle(item: Item) -> Item:
+def without_resets(item: Item) -> Item:
     """A file read alone: what is marked `!reset` is not there."""
     return merge(replace(item, value={}), item, []) if isinstance(item.value, Mapping) else item
 
@@ -40,11 +40,11 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
     """`over` merged into `base`.  If their kinds clash, that is added to mistakes and the base stays."""
     rule = _rule(path)
     if over.mark == "override":
-        return settle(replace(over, mark=""))
+        return without_resets(replace(over, mark=""))
     if over.value is None and _is_collection(base):
         return base
     if base.value is None or rule in REPLACED or not (_is_collection(base) or _is_collection(over)):
-        return settle(over)
+        return without_resets(over)
     if rule == "services.build":  # a path is short for its context
         base, over = _in_mapping(base, "context"), _in_mapping(over, "context")
     if rule in ONE_OR_MORE:
@@ -115,7 +115,7 @@ def _with_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath)
             old, wanted = keys.get("subnet"), changes.get("subnet")
             if wanted is None or (old is not None and old.item.value == wanted.item.value):
                 return replace(base, value=(merge(had, new, mistakes, (*path, 0)),))
-    return settle(over)
+    return without_resets(over)
 
 
 def _mappings(
@@ -128,7 +128,7 @@ def _mappings(
         elif key in merged:
             merged[key] = Entry(entry.where, merge(merged[key].item, entry.item, mistakes, (*path, key)))
         elif entry.item.mark == "override" or isinstance(entry.item.value, Mapping):
-            merged[key] = Entry(entry.where, settle(replace(entry.item, mark="")))
+            merged[key] = Entry(entry.where, without_resets(replace(entry.item, mark="")))
         else:
             merged[key] = entry
     return merged

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 import labctl
 from labctl.description.model import Lab
-from labctl.engine.site import Site
-from labctl.engine.sites import new_site, site_of
+from labctl.engine.hypervisor import Hypervisor
+from labctl.engine.hypervisors import hypervisor_of, new_hypervisor
 from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.own import Wanted, own_image
 from labctl.image.registry import pull_matching
@@ -46,21 +46,21 @@ def with_own_images(
     return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
-def site_for(asked: ResolvedLab, request: Request, paths: LabPaths, progress: Progress) -> Site:
+def hypervisor_for(asked: ResolvedLab, request: Request, paths: LabPaths, progress: Progress) -> Hypervisor:
     """Where the lab's machines are, or are to be: that libvirt has been asked. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
-        return site_of(paths)
-    site = new_site(paths, request.libvirt_uri)
-    site.require(progress.say)
-    return site
+        return hypervisor_of(paths)
+    hypervisor = new_hypervisor(paths, request.libvirt_uri)
+    hypervisor.require(progress.say)
+    return hypervisor
 
 
-def selected(asked: ResolvedLab, request: Request, site: Site, progress: Progress) -> ResolvedLab:
+def selected(asked: ResolvedLab, request: Request, hypervisor: Hypervisor, progress: Progress) -> ResolvedLab:
     """A new lab with the family and the storage driver that request.select chooses. Raises LabError."""
     if request.select is None:
         return asked
     if asked.lab.has_machines and not request.dry_run:
-        machines.require_host(asked.lab, site)  # a lab that does not fit is refused without any build
+        machines.require_host(asked.lab, hypervisor)  # a lab that does not fit is refused without any build
     return asked.model_copy(update={"lab": request.select(asked.lab, request, progress)})
 
 
@@ -78,8 +78,8 @@ def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage
         return build(family, store=store, on_line=say)
 
 
-def settle(
-    asked: ResolvedLab, request: Request, site: Site, store: ImageStore, progress: Progress
+def resolve(
+    asked: ResolvedLab, request: Request, hypervisor: Hypervisor, store: ImageStore, progress: Progress
 ) -> tuple[ResolvedLab, BuiltImage]:
     """The lab with all decided that is still open, once for its life. What is missing is built.
 
@@ -89,7 +89,7 @@ def settle(
     new_machines = lab.has_machines and hardware is None
     if new_machines:
         with progress.during(Text("machines")):
-            machines.require_host(lab, site)
+            machines.require_host(lab, hypervisor)
             if request.vm_image:
                 from labctl.image.prepare import prepared
 
@@ -101,8 +101,8 @@ def settle(
     lab = storage.resolved(settled(lab, image.family, lab.storage.driver))
     if new_machines:
         with progress.during(Text("machines")):
-            lab, hardware = machines.choose(lab, site, image, store=store, say=progress.say, base=base)
-        site.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
-        site.keep()  # before a machine is made, so that none is looked for in the wrong place
+            lab, hardware = machines.choose(lab, hypervisor, image, store=store, say=progress.say, base=base)
+        hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+        hypervisor.keep()  # before a machine is made, so that none is looked for in the wrong place
     now = {"version": labctl.__version__, "lab": lab, "image": image.id, "machines": hardware}
     return asked.model_copy(update=now), image

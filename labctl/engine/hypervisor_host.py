@@ -20,9 +20,9 @@ from xml.etree import ElementTree as ET
 from labctl import files
 from labctl.engine import domain, libvirt_host, trial_domain
 from labctl.engine.container import mac
+from labctl.engine.hypervisor import Hypervisor, undefine
 from labctl.engine.libvirt_host import Account
 from labctl.engine.libvirt_uri import socket_folder
-from labctl.engine.site import Site, undefine
 from labctl.errors import ActionFailed, CommandFailed, HostLacks, LabError, TimedOut
 from labctl.host import acceleration
 from labctl.host.acceleration import Acceleration
@@ -37,7 +37,7 @@ FIRST_SLOT = 0x10  # on the machine's PCI bus, behind all that libvirt gives one
 LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
 
 
-class HostSite(Site):
+class HostHypervisor(Hypervisor):
     """uri: as every later call finds that libvirt."""
 
     def __init__(self, paths: LabPaths, uri: str) -> None:
@@ -78,7 +78,7 @@ class HostSite(Site):
             )
 
     @contextlib.contextmanager
-    def _visited(self) -> Iterator[tuple[Any, trial_domain.MakePlace]]:
+    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
         """A connection for the moment, and a place for a guest of a trial."""
         with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
             yield connection, trial_domain.here
@@ -94,12 +94,12 @@ class HostSite(Site):
         return True  # its QEMU's account may open what ours may not
 
     def tried(self, image: Bootable, say: ProgressCallback) -> Acceleration:
-        with self._visited() as (connection, place):
-            trial = trial_domain.ByLibvirt(connection, self._look(connection), place)
+        with self._visited() as (connection, prepare_guest):
+            trial = trial_domain.ByLibvirt(connection, self._look(connection), prepare_guest)
             return acceleration.by_trial(image, cache=trial_domain.cache_file(self.uri), say=say, by=trial)
 
     def keep(self) -> None:
-        files.write(self.paths.site, f"{self.uri}\n")
+        files.write(self.paths.libvirt_uri_file, f"{self.uri}\n")
 
     # -- with the bubble ------------------------------------------------------------------
 
@@ -141,7 +141,7 @@ class HostSite(Site):
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
                 details=Text("They are in the libvirt at {uri}.", uri=self.uri),
-                fix=self._fix(f"rm {self.paths.site}"),
+                fix=self._fix(f"rm {self.paths.libvirt_uri_file}"),
             ) from None
         shutil.rmtree(self.paths.wires, ignore_errors=True)
         return ran
@@ -222,14 +222,14 @@ class HostSite(Site):
         QEMU is the server: then a relay that was ended joins it again (labctl.bubble.wires).
         """
         line = ET.SubElement(document, f"{{{QEMU}}}commandline")
-        for number, leg in enumerate(machine.legs):
-            path = str(self.folder / wire_name(machine.name, leg))
+        for number, nic in enumerate(machine.nics):
+            path = str(self.folder / wire_name(machine.name, nic))
             address = {"type": "unix", "path": path}
             netdev = {"type": "stream", "id": f"wire{number}", "server": True, "addr": address}
             card = {
                 "driver": "virtio-net-pci",
                 "netdev": f"wire{number}",
-                "mac": mac(machine.name, leg.name),
+                "mac": mac(machine.name, nic.name),
                 "romfile": "",
                 "addr": f"{FIRST_SLOT + number:#x}",
             }
@@ -259,9 +259,9 @@ class HostSite(Site):
         os.chown(self.paths.wires, account.uid, account.gid)
 
 
-def wire_name(machine: str, leg: domain.Leg) -> str:
+def wire_name(machine: str, nic: domain.Nic) -> str:
     """The name of the socket of one leg, which labctl.bubble.wires reads."""
-    return f"{domain.port_name(machine, leg)}@{leg.bridge}"
+    return f"{domain.port_name(machine, nic)}@{nic.bridge}"
 
 
 def _end(found: Any) -> bool:

@@ -1,7 +1,7 @@
-"""Where a lab's virtual machines run. Callers ask the Site, and none asks which one it is.
+"""Where a lab's virtual machines run. Callers use one interface for all three cases.
 
-Site: in the libvirt of the lab's own bubble.  labctl.engine.site_host, site_remote: in the host's libvirt, or
-in another host's by ssh, as `up --libvirt-uri` says (docs/adr/0018-another-libvirtd.md).
+Hypervisor is the private libvirtd in the lab's bubble. With `up --libvirt-uri`, HostHypervisor is this host's
+libvirtd and RemoteHypervisor is another host's, over SSH (docs/adr/0018-another-libvirtd.md).
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def undefine(found: Any) -> None:
     found.undefineFlags(api.VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | api.VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA)
 
 
-class Site:
+class Hypervisor:
     """The lab's own libvirt: its machines end with the bubble, so there is little to do for them."""
 
     uri = ""  # of another libvirt, as the user named it

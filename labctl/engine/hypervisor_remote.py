@@ -17,10 +17,10 @@ from xml.etree import ElementTree as ET
 
 from labctl import files
 from labctl.engine import domain, exports, libvirt_host, trial_domain
+from labctl.engine.hypervisor import CONSOLE_BYTES
+from labctl.engine.hypervisor_host import DESCRIPTION, HostHypervisor
 from labctl.engine.libvirt_host import Account
 from labctl.engine.libvirt_uri import RUN
-from labctl.engine.site import CONSOLE_BYTES
-from labctl.engine.site_host import DESCRIPTION, HostSite
 from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
 from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host import capacity
@@ -33,7 +33,7 @@ DISKS = "nbd"  # the socket of the disks, here and there
 BRING_SECONDS = 900.0
 
 
-class RemoteSite(HostSite):
+class RemoteHypervisor(HostHypervisor):
     """token: tells this lab from all others there, which may be of several hosts."""
 
     def __init__(self, paths: LabPaths, uri: str, token: str) -> None:
@@ -58,7 +58,7 @@ class RemoteSite(HostSite):
         say(Text("the machines are to be on {host}: its memory and processors count", host=host))
 
     @contextlib.contextmanager
-    def _visited(self) -> Iterator[tuple[Any, trial_domain.MakePlace]]:
+    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
         with (
             for_a_while(self.uri) as there,
             libvirt_host.closing(libvirt_host.connect(there.libvirt_address, self.uri)) as connection,
@@ -81,7 +81,7 @@ class RemoteSite(HostSite):
         return ""
 
     def keep(self) -> None:
-        files.write(self.paths.site, f"{self.uri}\n{self._token}\n")
+        files.write(self.paths.libvirt_uri_file, f"{self.uri}\n{self._token}\n")
 
     # -- with the bubble ------------------------------------------------------------------
 

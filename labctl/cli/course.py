@@ -36,7 +36,7 @@ from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
 from labctl.text import MappedText, Text
 
 if TYPE_CHECKING:
-    from labctl.course.catalog import Course
+    from labctl.course.catalog import Catalog
     from labctl.course.exercise import Exercise
     from labctl.course.progress import CourseProgress
     from labctl.description.model import Lab
@@ -106,7 +106,7 @@ def exercise(
     return OK
 
 
-def _chosen(course: Course, known: CourseProgress, lab: Lab, word: str, *, reset: bool) -> Exercise | None:
+def _chosen(course: Catalog, known: CourseProgress, lab: Lab, word: str, *, reset: bool) -> Exercise | None:
     """The exercise that is meant; None when the lab can hold no more of the day, which is printed."""
     from labctl.cli.course_host import existing_labs
     from labctl.course import next_exercise
@@ -130,7 +130,7 @@ def _chosen(course: Course, known: CourseProgress, lab: Lab, word: str, *, reset
 
 
 def _begin(
-    course: Course,
+    course: Catalog,
     chosen: Exercise,
     paths: LabPaths,
     *,
@@ -149,9 +149,9 @@ def _begin(
     active = progress.load(paths).active
     left = next((each for each in course.exercises if each.id == active), None)
     with console.Steps(f"labctl exercise {chosen.id}") as steps:
-        place = place_of(lab, paths, say=steps.say, lock_timeout=wait)
-        kept = attempt.begin(place, paths, chosen, left=left, anew=anew, folders=folders, say=steps.say)
-        place.moved()
+        env = place_of(lab, paths, say=steps.say, lock_timeout=wait)
+        kept = attempt.begin(env, paths, chosen, left=left, anew=anew, folders=folders, say=steps.say)
+        env.disconnect()
     if anew and course.is_day(day):  # only now: a lab that is held by another labctl has not begun anew
         ids = {each.id for each in course.of_day(day)}
         progress.change(paths, lambda now: now.forgotten(ids, but=chosen.id))
@@ -193,7 +193,7 @@ def hint(lab: LabOption = DEFAULT_LAB, lang: LangOption = None, course: CourseOp
     require_root("hint")
     from labctl.cli.course_host import variables
     from labctl.course import progress
-    from labctl.course.judge import with_lab
+    from labctl.course.fact_checks import with_lab
     from labctl.course.variables import fill
 
     paths = require_lab(lab)
@@ -239,14 +239,14 @@ def solve(
     paths, _ = require_running(lab)
     known = open_record(paths, lang)
     chosen = under_way(course, known, lab)
-    place = place_of(known_lab(paths), paths)
+    env = place_of(known_lab(paths), paths)
     if show:
         attempt.solution_seen(paths, chosen)
         for step in chosen.solution:
-            printed.announce(step, command_of(place, step), chosen)
+            printed.announce(step, command_of(env, step), chosen)
         return OK
     attempt.solve(
-        place,
+        env,
         paths,
         chosen,
         tell=printed.outcome,

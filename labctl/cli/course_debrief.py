@@ -17,9 +17,9 @@ from labctl.text import MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.course.bilingual import Bilingual
-    from labctl.course.catalog import Course
+    from labctl.course.catalog import Catalog
+    from labctl.course.environment import ExerciseEnv
     from labctl.course.exercise import Exercise
-    from labctl.course.place import Place
     from labctl.course.progress import CourseProgress
 
 MOST = 8  # lines of each way that are shown before the next exercise
@@ -30,22 +30,22 @@ def register(app: typer.Typer) -> None:
     add(app, "debrief", debrief)
 
 
-def farewell(place: Place, course: Course, chosen: Exercise, known: CourseProgress) -> None:
+def farewell(env: ExerciseEnv, course: Catalog, chosen: Exercise, known: CourseProgress) -> None:
     """What is printed when an exercise is done. known: the record that says so."""
     from labctl.course import next_exercise
     from labctl.course.catalog import PATH
 
-    flags = f"{lab_flag(place.lab.name)}{front.course_flag(known)}"
+    flags = f"{lab_flag(env.lab.name)}{front.course_flag(known)}"
     console.line(Text("All points are right. Exercise {id} is done.", id=chosen.id))
-    if lines := _typed(place, chosen, known):
+    if lines := _typed(env, chosen, known):
         _listed(Text("Your way"), lines)
-        _listed(Text("The reference solution"), _reference(place, chosen))
-    _lesson(place, chosen, answered=False)
+        _listed(Text("The reference solution"), _reference(env, chosen))
+    _lesson(env, chosen, answered=False)
     console.line("")
-    choice = next_exercise.of_day(course.of_day(chosen.day), known, place.lab)
+    choice = next_exercise.of_day(course.of_day(chosen.day), known, env.lab)
     if choice.exercise is None:
-        printed.day_over(chosen.day, choice, place.lab)
-    for word in next_exercise.following(course, known, place.lab, chosen):
+        printed.day_over(chosen.day, choice, env.lab)
+    for word in next_exercise.following(course, known, env.lab, chosen):
         begin = f"labctl exercise {word}{flags}"
         console.line(
             Text("Next on the beginners' path: `{next}`; it clears this one away first.", next=begin)
@@ -78,33 +78,33 @@ def debrief(
             Text("Exercise {id} is not done yet.", id=chosen.id),
             fix=f"labctl {'check' if known.active == chosen.id else f'exercise {chosen.id}'}{lab_flag(lab)}",
         )
-    place = place_of(known_lab(paths), paths)
+    env = place_of(known_lab(paths), paths)
     console.heading(Text("Exercise {id}: {title}", id=chosen.id, title=chosen.title.text))
-    if lines := _typed(place, chosen, known):
+    if lines := _typed(env, chosen, known):
         console.line("")
         console.heading(Text("Your way"))
         for line in lines:
             console.line(line)
     for step in chosen.solution:
-        printed.announce(step, command_of(place, step), chosen)
-    _lesson(place, chosen, answered=True)
+        printed.announce(step, command_of(env, step), chosen)
+    _lesson(env, chosen, answered=True)
     return OK
 
 
-def _typed(place: Place, chosen: Exercise, known: CourseProgress) -> list[str]:
+def _typed(env: ExerciseEnv, chosen: Exercise, known: CourseProgress) -> list[str]:
     """The learner's commands, node by node; none once the exercise was cleared away."""
-    from labctl.course import way
+    from labctl.course import shell_history
 
     if known.active != chosen.id:
         return []
-    said = way.typed(place, known.of(chosen.id).started)
+    said = shell_history.read(env, known.of(chosen.id).started)
     return [f"{node}# {command}" for node, commands in said.items() for command in commands]
 
 
-def _reference(place: Place, chosen: Exercise) -> list[str]:
+def _reference(env: ExerciseEnv, chosen: Exercise) -> list[str]:
     from labctl.course.steps import command_of
 
-    return [f"{printed.nodes_of(step, chosen)}# {command_of(place, step)}" for step in chosen.solution]
+    return [f"{printed.nodes_of(step, chosen)}# {command_of(env, step)}" for step in chosen.solution]
 
 
 def _listed(title: Text, lines: list[str]) -> None:
@@ -117,14 +117,14 @@ def _listed(title: Text, lines: list[str]) -> None:
         console.line(Text("  … and {count} more", count=len(lines) - MOST))
 
 
-def _lesson(place: Place, chosen: Exercise, *, answered: bool) -> None:
+def _lesson(env: ExerciseEnv, chosen: Exercise, *, answered: bool) -> None:
     """The thing to remember, and the question; its answer, or the command that gives it."""
     if chosen.debrief is None:
         return
-    from labctl.course.judge import with_lab
+    from labctl.course.fact_checks import with_lab
 
     def text(words: Bilingual) -> Text:
-        return MappedText(words.text, lambda told: with_lab(place.fill(told, shell=False), place.lab.name))
+        return MappedText(words.text, lambda told: with_lab(env.fill(told, shell=False), env.lab.name))
 
     console.line("")
     console.prose(Text("Remember: {text}", text=text(chosen.debrief.remember)), under=2)
@@ -132,5 +132,5 @@ def _lesson(place: Place, chosen: Exercise, *, answered: bool) -> None:
     if answered:
         console.prose(Text("Answer: {text}", text=text(chosen.debrief.answer)), under=2)
     else:
-        show = f"labctl debrief{lab_flag(place.lab.name)}"
+        show = f"labctl debrief{lab_flag(env.lab.name)}"
         console.line(Text("`{debrief}` has the answer, and both ways in full.", debrief=show))

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl import run
-from labctl.course.place import Place
+from labctl.course.environment import ExerciseEnv
 from labctl.course.variables import of_lab
 from labctl.engine.base import Engine
 from labctl.engine.pace import Pace
@@ -27,7 +27,7 @@ LABCTL_SECONDS = 600.0
 
 
 class LabHost:
-    """labctl.course.place.LabControl for a lab of this machine."""
+    """labctl.course.environment.LabControl for a lab of this machine."""
 
     def __init__(self, lab: Lab, paths: LabPaths, say: ProgressCallback, lock_timeout: float) -> None:
         self._lab = lab
@@ -89,11 +89,11 @@ def place_of(
     *,
     say: ProgressCallback = lambda _: None,
     lock_timeout: float = 0.0,
-) -> Place:
+) -> ExerciseEnv:
     """The course's view of a lab."""
     units = family_words(lab.family)["unit"]
     host = LabHost(lab, paths, say, lock_timeout)
-    return Place(lab, host, variables(lab), units)
+    return ExerciseEnv(lab, host, variables(lab), units)
 
 
 def existing_labs() -> dict[str, Lab | None]:

@@ -16,7 +16,7 @@ from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.course.catalog import Course
+    from labctl.course.catalog import Catalog
     from labctl.course.exercise import Exercise
     from labctl.course.progress import CourseProgress
 
@@ -54,7 +54,7 @@ def open_record(paths: LabPaths | None, chosen: str | None) -> CourseProgress:
     return known
 
 
-def course_of(folders: Sequence[Path] | None) -> Course:
+def course_of(folders: Sequence[Path] | None) -> Catalog:
     """All exercises; what is wrong in a teacher's folder is reported and left out."""
     from labctl.cli.course_host import variable_names
     from labctl.course import catalog
@@ -66,13 +66,13 @@ def course_of(folders: Sequence[Path] | None) -> Course:
     return found
 
 
-def course_with(folders: Sequence[Path] | None, ids: Iterable[str]) -> Course:
+def course_with(folders: Sequence[Path] | None, ids: Iterable[str]) -> Catalog:
     """The course; of it only the exercises that are named, where their files are enough. ids: "" is none."""
     from labctl.course import catalog
 
     found = [] if folders else [catalog.own(each) for each in dict.fromkeys(filter(None, ids))]
     named = tuple(each for each in found if each is not None)
-    return catalog.Course(named) if named and len(named) == len(found) else course_of(folders)
+    return catalog.Catalog(named) if named and len(named) == len(found) else course_of(folders)
 
 
 def folders_of(given: Sequence[Path] | None, known: CourseProgress) -> list[Path]:
@@ -85,7 +85,7 @@ def course_flag(known: CourseProgress) -> str:
     return "".join(f" --course {shlex.quote(folder)}" for folder in known.folders)
 
 
-def active_of(course: Course, known: CourseProgress, lab: str) -> Exercise:
+def active_of(course: Catalog, known: CourseProgress, lab: str) -> Exercise:
     """The exercise that is under way. Raises UsageError."""
     return course.find(_active(known, lab))
 

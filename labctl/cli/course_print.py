@@ -12,11 +12,11 @@ from labctl.text import InlineTranslation, Joined, MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.course.bilingual import Bilingual
-    from labctl.course.catalog import Course
-    from labctl.course.exercise import Exercise, Silent
+    from labctl.course.catalog import Catalog
+    from labctl.course.exercise import Exercise, Step
     from labctl.course.next_exercise import NextExercise
     from labctl.course.progress import CourseProgress
-    from labctl.course.steps import StepDone
+    from labctl.course.steps import StepResult
     from labctl.description.model import Lab
 
 # The slides' own heading, in brackets at the end of an exercise's `slide`.
@@ -25,7 +25,7 @@ MARKS = {"done": "✔", "open": "▶", "todo": " "}
 LONGEST_OUTPUT = 12  # lines of a step's output that `solve` shows
 
 
-def listing(course: Course, lab: str, described: Lab | None, known: CourseProgress, *, as_json: bool) -> int:
+def listing(course: Catalog, lab: str, described: Lab | None, known: CourseProgress, *, as_json: bool) -> int:
     """All days with their exercises. described: None when there is no such lab yet."""
     from labctl.course import catalog, needs
 
@@ -74,7 +74,7 @@ def _state(each: Exercise, known: CourseProgress) -> str:
     return "done" if known.of(each.id).passed else "open" if known.active == each.id else "todo"
 
 
-def _path(course: Course, known: CourseProgress) -> None:
+def _path(course: Catalog, known: CourseProgress) -> None:
     """The beginners' path, with the time for each; last, where the reader of a long list is."""
     from labctl.course.catalog import PATH
 
@@ -127,7 +127,7 @@ def day_over(day: str, choice: NextExercise, lab: Lab) -> None:
 
 def commands(page: str) -> str:
     """The page, its commands of labctl as the user called it."""
-    from labctl.course.judge import COMMAND
+    from labctl.course.fact_checks import COMMAND
 
     return COMMAND.sub(lambda match: console.command(match[0]), page)
 
@@ -143,7 +143,7 @@ def task(chosen: Exercise, lab: Lab, *, carry_on: bool) -> None:
     from labctl.cli.course_host import variables
     from labctl.course import guide
     from labctl.course.attempt import wants_pcsd
-    from labctl.course.judge import with_lab
+    from labctl.course.fact_checks import with_lab
     from labctl.course.variables import fill
 
     values, where = variables(lab), lab_flag(lab.name)
@@ -214,7 +214,7 @@ def way_in(chosen: Exercise, lab: Lab, node: str) -> str:
     return "console" if chosen.enter == "exec" and lab.node(node).mode == "vm" else chosen.enter
 
 
-def nodes_of(step: Silent, chosen: Exercise) -> str:
+def nodes_of(step: Step, chosen: Exercise) -> str:
     """Where a step runs, as it stands before its command."""
     from labctl.course.exercise import ALL
 
@@ -222,12 +222,12 @@ def nodes_of(step: Silent, chosen: Exercise) -> str:
     return ALL if len(nodes) > 1 and nodes == chosen.nodes else ",".join(nodes)
 
 
-def announce(step: Silent, command: str, chosen: Exercise) -> None:
+def announce(step: Step, command: str, chosen: Exercise) -> None:
     """A step of the solution that is about to run: its reason and its command."""
-    from labctl.course.exercise import Step
+    from labctl.course.exercise import SolutionStep
 
     console.line("")
-    if isinstance(step, Step):
+    if isinstance(step, SolutionStep):
         console.heading(step.why.text)
     first, *rest = command.splitlines()
     console.line(f"{nodes_of(step, chosen)}# {console.command(first)}")
@@ -235,7 +235,7 @@ def announce(step: Silent, command: str, chosen: Exercise) -> None:
         console.line(line)  # as it is: an indented EOF would end no here-document
 
 
-def outcome(done: StepDone) -> None:
+def outcome(done: StepResult) -> None:
     """What a step printed on a node, its end when it is long."""
     if done.result is None:
         console.line(Text("  {where}: (already so, nothing to do)", where=done.where))

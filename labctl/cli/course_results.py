@@ -20,9 +20,9 @@ from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult
-    from labctl.course.catalog import Course
+    from labctl.course.catalog import Catalog
+    from labctl.course.environment import ExerciseEnv
     from labctl.course.exercise import Exercise
-    from labctl.course.place import Place
     from labctl.course.progress import CourseProgress
     from labctl.paths import LabPaths
 
@@ -76,10 +76,10 @@ def check(
     # Not next to a moving line of progress: on a terminal that and the results would get in each other's way.
     results = watched(place_of(known_lab(paths), paths), paths, chosen) if watch else None
     with console.Steps(f"labctl check {chosen.id}", quiet=as_json) as steps:
-        place = place_of(known_lab(paths), paths, say=steps.say)
+        env = place_of(known_lab(paths), paths, say=steps.say)
         if results is None or not quick:
-            results = _graded(place, chosen, proofs=not quick, say=steps)
-    known = remember(place, paths, chosen, results)
+            results = _graded(env, chosen, proofs=not quick, say=steps)
+    known = remember(env, paths, chosen, results)
     if junit:
         _junit(translated(results), junit, f"labctl check {chosen.id}")
     if as_json:
@@ -90,19 +90,19 @@ def check(
     else:
         show(results)
         if any(one.failed for one in results):
-            _without_effect(place, chosen, results)
+            _without_effect(env, chosen, results)
         if all_passed(results):
-            course_debrief.farewell(place, front.course_of(course), chosen, known)
+            course_debrief.farewell(env, front.course_of(course), chosen, known)
     return OK if all_passed(results) or not any(one.failed for one in results) else FAILED
 
 
-def _graded(place: Place, chosen: Exercise, *, proofs: bool, say: console.Steps) -> list[CheckResult]:
+def _graded(env: ExerciseEnv, chosen: Exercise, *, proofs: bool, say: console.Steps) -> list[CheckResult]:
     from labctl.course.grade import grade
 
-    return grade(place, chosen, proofs=proofs, say=say.say)
+    return grade(env, chosen, proofs=proofs, say=say.say)
 
 
-def watched(place: Place, paths: LabPaths, chosen: Exercise) -> list[CheckResult]:
+def watched(env: ExerciseEnv, paths: LabPaths, chosen: Exercise) -> list[CheckResult]:
     """Grade without proofs until nothing is wrong; what changed is shown as it changes."""
     from labctl.course import progress as record
     from labctl.course.grade import grade
@@ -112,7 +112,7 @@ def watched(place: Place, paths: LabPaths, chosen: Exercise) -> list[CheckResult
         Text("Grading again and again, without proofs such as a reboot, until all is right; Ctrl-C ends it.")
     )
     while True:
-        results = grade(place, chosen, proofs=False, patient=False)
+        results = grade(env, chosen, proofs=False, patient=False)
         _require_under_way(record.load(paths), chosen)
         if results != before:
             console.heading(f"\n{time.strftime('%H:%M:%S')}")
@@ -132,11 +132,11 @@ def show(results: list[CheckResult]) -> None:
     console.heading(Text("{passed} right, {failed} missing, {skipped} not tried", **words))
 
 
-def _without_effect(place: Place, chosen: Exercise, results: list[CheckResult]) -> None:
+def _without_effect(env: ExerciseEnv, chosen: Exercise, results: list[CheckResult]) -> None:
     """Name constraints that do nothing, unless a point has done so already."""
-    from labctl.course.outcome import without_effect
+    from labctl.course.scheduler_checks import without_effect
 
-    for problem in without_effect(place.node(chosen.workplace)):
+    for problem in without_effect(env.node(chosen.workplace)):
         if not any(problem in one.message for one in results):
             console.prose(Text("Also: {problem}", problem=problem))
 
@@ -150,7 +150,9 @@ def _require_under_way(known: CourseProgress, chosen: Exercise) -> None:
         )
 
 
-def remember(place: Place, paths: LabPaths, chosen: Exercise, results: list[CheckResult]) -> CourseProgress:
+def remember(
+    env: ExerciseEnv, paths: LabPaths, chosen: Exercise, results: list[CheckResult]
+) -> CourseProgress:
     """The record with this grading in it. Raises UsageError when the exercise is not under way any more."""
     from labctl.course import progress as record
     from labctl.course.grade import all_passed
@@ -171,7 +173,7 @@ def remember(place: Place, paths: LabPaths, chosen: Exercise, results: list[Chec
         if not is_full(error):
             raise
         # What was found is worth telling all the same.
-        reset = f"labctl exercise {chosen.id} --reset{lab_flag(place.lab.name)}"
+        reset = f"labctl exercise {chosen.id} --reset{lab_flag(env.lab.name)}"
         console.warning(
             Text(
                 "The disk is full, so this grading is not in your record. {reset} brings the start back,"
@@ -183,7 +185,7 @@ def remember(place: Place, paths: LabPaths, chosen: Exercise, results: list[Chec
 
 
 def _every(
-    course: Course, known: CourseProgress, paths: LabPaths, *, as_json: bool, junit: Path | None
+    course: Catalog, known: CourseProgress, paths: LabPaths, *, as_json: bool, junit: Path | None
 ) -> int:
     """The whole course by the record: passed, failed at the last grading, or not done yet."""
     from labctl.checks.report import as_json as to_json
@@ -245,7 +247,7 @@ def progress(
     return OK
 
 
-def _class_report(course: Course, folder: Path, student: str | None, *, as_json: bool) -> int:
+def _class_report(course: Catalog, folder: Path, student: str | None, *, as_json: bool) -> int:
     """A class's exports in one table; the exercises of one student."""
     from labctl.course import class_report, gradebook
 

@@ -23,8 +23,8 @@ from labctl.text import Joined, MappedText, Text
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult
+    from labctl.course.environment import ExerciseEnv
     from labctl.course.exercise import Exercise
-    from labctl.course.place import Place
 
 PACE, IDLE = 1.0, 10.0  # s between two gradings: while something is done in the shell, and while not
 SHARE, LEAST = 3, 12  # our part of the terminal; in one with fewer rows there is only the shell
@@ -45,7 +45,7 @@ def work(
 ) -> int:
     """A shell in a node for the current exercise, with its tasks and their marks below it."""
     require_root("work")
-    from labctl.cli import lower_rows
+    from labctl.cli import status_pane
     from labctl.cli.course_host import place_of
     from labctl.cli.course_results import check, show
     from labctl.course.grade import grade
@@ -58,13 +58,13 @@ def work(
     if not all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout)):
         raise UsageError(Text("This needs a terminal."), fix=f"labctl check{lab_flag(lab)}")
     wake = os.pipe()
-    place = place_of(described, paths)
-    grades = Grades(place, chosen, lambda: os.write(wake[1], b"g"))
+    env = place_of(described, paths)
+    grades = Grades(env, chosen, lambda: os.write(wake[1], b"g"))
     verb = printed.way_in(chosen, described, where)
     argv = [sys.executable, "-m", "labctl", verb, where, "--lab", lab]
-    lower_rows.share(argv, grades, wake)
+    status_pane.run_above(argv, grades, wake)
     grades.end()
-    results = grade(place, chosen, proofs=False, patient=False)
+    results = grade(env, chosen, proofs=False, patient=False)
     if not any(one.failed for one in results):
         return check(lab=lab, course=course)
     show(results)
@@ -76,9 +76,9 @@ def work(
 class Grades:
     """Grades while the shell runs, without proofs. done: nothing was missing at the last look."""
 
-    def __init__(self, place: Place, chosen: Exercise, tell: Callable[[], object]) -> None:
+    def __init__(self, env: ExerciseEnv, chosen: Exercise, tell: Callable[[], object]) -> None:
         self.done = False
-        self._place = place
+        self._place = env
         self._chosen = chosen
         self._tell = tell
         self._results: list[CheckResult] = []

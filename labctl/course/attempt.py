@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from labctl.cluster.pcs import asks_pcsd
-from labctl.course import progress, way
+from labctl.course import progress, shell_history
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
-from labctl.course.look import gathered
 from labctl.course.needs import require
-from labctl.course.place import Place
+from labctl.course.observe import gathered
 from labctl.course.progress import CourseProgress
-from labctl.course.steps import StepDone, await_boot, run_steps
+from labctl.course.steps import StepResult, await_boot, run_steps
 from labctl.errors import BadFile, Busy, UsageError, is_full
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
@@ -29,7 +29,7 @@ def kept_name(exercise: Exercise) -> str:
 
 
 def begin(
-    place: Place,
+    env: ExerciseEnv,
     paths: LabPaths,
     exercise: Exercise,
     *,
@@ -46,40 +46,40 @@ def begin(
     Returns the snapshot that holds the lab as it was before the course, "" if none was
     made now. Raises LabError.
     """
-    require(exercise, place.lab)
+    require(exercise, env.lab)
     known = progress.load(paths)
     before = ""
-    if not known.exercises and BEFORE not in place.host.snapshots():
+    if not known.exercises and BEFORE not in env.host.snapshots():
         say(Text("keeping the lab as it is in snapshot {name}, before the course changes it", name=BEFORE))
-        place.host.keep(BEFORE, Text("the lab before the course"))
+        env.host.keep(BEFORE, Text("the lab before the course"))
         before = BEFORE
     _on_the_way(paths)
     say(Text("bringing the lab to the start of {id}", id=exercise.id))
     if left is not None:
-        run_steps(place, left, left.cleanup, keep_going=True)
+        run_steps(env, left, left.cleanup, keep_going=True)
     kept = kept_name(exercise) if exercise.keep else ""
     try:
-        restored = bool(kept) and _restored(place, kept)
+        restored = bool(kept) and _restored(env, kept)
         if not restored:
             if kept:
                 say(Text("making this start for the first time; later it is only restored"))
             untouched = known.at == exercise.start and not known.active and not anew
-            if not untouched or not at_rest(place, known.rest):
+            if not untouched or not at_rest(env, known.rest):
                 # What changes the cluster and then lets it settle need not wait for the fence devices before.
                 settles = any(step.settle for step in exercise.prepare)
-                place.host.go_to(exercise.start, fencing=not settles)
-                place.moved()
+                env.host.go_to(exercise.start, fencing=not settles)
+                env.disconnect()
     except Busy:  # another labctl holds the lab: it is as it was, and so is what was under way
         as_before = {"active": known.active, "at": known.at, "rest": known.rest}
         progress.change(paths, lambda now: now.model_copy(update=as_before))
         raise
     if not restored:
-        _prepare(place, exercise, say)
+        _prepare(env, exercise, say)
         if kept:
-            _forget(place, kept.rpartition("-")[0])
-            place.host.keep(kept, Text("the start of {exercise}", exercise=exercise.id))
+            _forget(env, kept.rpartition("-")[0])
+            env.host.keep(kept, Text("the start of {exercise}", exercise=exercise.id))
 
-    way.keep(place)
+    shell_history.start_recording(env)
 
     def begun(now: CourseProgress) -> CourseProgress:
         started = now.with_record(exercise.id, **progress.begun(now.of(exercise.id)))
@@ -91,7 +91,7 @@ def begin(
     return before
 
 
-def _prepare(place: Place, exercise: Exercise, say: ProgressCallback) -> None:
+def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
     """Run the preparation. pcsd starts last, and takes seconds; only what needs it waits for it."""
     if exercise.prepare:
         say(
@@ -102,9 +102,9 @@ def _prepare(place: Place, exercise: Exercise, say: ProgressCallback) -> None:
             if exercise.keep
             else Text("setting up what {id} begins with", id=exercise.id)
         )
-    run_steps(place, exercise, exercise.prepare)
+    run_steps(env, exercise, exercise.prepare)
     if exercise.keep:
-        await_boot(place)
+        await_boot(env)
 
 
 def wants_pcsd(exercise: Exercise) -> bool:
@@ -125,45 +125,45 @@ def _on_the_way(paths: LabPaths) -> None:
             raise
 
 
-def _restored(place: Place, kept: str) -> bool:
+def _restored(env: ExerciseEnv, kept: str) -> bool:
     """Go back to a kept start; False when there is none that can be restored."""
-    if kept not in place.host.snapshots():
+    if kept not in env.host.snapshots():
         return False
     try:
-        place.host.restore(kept)
+        env.host.restore(kept)
     except (BadFile, UsageError):  # damaged, or of a lab that was described differently
         return False
-    place.moved()
+    env.disconnect()
     return True
 
 
-def _forget(place: Place, beginning: str) -> None:
+def _forget(env: ExerciseEnv, beginning: str) -> None:
     """Remove the kept starts of an exercise's former preparations."""
-    for name in list(place.host.snapshots()):
+    for name in list(env.host.snapshots()):
         if name.rpartition("-")[0] == beginning:
-            place.host.labctl(["snapshot", "delete", name])
+            env.host.labctl(["snapshot", "delete", name])
 
 
-def at_rest(place: Place, rest: str) -> bool:
+def at_rest(env: ExerciseEnv, rest: str) -> bool:
     """Whether the lab is as `finish` left it: the digest of its facts is the same."""
-    return bool(rest) and rest == _digest(place)
+    return bool(rest) and rest == _digest(env)
 
 
-def _digest(place: Place) -> str:
-    return digest(gathered(place, [node.name for node in place.lab.nodes]))
+def _digest(env: ExerciseEnv) -> str:
+    return digest(gathered(env, [node.name for node in env.lab.nodes]))
 
 
 def solve(
-    place: Place,
+    env: ExerciseEnv,
     paths: LabPaths,
     exercise: Exercise,
     *,
-    tell: Callable[[StepDone], None],
+    tell: Callable[[StepResult], None],
     before: Callable[..., None],
 ) -> None:
     """Run the reference solution, from wherever the lab is. Raises LabError."""
     solution_seen(paths, exercise)
-    run_steps(place, exercise, exercise.solution, tell=tell, before=before)
+    run_steps(env, exercise, exercise.solution, tell=tell, before=before)
 
 
 def solution_seen(paths: LabPaths, exercise: Exercise) -> None:
@@ -173,17 +173,17 @@ def solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     )
 
 
-def finish(place: Place, paths: LabPaths, exercise: Exercise) -> None:
+def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
     """Clean the exercise up: its own cleanup for what is outside of the nodes, then its start state.
 
     Raises LabError; called again it finishes what is left.
     """
-    run_steps(place, exercise, exercise.cleanup, keep_going=True)
-    place.host.go_to(exercise.start)
-    place.moved()
-    if place.lab.has_machines:  # there a timer starts pcsd after the boot
-        await_boot(place)
-    rest = _digest(place)
+    run_steps(env, exercise, exercise.cleanup, keep_going=True)
+    env.host.go_to(exercise.start)
+    env.disconnect()
+    if env.lab.has_machines:  # there a timer starts pcsd after the boot
+        await_boot(env)
+    rest = _digest(env)
 
     def over(now: CourseProgress) -> CourseProgress:
         ended = now.with_record(exercise.id, finished=progress.now())

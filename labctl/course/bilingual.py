@@ -27,14 +27,14 @@ def _korean(value: str) -> str:
     return value
 
 
-Words = Annotated[str, AfterValidator(_filled)]
+NonEmpty = Annotated[str, AfterValidator(_filled)]
 
 
 class Bilingual(Frozen):
     """The same words in English and in Korean."""
 
-    en: Words
-    ko: Annotated[Words, AfterValidator(_korean)]
+    en: NonEmpty
+    ko: Annotated[NonEmpty, AfterValidator(_korean)]
 
     @property
     def missing(self) -> Text:

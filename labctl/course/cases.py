@@ -51,7 +51,7 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
     return replace(root, value={**root.value, KEY: whole}), wrong
 
 
-def place(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
+def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     """Where a value of the exercise in this case is in its file. at: its place in Exercise.in_case()."""
     key, *rest = at
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):

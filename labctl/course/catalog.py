@@ -32,7 +32,7 @@ TITLES: Final = {
 
 
 @dataclass(frozen=True)
-class Course:
+class Catalog:
     """Every exercise, in the order in which they are done.
 
     broken: mistakes in a teacher's files; their exercises are left out.
@@ -80,7 +80,7 @@ class Course:
         return word in (*self.days, PATH)
 
 
-def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = None) -> Course:
+def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = None) -> Catalog:
     """The course with these folders of a teacher added; their exercises come after labctl's own of the day.
 
     An exercise of the same id takes the place of labctl's. Raises UsageError for a folder that is not
@@ -100,7 +100,7 @@ def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = No
         broken += wrong
         found |= {each.id: (found.get(each.id, (1, each))[0], each) for each in added}
     ranked = sorted(found.values(), key=lambda item: (item[1].day, item[0], item[1].place, item[1].name))
-    return Course(tuple(each for _, each in ranked), tuple(broken))
+    return Catalog(tuple(each for _, each in ranked), tuple(broken))
 
 
 def own(name: str) -> Exercise | None:

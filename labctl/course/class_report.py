@@ -21,7 +21,7 @@ Export = dict[str, Any]
 
 
 @dataclass(frozen=True)
-class Class:
+class ClassResults:
     """A class: exports by student, and why files were left out.
 
     mixed: students whose exports come from different hosts, and these; they may be two people.
@@ -36,12 +36,12 @@ class Class:
         students = list(self.exports.values())
         return {"students": students, "damaged": list(self.damaged), "mixed": self.mixed}
 
-    def only(self, student: str) -> Class:
+    def only(self, student: str) -> ClassResults:
         """The class of this one student. Raises UsageError, naming the nearest."""
         name = next((name for name in self.exports if _key(name) == _key(student)), None)
         if name is None:
             raise unknown(Text("student"), student, list(self.exports), fix="labctl progress report DIR")
-        return Class({name: self.exports[name]}, self.damaged, {})
+        return ClassResults({name: self.exports[name]}, self.damaged, {})
 
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
         """Each student with the record of all of its exports, by name."""
@@ -83,7 +83,7 @@ def _under_way(known: CourseProgress) -> str:
     return max(begun, key=begun.__getitem__, default="")
 
 
-def merge(folder: Path) -> Class:
+def merge(folder: Path) -> ClassResults:
     """All exports in a folder and below it, those of one student in one. Raises UsageError for no folder.
 
     Every file is looked into, whatever its name: people save an export as PARK.JSON or kim.json.txt.
@@ -102,7 +102,7 @@ def merge(folder: Path) -> Class:
     exports = {one["student"]: one for one in map(_as_one, found.values())}
     hosts = {_as_one(several)["student"]: _hosts(several) for several in found.values()}
     mixed = {student: names for student, names in hosts.items() if len(names) > 1}
-    return Class(exports, tuple(damaged), mixed)
+    return ClassResults(exports, tuple(damaged), mixed)
 
 
 def _handed_in(folder: Path, damaged: list[str]) -> Iterator[Path]:

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 
 from labctl.course import catalog, variables
+from labctl.course.check_types import CommandCheck, Proof, UnitCheck
 from labctl.course.exercise import HOST, Exercise
-from labctl.course.kinds import CommandCheck, Proof, UnitCheck
 from labctl.course.needs import OF_A_VM, absent_from
 from labctl.course.shell import programs
 from labctl.image.contents import Contents

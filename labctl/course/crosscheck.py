@@ -9,8 +9,7 @@ from pathlib import Path
 from labctl.course import cases
 from labctl.course import variables as variable
 from labctl.course.bilingual import Bilingual
-from labctl.course.exercise import ALL, HOST, Exercise, Silent
-from labctl.course.kinds import (
+from labctl.course.check_types import (
     AddressCheck,
     CibCheck,
     ClusterCheck,
@@ -21,6 +20,7 @@ from labctl.course.kinds import (
     SchedulerCheck,
     UnitCheck,
 )
+from labctl.course.exercise import ALL, HOST, Exercise, Step
 from labctl.description.sections import MAX_NODES
 from labctl.errors import did_you_mean
 from labctl.text import Text
@@ -39,7 +39,7 @@ def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None
     told: set[Problem] = set()  # what all cases have in common is wrong in each
     for name in exercise.cases:
         for at, code, text in _whole(exercise.in_case(name), path, variables):
-            problem = (cases.place(exercise, name, at), code, text)
+            problem = (cases.key_path(exercise, name, at), code, text)
             if problem not in told:
                 told.add(problem)
                 yield problem
@@ -154,7 +154,7 @@ def _steps(exercise: Exercise) -> Iterator[Problem]:
             yield (*where, "unless"), "host", Text("cannot be combined with a step on the host")
 
 
-def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, Silent]]:
+def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, Step]]:
     for key in ("prepare", "solution", "cleanup"):
         for number, step in enumerate(getattr(exercise, key)):
             yield (key, number), step

@@ -7,8 +7,8 @@ from typing import Annotated, Final, Literal
 
 from pydantic import Field
 
-from labctl.course.bilingual import Bilingual, Words
-from labctl.course.kinds import ID, Check, CheckId, Nodes, On, Seconds
+from labctl.course.bilingual import Bilingual, NonEmpty
+from labctl.course.check_types import ID, Check, CheckId, Nodes, On, Seconds
 from labctl.description.sections import Frozen
 
 HOST: Final = "host"
@@ -25,7 +25,7 @@ Manual = Annotated[
 ]
 
 
-class Silent(Frozen):
+class Step(Frozen):
     """A command for the shell of some nodes, or one of labctl's for the host.
 
     unless: a command that succeeds if there is nothing to do any more.
@@ -33,13 +33,13 @@ class Silent(Frozen):
     """
 
     on: On
-    run: Words
-    unless: Words | None = None
+    run: NonEmpty
+    unless: NonEmpty | None = None
     settle: bool = False
     timeout: Seconds = 120
 
 
-class Step(Silent):
+class SolutionStep(Step):
     """A command of the reference solution, with the reason for it."""
 
     why: Bilingual
@@ -54,9 +54,9 @@ class NearMiss(Frozen):
 
     why: Bilingual
     after: Literal["start", "solution"] = "start"
-    steps: Annotated[tuple[Silent, ...], Field(min_length=1)]
+    steps: Annotated[tuple[Step, ...], Field(min_length=1)]
     fails: CheckId
-    says: Words
+    says: NonEmpty
 
 
 class AlsoRight(Frozen):
@@ -68,7 +68,7 @@ class AlsoRight(Frozen):
 
     why: Bilingual
     after: Literal["start", "solution"] = "start"
-    steps: Annotated[tuple[Silent, ...], Field(min_length=1)]
+    steps: Annotated[tuple[Step, ...], Field(min_length=1)]
     proofs: bool = False
 
 
@@ -92,8 +92,8 @@ class Case(Frozen):
 
     notes: tuple[Note, ...] = ()
     hints: tuple[Bilingual, ...] = ()
-    prepare: tuple[Silent, ...] = ()
-    solution: tuple[Step, ...] = ()
+    prepare: tuple[Step, ...] = ()
+    solution: tuple[SolutionStep, ...] = ()
     at_start: tuple[CheckId, ...] = ()
     also_right: tuple[AlsoRight, ...] = ()
     near_miss: tuple[NearMiss, ...] = ()
@@ -125,16 +125,16 @@ class Exercise(Frozen):
     nodes: Nodes
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start
-    prepare: tuple[Silent, ...] = ()
+    prepare: tuple[Step, ...] = ()
     keep: bool = False
-    solution: Annotated[tuple[Step, ...], Field(min_length=1)]
+    solution: Annotated[tuple[SolutionStep, ...], Field(min_length=1)]
     checks: Annotated[tuple[Check, ...], Field(min_length=1)]
     at_start: Annotated[tuple[CheckId, ...], Field(min_length=1)]
     also_right: tuple[AlsoRight, ...] = ()
     near_miss: Annotated[tuple[NearMiss, ...], Field(min_length=1)]
-    cleanup: tuple[Silent, ...] = ()
+    cleanup: tuple[Step, ...] = ()
     debrief: Debrief | None = None
-    slide: Words
+    slide: NonEmpty
     links: Annotated[tuple[Manual, ...], Field(min_length=1)]
     cases: Mapping[CaseName, Case] = Field(default_factory=dict)
 

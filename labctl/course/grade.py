@@ -8,14 +8,14 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 from labctl.checks.result import CheckResult, Status, skipped
-from labctl.course.ask import ask
+from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.judge import Scene, judge, with_lab
-from labctl.course.kinds import Asked, Check, ClusterCheck, Proof
-from labctl.course.look import observe, pause
-from labctl.course.place import Place
-from labctl.course.prove import prove
-from labctl.course.rest import recovered, too_slow, unsettled
+from labctl.course.fact_checks import Observation, judge, with_lab
+from labctl.course.observe import observe, pause
+from labctl.course.proofs import prove
+from labctl.course.query_checks import ask
+from labctl.course.quiescence import recovered, too_slow, unsettled
 from labctl.errors import TimedOut
 from labctl.text import Joined, MappedText, ProgressCallback, Text
 from labctl.wait import wait_until
@@ -28,7 +28,7 @@ AGAIN = 3
 
 
 def grade(
-    place: Place,
+    env: ExerciseEnv,
     exercise: Exercise,
     *,
     proofs: bool = True,
@@ -42,7 +42,7 @@ def grade(
     """
     say(Text("looking at the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
-    scene, found = _settled(place, exercise, plain, say) if patient else _once(place, exercise, plain)
+    observed, found = _settled(env, exercise, plain, say) if patient else _once(env, exercise, plain)
     results: list[CheckResult] = []
     disturbed = False
     for check in exercise.checks:
@@ -58,20 +58,20 @@ def grade(
             results.append(skipped(check.id, None, Text("Left out for now: it would change the lab.")))
         else:
             if disturbed:
-                recovered(place, exercise, scene, check, say)
+                recovered(env, exercise, observed, check, say)
             disturbed = True
             results.append(
-                prove(place, exercise, check, lambda wanted: _settled(place, exercise, wanted, say)[1], say)
+                prove(env, exercise, check, lambda wanted: _settled(env, exercise, wanted, say)[1], say)
             )
     tasks = {check.id: check.task for check in exercise.checks}
-    return [_told(place, one, tasks[one.id]) for one in results]
+    return [_told(env, one, tasks[one.id]) for one in results]
 
 
-def _told(place: Place, one: CheckResult, task: int | None) -> CheckResult:
+def _told(env: ExerciseEnv, one: CheckResult, task: int | None) -> CheckResult:
     """The result with the number of its task. Point, `found` and `look` may name variables."""
-    message = MappedText(one.message, lambda words: with_lab(place.fill(words, shell=False), place.lab.name))
+    message = MappedText(one.message, lambda words: with_lab(env.fill(words, shell=False), env.lab.name))
     numbered = Joined("", [f"{task}. ", message]) if task else message
-    return replace(one, message=numbered, hint=place.fill(one.hint, shell=False))
+    return replace(one, message=numbered, hint=env.fill(one.hint, shell=False))
 
 
 def all_passed(results: Iterable[CheckResult]) -> bool:
@@ -84,9 +84,11 @@ def _missing(results: list[CheckResult], names: Iterable[str]) -> list[str]:
     return [name for name in dict.fromkeys(names) if name in bad]
 
 
-def _once(place: Place, exercise: Exercise, checks: Sequence[Check]) -> tuple[Scene, list[CheckResult]]:
+def _once(
+    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check]
+) -> tuple[Observation, list[CheckResult]]:
     """Look, and judge every check once: together all whose required ones are judged, then the next."""
-    scene = observe(place, exercise)
+    observed = observe(env, exercise)
     found: dict[str, list[CheckResult]] = {}
     left = list(checks)
     with ThreadPoolExecutor(AT_ONCE) as pool:
@@ -94,42 +96,44 @@ def _once(place: Place, exercise: Exercise, checks: Sequence[Check]) -> tuple[Sc
             waited_for = {check.id for check in left}
             ready = [check for check in left if not waited_for.intersection(check.requires)]
             known = [one for results in found.values() for one in results]
-            judged = pool.map(lambda check, known=known: _one(place, scene, check, known), ready)
+            judged = pool.map(lambda check, known=known: _one(env, observed, check, known), ready)
             found |= dict(zip((check.id for check in ready), judged, strict=True))
             left = [check for check in left if check.id not in found]
-    return scene, [one for check in checks for one in found[check.id]]
+    return observed, [one for check in checks for one in found[check.id]]
 
 
-def _one(place: Place, scene: Scene, check: Check, known: list[CheckResult]) -> list[CheckResult]:
+def _one(
+    env: ExerciseEnv, observed: Observation, check: Check, known: list[CheckResult]
+) -> list[CheckResult]:
     if missing := _missing(known, check.requires):
         return [
             skipped(check.id, None, Text("Not tried yet; it requires: {names}.", names=", ".join(missing)))
         ]
-    if isinstance(check, Asked):
-        return ask(place, scene, check)
+    if isinstance(check, QueryCheck):
+        return ask(env, observed, check)
     if isinstance(check, ClusterCheck) and check.name is not None:
-        check = check.model_copy(update={"name": place.fill(check.name, shell=False)})
-    return [] if isinstance(check, Proof) else judge(scene, check)
+        check = check.model_copy(update={"name": env.fill(check.name, shell=False)})
+    return [] if isinstance(check, Proof) else judge(observed, check)
 
 
 def _settled(
-    place: Place, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
-) -> tuple[Scene, list[CheckResult]]:
+    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
+) -> tuple[Observation, list[CheckResult]]:
     """Judge until all is right, or until nothing is changing any more."""
-    scene = Scene(place.lab, exercise.nodes, {}, place.units)
+    observed = Observation(env.lab, exercise.nodes, {}, env.units)
     results: list[CheckResult] = []
     said = ""
     asked_again = 0
 
     def at_rest() -> bool:
-        nonlocal scene, results, said, asked_again
-        scene, results = _once(place, exercise, checks)
+        nonlocal observed, results, said, asked_again
+        observed, results = _once(env, exercise, checks)
         wrong = {one.id for one in results if one.failed}
         reason = ""
         failing = [check for check in checks if check.id in wrong]
         if failing and not any(check.final for check in failing):
-            reason = unsettled(scene, failing)
-            if not reason and asked_again < AGAIN and (slow := too_slow(scene)):
+            reason = unsettled(observed, failing)
+            if not reason and asked_again < AGAIN and (slow := too_slow(observed)):
                 asked_again += 1
                 reason = Text("slow to answer: {node}", node=", ".join(slow))
         if reason and reason != said:
@@ -141,7 +145,7 @@ def _settled(
         wait_until(
             "the lab to come to rest",
             at_rest,
-            timeout=min(SETTLE_SECONDS * place.engine.pace, SETTLE_AT_MOST),
-            every=pause(place, 0.3),
+            timeout=min(SETTLE_SECONDS * env.engine.pace, SETTLE_AT_MOST),
+            every=pause(env, 0.3),
         )
-    return scene, results
+    return observed, results

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from labctl import files
 from labctl.checks.result import CheckResult, failed, passed, skipped
-from labctl.course.catalog import Course
+from labctl.course.catalog import Catalog
 from labctl.course.progress import FORMAT, CourseProgress, ExerciseRecord, now
 from labctl.paths import require_output_path
 from labctl.text import Text
@@ -24,7 +24,7 @@ def state_of(record: ExerciseRecord) -> str:
     return "done" if record.passed else "open" if record.started else "todo"
 
 
-def export(course: Course, known: CourseProgress, *, student: str | None) -> dict[str, Any]:
+def export(course: Catalog, known: CourseProgress, *, student: str | None) -> dict[str, Any]:
     """A learner's record as a document that labctl.course.class_report merges."""
     return {
         "format": FORMAT,
@@ -50,7 +50,7 @@ def write(document: dict[str, Any], path: Path) -> None:
         files.write(path, text)
 
 
-def rows(course: Course, known: CourseProgress) -> list[list[str]]:
+def rows(course: Catalog, known: CourseProgress) -> list[list[str]]:
     """One row for each exercise, in the order of COLUMNS."""
     return [
         [

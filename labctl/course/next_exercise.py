@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from labctl.course.catalog import PATH, Course
+from labctl.course.catalog import PATH, Catalog
 from labctl.course.exercise import Exercise
 from labctl.course.needs import NO_LABS, Labs, require, unmet
 from labctl.course.progress import CourseProgress
@@ -45,7 +45,7 @@ def of_day(
     return NextExercise(None, tuple(elsewhere))
 
 
-def next_day(course: Course, known: CourseProgress, lab: Lab, day: str) -> str:
+def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
     """The first day with something left that fits the lab: this one, a later or an earlier one; or ""."""
     days = course.days
     here = days.index(day)
@@ -55,7 +55,7 @@ def next_day(course: Course, known: CourseProgress, lab: Lab, day: str) -> str:
     return ""
 
 
-def following(course: Course, known: CourseProgress, lab: Lab, chosen: Exercise) -> tuple[str, ...]:
+def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise) -> tuple[str, ...]:
     """What comes after this exercise, as `labctl exercise` takes it: a day, the beginners' path, or both.
 
     The record does not say by which of the two the learner goes, but what they have left out does.

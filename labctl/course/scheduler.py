@@ -30,7 +30,7 @@ PROMOTED = ("Promoted", "Master")
 
 
 @dataclass(frozen=True)
-class Forecast:
+class Simulation:
     """The cluster as it would be: all by the names that Pacemaker has for nodes and resources.
 
     where: the nodes of each resource, group and clone; of a promotable clone only those where it is promoted.
@@ -61,7 +61,7 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) 
     return ""
 
 
-def forecast(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Forecast:
+def simulate(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
     """Ask the scheduler of a node. events: options of crm_simulate, e.g. --node-down. Raises LabError."""
     text = ET.tostring(cib, encoding="unicode")
     if events:
@@ -69,7 +69,7 @@ def forecast(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Forecas
     return parsed(node.run(SIMULATE, timeout=SECONDS, stdin=text).stdout)
 
 
-def parsed(xml: str) -> Forecast:
+def parsed(xml: str) -> Simulation:
     """What `crm_simulate --simulate --show-scores --output-as=xml` prints. Raises ActionFailed."""
     root = ET.fromstring(xml)  # noqa: S314 - our own nodes' Pacemaker
     if root.find("revised_cluster_status") is None:  # must not be read as "nothing would run"
@@ -81,7 +81,7 @@ def parsed(xml: str) -> Forecast:
     for one in root.iterfind("allocations/node_weight"):
         scores.setdefault(_plain(one), {})[one.get("node", "")] = one.get("score", "")
     done = root.iterfind("transition/rsc_action")
-    return Forecast(
+    return Simulation(
         {name: frozenset(nodes) for name, nodes in where.items()},
         tuple(f"{_plain(one, 'resource')} {_action(one)}" for one in done),
         scores,
@@ -120,7 +120,7 @@ def can_run(node: Node, cib: ET.Element, resource: str, there: str) -> bool:
     """Whether a resource would run on a node if no other could have it. Raises LabError."""
     alone = copy.deepcopy(cib)
     move(alone, resource, there)
-    return forecast(node, alone).where.get(resource, frozenset()) == {there}
+    return simulate(node, alone).where.get(resource, frozenset()) == {there}
 
 
 # -- changes of the copy ----------------------------------------------------------------------------

@@ -9,10 +9,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from labctl.cluster.pcs import asks_pcsd
-from labctl.course.exercise import HOST, Exercise, Silent
-from labctl.course.place import Place
-from labctl.course.prove import BOOT_SECONDS, booted
-from labctl.course.settle import settle
+from labctl.course.cluster_idle import wait_until_idle
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import HOST, Exercise, Step
+from labctl.course.proofs import BOOT_SECONDS, booted
 from labctl.errors import ActionFailed, LabError
 from labctl.paths import lab_flag
 from labctl.run import Result
@@ -22,22 +22,22 @@ UNLESS_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class StepDone:
+class StepResult:
     """One step on one node (or on "host"); result None: `unless` said that there was nothing to do."""
 
-    step: Silent
+    step: Step
     where: str
     command: str
     result: Result | None
 
 
 def run_steps(
-    place: Place,
+    env: ExerciseEnv,
     exercise: Exercise,
-    steps: Iterable[Silent],
+    steps: Iterable[Step],
     *,
-    tell: Callable[[StepDone], None] = lambda _: None,
-    before: Callable[[Silent, str], None] = lambda *_: None,
+    tell: Callable[[StepResult], None] = lambda _: None,
+    before: Callable[[Step, str], None] = lambda *_: None,
     keep_going: bool = False,
 ) -> None:
     """Run steps in order, each on its nodes together; the first that asks pcsd waits until that has started.
@@ -47,77 +47,77 @@ def run_steps(
     """
     awaited = False
     for step in steps:
-        before(step, command_of(place, step))
+        before(step, command_of(env, step))
         if not awaited and asks_pcsd(step.run):
             with contextlib.suppress(LabError):  # a learner's node may be off; the step itself reports it
-                await_boot(place)
+                await_boot(env)
             awaited = True
         try:
-            for done in _run(place, exercise, step):
+            for done in _run(env, exercise, step):
                 tell(done)
         except LabError:
             if not keep_going:
                 raise
 
 
-def await_boot(place: Place) -> None:
+def await_boot(env: ExerciseEnv) -> None:
     """Wait until systemd has started everything on every node of the lab, pcsd included. Raises LabError."""
 
     def started(node: str) -> None:
-        booted(place, node)
-        if place.lab.has_machines:  # emulated, a boot ends without pcsd: a timer starts it minutes later
+        booted(env, node)
+        if env.lab.has_machines:  # emulated, a boot ends without pcsd: a timer starts it minutes later
             late = 'systemctl --quiet is-enabled "$0" && systemctl start "$0"'
-            place.node(node).run(["sh", "-c", late, place.units["pcsd"]], timeout=BOOT_SECONDS, check=False)
+            env.node(node).run(["sh", "-c", late, env.units["pcsd"]], timeout=BOOT_SECONDS, check=False)
 
-    nodes = [node.name for node in place.lab.nodes]
+    nodes = [node.name for node in env.lab.nodes]
     with ThreadPoolExecutor(len(nodes)) as pool:
         list(pool.map(started, nodes))
 
 
-def command_of(place: Place, step: Silent) -> str:
+def command_of(env: ExerciseEnv, step: Step) -> str:
     """The command of a step as a learner would type it."""
-    return place.fill(step.run)
+    return env.fill(step.run)
 
 
-def _run(place: Place, exercise: Exercise, step: Silent) -> list[StepDone]:
-    command = command_of(place, step)
+def _run(env: ExerciseEnv, exercise: Exercise, step: Step) -> list[StepResult]:
+    command = command_of(env, step)
     if step.on == (HOST,):
         words = shlex.split(command)[1:]
-        if words[:2] == ["snapshot", "delete"] and words[2] not in place.host.snapshots():
-            return [StepDone(step, HOST, command, None)]
-        result = place.host.labctl(words)
-        place.moved()
+        if words[:2] == ["snapshot", "delete"] and words[2] not in env.host.snapshots():
+            return [StepResult(step, HOST, command, None)]
+        result = env.host.labctl(words)
+        env.disconnect()
         if not result.ok:
             raise ActionFailed(
                 Text("A step on the host failed."),
                 details=f"# {command}\n{result.describe()}",
-                fix=_anew(place, exercise),
+                fix=_anew(env, exercise),
             )
-        return [StepDone(step, HOST, command, result)]
+        return [StepResult(step, HOST, command, result)]
     nodes = exercise.targets(step.on)
     with ThreadPoolExecutor(len(nodes)) as pool:
-        return list(pool.map(lambda node: _on_node(place, exercise, step, node, command), nodes))
+        return list(pool.map(lambda node: _on_node(env, exercise, step, node, command), nodes))
 
 
-def _on_node(place: Place, exercise: Exercise, step: Silent, node: str, command: str) -> StepDone:
-    handle = place.node(node)
+def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, node: str, command: str) -> StepResult:
+    handle = env.node(node)
     if step.unless:
-        asked = handle.run(["bash", "-c", place.fill(step.unless)], timeout=UNLESS_SECONDS, check=False)
+        asked = handle.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False)
         if asked.ok:
-            return StepDone(step, node, command, None)
+            return StepResult(step, node, command, None)
     result = handle.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
     if result.ok and step.settle:
-        result = settle(handle, pace=place.engine.pace, timeout=step.timeout)
+        result = wait_until_idle(handle, pace=env.engine.pace, timeout=step.timeout)
     if not result.ok:
         said = (result.stderr.strip() or result.stdout.strip())[-2000:]
         raise ActionFailed(
             Text("A step failed on {node} (exit code {rc}).", node=node, rc=result.rc),
             details=f"[root@{node}]# {command}\n{said}",
-            fix=_anew(place, exercise),
+            fix=_anew(env, exercise),
         )
-    return StepDone(step, node, command, result)
+    return StepResult(step, node, command, result)
 
 
-def _anew(place: Place, exercise: Exercise) -> str:
+def _anew(env: ExerciseEnv, exercise: Exercise) -> str:
     """The command that begins the exercise from its start; by its id, since it may not be under way yet."""
-    return f"labctl exercise {exercise.id} --reset{lab_flag(place.lab.name)}"
+    return f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"

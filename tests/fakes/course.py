@@ -1,4 +1,4 @@
-"""The host's part of a course: labctl.course.place.LabControl as a list of calls."""
+"""The host's part of a course: labctl.course.environment.LabControl as a list of calls."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.fakes.engine import FakeEngine
 
 
 class FakeHost:
-    """labctl.course.place.LabControl around a fake engine."""
+    """labctl.course.environment.LabControl around a fake engine."""
 
     def __init__(self, engine: FakeEngine) -> None:
         self._engine = engine

@@ -19,12 +19,12 @@ from typing import Any
 from labctl.cli.course_host import place_of, variable_names
 from labctl.cli.frame import known_lab
 from labctl.course import catalog
+from labctl.course.check_types import Proof
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import AlsoRight, Exercise
 from labctl.course.fingerprint import fingerprint
-from labctl.course.kinds import Proof
-from labctl.course.look import gathered
 from labctl.course.needs import OF_A_SCENARIO, OF_A_VM
-from labctl.course.place import Place
+from labctl.course.observe import gathered
 from labctl.course.steps import run_steps
 from labctl.errors import FAILED, LabError
 from labctl.wait import wait_until
@@ -114,16 +114,16 @@ def patience(lab: Driver) -> float:
     return max(LONG, lab.patience)
 
 
-def place(lab: Driver) -> Place:
+def place(lab: Driver) -> ExerciseEnv:
     return place_of(known_lab(lab.paths), lab.paths)
 
 
-def print_of(here: Place) -> Prints:
+def print_of(here: ExerciseEnv) -> Prints:
     found: Prints = json.loads(json.dumps(fingerprint(gathered(here, ALL))))
     return found
 
 
-def settled_print(here: Place) -> Prints:
+def settled_print(here: ExerciseEnv) -> Prints:
     """The fingerprint once every node has booted, pcsd running or on its way."""
     last: Prints = {}
 

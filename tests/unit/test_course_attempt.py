@@ -16,10 +16,10 @@ from labctl.cli.course_results import remember, watched
 from labctl.cli.language import load
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.place import Place
-from labctl.course.prove import PROBLEM
-from labctl.course.steps import StepDone, run_steps
+from labctl.course.proofs import PROBLEM
+from labctl.course.steps import StepResult, run_steps
 from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
@@ -92,8 +92,8 @@ def host(engine: FakeEngine) -> FakeHost:
 
 
 @pytest.fixture
-def here(host: FakeHost) -> Place:
-    return Place(LAB, host, of_lab(LAB, {"unit": UNITS}), UNITS)
+def here(host: FakeHost) -> ExerciseEnv:
+    return ExerciseEnv(LAB, host, of_lab(LAB, {"unit": UNITS}), UNITS)
 
 
 @pytest.fixture
@@ -121,14 +121,14 @@ def statuses(results: list[Any]) -> dict[str, set[str]]:
 # -- grading ----------------------------------------------------------------------------------------
 
 
-def test_all_right_but_the_proof_was_left_out(here: Place, engine: FakeEngine) -> None:
+def test_all_right_but_the_proof_was_left_out(here: ExerciseEnv, engine: FakeEngine) -> None:
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results) == {"name": {"passed"}, "said": {"passed"}, "reboot": {"skipped"}}
     assert not grading.all_passed(results)
     assert commands(engine, "reboot") == []
 
 
-def test_a_proof_reboots_and_looks_again(here: Place, engine: FakeEngine) -> None:
+def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) -> None:
     def reboot(words: tuple[str, ...], _: str | None) -> Result:
         probed(engine, "node2", uptime=0.0)
         return Result(words, 0, "", "")
@@ -138,7 +138,7 @@ def test_a_proof_reboots_and_looks_again(here: Place, engine: FakeEngine) -> Non
     assert grading.all_passed(results), statuses(results)
 
 
-def test_a_proof_that_breaks_something_fails_in_words(here: Place, engine: FakeEngine) -> None:
+def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine: FakeEngine) -> None:
     def reboot(words: tuple[str, ...], _: str | None) -> Result:
         probed(engine, "node2", uptime=0.0, hostname="lost")
         return Result(words, 0, "", "")
@@ -150,7 +150,7 @@ def test_a_proof_that_breaks_something_fails_in_words(here: Place, engine: FakeE
     assert "node2.example.com and is lost" in proof.message
 
 
-def test_what_builds_upon_a_failure_is_not_tried(here: Place, engine: FakeEngine) -> None:
+def test_what_builds_upon_a_failure_is_not_tried(here: ExerciseEnv, engine: FakeEngine) -> None:
     probed(engine, "node3", hostname="lost")
     results = grading.grade(here, made())
     assert statuses(results) == {"name": {"passed", "failed"}, "said": {"skipped"}, "reboot": {"skipped"}}
@@ -159,7 +159,7 @@ def test_what_builds_upon_a_failure_is_not_tried(here: Place, engine: FakeEngine
 
 
 @pytest.mark.parametrize("works", [True, False])
-def test_a_proof_by_a_command_is_put_back(here: Place, engine: FakeEngine, works: bool) -> None:
+def test_a_proof_by_a_command_is_put_back(here: ExerciseEnv, engine: FakeEngine, works: bool) -> None:
     proof = check("again", "again", run="shake it", undo="calm it", on=["node1", "node2"], checks=["name"])
     if not works:
         engine.script(["bash", "-c", PROBLEM + "shake it"], Result((), 1, "", "no way"), node="node2")
@@ -171,7 +171,7 @@ def test_a_proof_by_a_command_is_put_back(here: Place, engine: FakeEngine, works
 
 @pytest.mark.parametrize("wrote", ["no way", ""])
 def test_a_proof_that_ends_badly_is_told_in_its_own_words(
-    here: Place, engine: FakeEngine, wrote: str
+    here: ExerciseEnv, engine: FakeEngine, wrote: str
 ) -> None:
     found = {"en": "It does not bear shaking", "ko": "흔들리지 않습니다"}
     proof = check("again", "again", run="shake it", found=found, on=["node2"], checks=["name"])
@@ -183,7 +183,7 @@ def test_a_proof_that_ends_badly_is_told_in_its_own_words(
 
 
 def test_a_proof_that_is_cut_off_says_so(
-    here: Place, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch
+    here: ExerciseEnv, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     clock, gone = time.monotonic, 0.0
     monkeypatch.setattr(time, "monotonic", lambda: clock() + gone)
@@ -199,7 +199,7 @@ def test_a_proof_that_is_cut_off_says_so(
     assert "it timed out after 60 s" in results[-1].message
 
 
-def test_points_and_findings_name_the_labs_own_values(here: Place, engine: FakeEngine) -> None:
+def test_points_and_findings_name_the_labs_own_values(here: ExerciseEnv, engine: FakeEngine) -> None:
     named = {"en": "of {cluster.name}", "ko": "{cluster.name}의 것"}
     one = check("it", "command", run="say it", equals="no", on=["node1"], found=named) | {"point": named}
     [found] = grading.grade(here, made(checks=[one]), patient=False)
@@ -208,7 +208,7 @@ def test_points_and_findings_name_the_labs_own_values(here: Place, engine: FakeE
 
 @pytest.mark.parametrize(("name", "good"), [("{cluster.name}", True), ("other", False)])
 def test_the_clusters_name_may_be_the_labs_own(
-    here: Place, engine: FakeEngine, name: str, good: bool
+    here: ExerciseEnv, engine: FakeEngine, name: str, good: bool
 ) -> None:
     one = {**check("it", "cluster", members=list(ALL)), "name": name}
     near = {"why": TEXT, "steps": [{"on": ["node1"], "run": "x"}], "fails": "it", "says": "x"}
@@ -216,7 +216,7 @@ def test_the_clusters_name_may_be_the_labs_own(
     assert found.failed is not good, found.message
 
 
-def test_a_silent_node_is_told_in_the_learners_language(here: Place, engine: FakeEngine) -> None:
+def test_a_silent_node_is_told_in_the_learners_language(here: ExerciseEnv, engine: FakeEngine) -> None:
     engine.stop("node3", timeout=1)
     results = grading.grade(here, made(), proofs=False, patient=False)
     [message] = [
@@ -226,7 +226,7 @@ def test_a_silent_node_is_told_in_the_learners_language(here: Place, engine: Fak
     assert "switched off" not in message
 
 
-def test_no_node_answers(here: Place, engine: FakeEngine) -> None:
+def test_no_node_answers(here: ExerciseEnv, engine: FakeEngine) -> None:
     engine.failures["observe"] = ActionFailed("The lab's podman service does not answer.")
     results = grading.grade(here, made())
     assert statuses(results) == {"name": {"failed"}, "said": {"skipped"}, "reboot": {"skipped"}}
@@ -243,7 +243,7 @@ def test_no_node_answers(here: Place, engine: FakeEngine) -> None:
     ],
 )
 def test_a_node_that_boots_is_waited_for(
-    here: Place, engine: FakeEngine, left: list[str], run: str, waits: bool
+    here: ExerciseEnv, engine: FakeEngine, left: list[str], run: str, waits: bool
 ) -> None:
     """pcsd starts last; only what asks it waits for it."""
     jobs = "".join(f"{number} {name}.service start running\n" for number, name in enumerate(left))
@@ -275,7 +275,7 @@ def test_a_node_that_boots_is_waited_for(
 
 @pytest.mark.parametrize("recovers", [True, False])
 def test_a_node_that_answers_too_late_is_looked_at_again(
-    here: Place, engine: FakeEngine, recovers: bool
+    here: ExerciseEnv, engine: FakeEngine, recovers: bool
 ) -> None:
     document = recorded.document("healthy", "node3")
     late = {"rc": None, "out": "", "err": "no answer within 5 s"}
@@ -313,7 +313,7 @@ def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):
 
 
 @pytest.mark.parametrize("final", [True, False])
-def test_what_no_waiting_mends_is_told_at_once(here: Place, engine: FakeEngine, final: bool) -> None:
+def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEngine, final: bool) -> None:
     """Although the lab would be waited for: one of its nodes does not answer in time."""
     late = {"rc": None, "out": "", "err": "no answer within 5 s"}
     document = recorded.document("healthy", "node3")
@@ -335,8 +335,8 @@ def test_what_no_waiting_mends_is_told_at_once(here: Place, engine: FakeEngine, 
 # -- steps ------------------------------------------------------------------------------------------
 
 
-def test_steps_run_on_their_nodes_and_stop_at_a_failure(here: Place, engine: FakeEngine) -> None:
-    told: list[StepDone] = []
+def test_steps_run_on_their_nodes_and_stop_at_a_failure(here: ExerciseEnv, engine: FakeEngine) -> None:
+    told: list[StepResult] = []
     run_steps(here, made(), made().solution, tell=told.append)
     assert [done.where for done in told] == list(ALL)
     engine.script(["bash", "-e"], Result((), 3, "", "broken"), node="node2")
@@ -345,9 +345,9 @@ def test_steps_run_on_their_nodes_and_stop_at_a_failure(here: Place, engine: Fak
     assert "broken" in caught.value.details
 
 
-def test_a_step_that_is_so_already_is_left_out(here: Place, engine: FakeEngine) -> None:
+def test_a_step_that_is_so_already_is_left_out(here: ExerciseEnv, engine: FakeEngine) -> None:
     step = {"on": ["node1"], "run": "solve it", "unless": "is it so", "why": TEXT}
-    told: list[StepDone] = []
+    told: list[StepResult] = []
     run_steps(here, made(), made(solution=[step]).solution, tell=told.append)
     assert told[0].result is None
     assert commands(engine, "solve it") == []
@@ -360,7 +360,9 @@ def waits(words: tuple[str, ...]) -> bool:
     return words[:2] == ("bash", "-c") and "crm_simulate" in words[2]
 
 
-def test_a_step_that_settles_waits_for_the_cluster_after_its_command(here: Place, engine: FakeEngine) -> None:
+def test_a_step_that_settles_waits_for_the_cluster_after_its_command(
+    here: ExerciseEnv, engine: FakeEngine
+) -> None:
     steps = made(prepare=[{"on": ["node1"], "run": "change it", "settle": True}]).prepare
     run_steps(here, made(), steps)
     ran = [call.arguments[0] for call in engine.calls if call.method == "run"]
@@ -372,7 +374,7 @@ def test_a_step_that_settles_waits_for_the_cluster_after_its_command(here: Place
 
 
 @pytest.mark.parametrize("at", ["command", "wait"])
-def test_a_step_that_does_not_settle_has_failed(here: Place, engine: FakeEngine, at: str) -> None:
+def test_a_step_that_does_not_settle_has_failed(here: ExerciseEnv, engine: FakeEngine, at: str) -> None:
     steps = made(prepare=[{"on": ["node1"], "run": "change it", "settle": True}]).prepare
     broken = Result((), 124, "", "it is still busy")
     beginning = ["bash", "-e"] if at == "command" else ["bash", "-c"]
@@ -383,7 +385,7 @@ def test_a_step_that_does_not_settle_has_failed(here: Place, engine: FakeEngine,
     assert len(engine.called("run")) == (1 if at == "command" else 2), "no wait after a command that failed"
 
 
-def test_a_snapshot_that_is_not_there_need_not_go(here: Place, host: FakeHost) -> None:
+def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeHost) -> None:
     steps = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}]).cleanup
     run_steps(here, made(), steps)
     assert host.calls == []
@@ -395,13 +397,15 @@ def test_a_snapshot_that_is_not_there_need_not_go(here: Place, host: FakeHost) -
 # -- an exercise's life -----------------------------------------------------------------------------
 
 
-def test_the_first_exercise_keeps_the_lab_as_it_was(here: Place, host: FakeHost, paths: LabPaths) -> None:
+def test_the_first_exercise_keeps_the_lab_as_it_was(
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths
+) -> None:
     assert attempt.begin(here, paths, made()) == attempt.BEFORE
     assert attempt.begin(here, paths, made()) == ""
     assert host.calls == [("keep", "before-course"), ("go_to", "nodes"), ("go_to", "nodes")]
 
 
-def test_begin_prepares_and_remembers(here: Place, engine: FakeEngine, paths: LabPaths) -> None:
+def test_begin_prepares_and_remembers(here: ExerciseEnv, engine: FakeEngine, paths: LabPaths) -> None:
     said: list[str] = []
     attempt.begin(here, paths, made(), say=said.append)
     assert commands(engine, "prepare it") == [("node1", "prepare it")]
@@ -412,14 +416,14 @@ def test_begin_prepares_and_remembers(here: Place, engine: FakeEngine, paths: La
 
 
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(
-    here: Place, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths
 ) -> None:
     attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
     assert host.calls[-1] == ("go_to", "nodes", "fencing later")
 
 
 def test_a_start_worth_keeping_is_restored_the_next_time(
-    here: Place, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths
 ) -> None:
     exercise = made(keep=True)
     attempt.begin(here, paths, exercise)
@@ -433,7 +437,7 @@ def test_a_start_worth_keeping_is_restored_the_next_time(
 
 @pytest.mark.parametrize("error", [BadFile("damaged"), UsageError("other nodes")])
 def test_a_kept_start_that_cannot_be_restored_is_made_anew(
-    here: Place, host: FakeHost, paths: LabPaths, error: Exception
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths, error: Exception
 ) -> None:
     exercise = made(keep=True)
     kept = attempt.kept_name(exercise)
@@ -455,7 +459,7 @@ def test_a_kept_start_that_cannot_be_restored_is_made_anew(
 
 
 def test_a_full_disk_does_not_bar_the_way_to_the_start(
-    here: Place, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The record cannot be written before the start has made room; then it is."""
     attempt.begin(here, paths, made())
@@ -473,7 +477,7 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
     assert progress.load(paths).active == "day1/small"
 
 
-def test_what_was_under_way_is_cleared_away_first(here: Place, host: FakeHost, paths: LabPaths) -> None:
+def test_what_was_under_way_is_cleared_away_first(here: ExerciseEnv, host: FakeHost, paths: LabPaths) -> None:
     left = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}])
     host.ages |= {"old": 1.0, attempt.BEFORE: 1.0}
     attempt.begin(here, paths, made(), left=left)
@@ -481,7 +485,7 @@ def test_what_was_under_way_is_cleared_away_first(here: Place, host: FakeHost, p
 
 
 def test_after_finish_the_next_one_needs_no_restore(
-    here: Place, engine: FakeEngine, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, engine: FakeEngine, host: FakeHost, paths: LabPaths
 ) -> None:
     attempt.begin(here, paths, made())
     attempt.finish(here, paths, made())
@@ -501,7 +505,7 @@ def test_after_finish_the_next_one_needs_no_restore(
 
 
 def test_a_preparation_that_fails_leaves_no_exercise_under_way(
-    here: Place, engine: FakeEngine, paths: LabPaths
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
 ) -> None:
     engine.script(["bash", "-e"], Result((), 1, "", "broken"))
     with pytest.raises(ActionFailed) as caught:
@@ -512,7 +516,7 @@ def test_a_preparation_that_fails_leaves_no_exercise_under_way(
 
 
 def test_an_exercise_of_a_teacher_is_found_without_naming_its_folder_again(
-    here: Place, paths: LabPaths, tmp_path: Path
+    here: ExerciseEnv, paths: LabPaths, tmp_path: Path
 ) -> None:
     example = Path(__file__).parents[2] / "docs" / "writing-exercises.md"
     text = example.read_text(encoding="utf-8").partition("```yaml\n")[2].partition("```")[0]
@@ -527,7 +531,7 @@ def test_an_exercise_of_a_teacher_is_found_without_naming_its_folder_again(
 
 
 def test_what_is_graded_after_the_exercise_has_ended_does_not_count(
-    here: Place, engine: FakeEngine, paths: LabPaths
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
 ) -> None:
     attempt.begin(here, paths, made())
     attempt.begin(here, paths, made(id="day1/other"))
@@ -541,7 +545,7 @@ def test_what_is_graded_after_the_exercise_has_ended_does_not_count(
 
 
 def test_a_lab_that_is_held_leaves_what_is_under_way(
-    here: Place, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     attempt.begin(here, paths, made())
 
@@ -554,13 +558,13 @@ def test_a_lab_that_is_held_leaves_what_is_under_way(
     assert progress.load(paths).active == "day1/small"
 
 
-def test_solve_is_remembered_as_help(here: Place, paths: LabPaths) -> None:
+def test_solve_is_remembered_as_help(here: ExerciseEnv, paths: LabPaths) -> None:
     attempt.begin(here, paths, made())
     attempt.solve(here, paths, made(), tell=lambda _: None, before=lambda *_: None)
     assert progress.load(paths).of("day1/small").helped
 
 
-def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, paths: LabPaths) -> None:
+def test_a_node_that_is_off_counts_as_used(here: ExerciseEnv, engine: FakeEngine, paths: LabPaths) -> None:
     attempt.begin(here, paths, made())
     attempt.finish(here, paths, made())
     rest = progress.load(paths).rest
@@ -582,7 +586,7 @@ def test_a_node_that_is_off_counts_as_used(here: Place, engine: FakeEngine, path
     ],
 )
 def test_a_preparation_waits_for_pcsd_only_when_it_asks_it(
-    here: Place, engine: FakeEngine, paths: LabPaths, command: str, order: list[str]
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, command: str, order: list[str]
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
     attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": command}]))
@@ -601,7 +605,7 @@ def test_a_preparation_waits_for_pcsd_only_when_it_asks_it(
     [("pcs host auth node1", True), ("curl -k https://node1:2224/", True), ("pcs resource disable a", False)],
 )
 def test_a_solution_waits_for_pcsd_where_it_asks_it(
-    here: Place, engine: FakeEngine, paths: LabPaths, command: str, waits: bool
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, command: str, waits: bool
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
     for keep in (False, True):
@@ -626,7 +630,7 @@ def test_in_machines_pcsd_is_started_before_a_step_that_asks_it(
     engine.script(["bash", "-e"], Result((), 0, "", ""))
     for lab, started in ((LAB, 0), (LAB.with_mode("vm"), len(ALL))):
         engine.calls.clear()
-        there = Place(lab, host, of_lab(lab, {"unit": UNITS}), {**UNITS, "pcsd": "pcsd.service"})
+        there = ExerciseEnv(lab, host, of_lab(lab, {"unit": UNITS}), {**UNITS, "pcsd": "pcsd.service"})
         attempt.begin(there, paths, made(prepare=[{"on": ["node1"], "run": "pcs host auth node1"}]))
         words = [str(call.arguments[0]) for call in engine.calls if call.method == "run"]
         assert len([each for each in words if "systemctl start" in each]) == started

@@ -12,12 +12,12 @@ from pydantic import TypeAdapter
 
 from labctl.checks.result import CheckResult, Status
 from labctl.cli.language import load
-from labctl.course.ask import ask
+from labctl.course.check_types import Check
+from labctl.course.environment import ExerciseEnv
+from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge, with_lab
 from labctl.course.fingerprint import fingerprint
-from labctl.course.judge import MOST_TOLD, Scene, for_lab, judge, with_lab
-from labctl.course.kinds import Check
-from labctl.course.place import Place
-from labctl.course.rest import away, not_ready, unsettled
+from labctl.course.query_checks import ask
+from labctl.course.quiescence import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
@@ -44,8 +44,8 @@ def check(kind: str, **words: object) -> Any:
     return CHECK.validate_python(base | words)
 
 
-def scene(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> Scene:
-    return Scene(LAB, ALL, recorded.facts("healthy") if facts is None else facts, UNITS)
+def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> Observation:
+    return Observation(LAB, ALL, recorded.facts("healthy") if facts is None else facts, UNITS)
 
 
 def failing(results: Sequence[CheckResult]) -> list[str]:
@@ -70,7 +70,7 @@ GOOD = [
 
 @pytest.mark.parametrize("one", GOOD, ids=lambda one: one.type)
 def test_a_healthy_lab_passes(one: Any) -> None:
-    results = judge(scene(), one)
+    results = judge(observed(), one)
     assert failing(results) == []
     assert [result.message for result in results] == ["The point"] * len(results)
 
@@ -92,13 +92,13 @@ def cut_in_two(*quorate: str) -> Mapping[str, NodeFacts | ProbeFailure]:
 
 
 def test_of_two_halves_one_has_quorum() -> None:
-    assert not failing(judge(scene(cut_in_two("node1", "node2")), check("quorum")))
-    assert not failing(judge(scene(cut_in_two("node1", "node2")), check("quorum", members=2)))
-    [found] = failing(judge(scene(cut_in_two("node1", "node2")), check("quorum", members=4)))
+    assert not failing(judge(observed(cut_in_two("node1", "node2")), check("quorum")))
+    assert not failing(judge(observed(cut_in_two("node1", "node2")), check("quorum", members=2)))
+    [found] = failing(judge(observed(cut_in_two("node1", "node2")), check("quorum", members=4)))
     assert "there are 2" in found
-    [found] = failing(judge(scene(cut_in_two()), check("quorum")))
+    [found] = failing(judge(observed(cut_in_two()), check("quorum")))
     assert "no node has quorum" in found
-    [found] = failing(judge(scene(cut_in_two(*ALL)), check("quorum")))
+    [found] = failing(judge(observed(cut_in_two(*ALL)), check("quorum")))
     assert "node1 node2, node3 node4" in found
 
 
@@ -191,7 +191,7 @@ WRONG: list[tuple[Any, Edit, str]] = [
 
 @pytest.mark.parametrize(("one", "edit", "words"), WRONG, ids=lambda it: getattr(it, "type", None))
 def test_what_is_wrong_on_a_node_is_told_in_words(one: Any, edit: Edit, words: str) -> None:
-    results = [result for result in judge(scene(edited(edit, "node2")), one) if result.node == "node2"]
+    results = [result for result in judge(observed(edited(edit, "node2")), one) if result.node == "node2"]
     assert len(results) == 1
     assert results[0].message.startswith("Not yet: The point: ")
     assert words in results[0].message
@@ -226,7 +226,7 @@ OF_CLUSTER: list[tuple[dict[str, Any], Edit, str]] = [
 def test_what_is_wrong_with_the_cluster_is_told_in_words(
     words: dict[str, Any], edit: Edit, told: str
 ) -> None:
-    [result] = judge(scene(edited(edit)), check("cluster", **({"members": list(ALL)} | words)))
+    [result] = judge(observed(edited(edit)), check("cluster", **({"members": list(ALL)} | words)))
     assert told in result.message
 
 
@@ -237,7 +237,7 @@ def test_nodes_that_are_offline_or_unknown() -> None:
         gone = (first, replace(second, online=False), replace(third, standby=True))
         return replace(own, cluster=replace(own.cluster, nodes=gone))
 
-    [result] = judge(scene(edited(edit)), check("cluster", members=list(ALL)))
+    [result] = judge(observed(edited(edit)), check("cluster", members=list(ALL)))
     for words in ("is offline", "is standby", "node4.example.com is not in the cluster"):
         assert words in result.message
 
@@ -252,20 +252,20 @@ def test_a_member_on_which_the_cluster_is_not_started() -> None:
         return replace(own, cluster=replace(own.cluster, nodes=(first, second, *rest)))
 
     table = edited(seen)
-    [result] = judge(scene(table), check("cluster", members=list(ALL)))
+    [result] = judge(observed(table), check("cluster", members=list(ALL)))
     assert "node2.example.com should be online and is unclean, offline" in result.message
     own = table["node2"]
     assert isinstance(own, NodeFacts)
     down = Unit("pacemaker", "inactive", "disabled")
     table |= {"node2": replace(own, cluster=None, units={**own.units, "pacemaker": down})}
-    [result] = judge(scene(table), check("cluster", members=list(ALL)))
+    [result] = judge(observed(table), check("cluster", members=list(ALL)))
     assert "the cluster is not started on node2.example.com" in result.message
     assert "unclean" not in result.message
 
 
 def test_two_dcs_are_seen() -> None:
     table = edited(view(dc="node3.example.com"), "node3")
-    [result] = judge(scene(table), check("cluster", members=list(ALL)))
+    [result] = judge(observed(table), check("cluster", members=list(ALL)))
     assert "different DCs" in result.message
 
 
@@ -274,7 +274,7 @@ def test_two_dcs_are_seen() -> None:
 )  # the side without quorum may have been fenced
 def test_a_node_that_is_silent_gives_words(one: Any) -> None:
     table = recorded.facts("healthy") | {"node2": ProbeFailure("node2", "off", "it is switched off")}
-    told = failing(judge(scene(table), one))
+    told = failing(judge(observed(table), one))
     assert any("node2 does not answer: it is switched off" in words for words in told)
 
 
@@ -282,21 +282,21 @@ def test_a_node_that_is_off_has_to_be_switched_on_before_one_can_look() -> None:
     off = ProbeFailure("node2", "off", NOT_ON[State.OFF])
     frozen = ProbeFailure("node3", "frozen", NOT_ON[State.FROZEN])
     table = recorded.facts("healthy") | {"node2": off, "node3": frozen}
-    hints = {one.node: one.hint for one in judge(scene(table), check("hostname")) if one.failed}
+    hints = {one.node: one.hint for one in judge(observed(table), check("hostname")) if one.failed}
     assert hints == {"node2": "labctl up --lab spike", "node3": "labctl exec node3 --lab spike -- true"}
 
 
 def test_a_long_list_of_problems_is_cut() -> None:
     [result] = judge(
-        scene(edited(lambda own: replace(own, names={}), "node1")), check("resolve", on=["node1"])
+        observed(edited(lambda own: replace(own, names={}), "node1")), check("resolve", on=["node1"])
     )
-    assert result.message.count(" is not known here ") == MOST_TOLD
+    assert result.message.count(" is not known here ") == MAX_PROBLEMS
     assert result.message.endswith("more.")
 
 
 def test_the_words_are_korean_when_asked() -> None:
     table = edited(lambda own: replace(own, hostname="x"), "node1")
-    [result] = judge(scene(table), check("hostname", on=["node1"]))
+    [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
         told(result.message, load("ko")) == "항목: 호스트 이름: node1.example.com이어야 하는데 현재 x입니다."
     )
@@ -327,14 +327,14 @@ def test_a_command_in_a_text_names_the_lab() -> None:
 
 
 def test_a_lab_at_rest_is_settled() -> None:
-    assert unsettled(scene(), [check("cluster", members=list(ALL))]) == ""
+    assert unsettled(observed(), [check("cluster", members=list(ALL))]) == ""
 
 
 def test_a_cluster_in_transition_is_waited_for() -> None:
     table = edited(
         lambda own: replace(own, controller="S_TRANSITION_ENGINE" if own.controller == "S_IDLE" else "")
     )
-    assert unsettled(scene(table), []) == "the cluster is still busy"
+    assert unsettled(observed(table), []) == "the cluster is still busy"
 
 
 def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
@@ -342,7 +342,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
         units = {**own.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
         return view(dc="")(replace(own, units=units))
 
-    assert unsettled(scene(edited(edit)), []) == "the cluster is still busy"
+    assert unsettled(observed(edited(edit)), []) == "the cluster is still busy"
 
 
 @pytest.mark.parametrize(
@@ -357,8 +357,8 @@ def test_a_node_that_was_fenced_a_moment_ago_is_waited_for(action: str, age: flo
     event = Fencing("node2.example.com", action, "success", at=time.time() - age)
     table = edited(lambda own: replace(own, cluster=replace(own.cluster, fencings=(event,))))
     away = {**table, "node2": ProbeFailure("node2", "off", NOT_ON)}
-    assert unsettled(scene(away), []) == reason
-    assert unsettled(scene(table), []) == ""
+    assert unsettled(observed(away), []) == reason
+    assert unsettled(observed(table), []) == ""
 
 
 def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> None:
@@ -372,10 +372,10 @@ def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> N
             ),
         )
     )
-    assert away(scene(), scene()) == []
-    assert away(scene(), scene(silent)) == ["node2"]
-    assert away(scene(), scene(fenced)) == ["node3"]
-    assert away(scene(silent), scene()) == []
+    assert away(observed(), observed()) == []
+    assert away(observed(), observed(silent)) == ["node2"]
+    assert away(observed(), observed(fenced)) == ["node3"]
+    assert away(observed(silent), observed()) == []
 
 
 def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
@@ -387,15 +387,15 @@ def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
             nodes = tuple(replace(one, online=not one.name.startswith("node3")) for one in own.cluster.nodes)
             return replace(own, cluster=replace(own.cluster, nodes=nodes))
 
-        return scene(edited(edit))
+        return observed(edited(edit))
 
     def proof(on, **does):
         return check("again", on=on, checks=["other"], **does)
 
-    assert not not_ready(scene(), without_node3(), proof("node3", reboot=True))
-    assert not_ready(scene(), without_node3("pacemaker.service"), proof("node3", reboot=True))
-    assert not_ready(scene(), without_node3(), proof("node2", reboot=True))
-    assert not_ready(scene(), without_node3(), proof("node3", run="true"))
+    assert not not_ready(observed(), without_node3(), proof("node3", reboot=True))
+    assert not_ready(observed(), without_node3("pacemaker.service"), proof("node3", reboot=True))
+    assert not_ready(observed(), without_node3(), proof("node2", reboot=True))
+    assert not_ready(observed(), without_node3(), proof("node3", run="true"))
 
 
 def test_a_source_that_is_there_is_waited_for_and_one_that_is_not_is_not() -> None:
@@ -405,8 +405,8 @@ def test_a_source_that_is_there_is_waited_for_and_one_that_is_not_is_not() -> No
 
     wrong = [check("time", server="node4")]
     coming = TimeSource("192.168.90.140", "?", 0)
-    assert unsettled(scene(edited(young(coming), "node1")), wrong) == "chronyd has just started"
-    assert unsettled(scene(edited(young(), "node1")), wrong) == ""
+    assert unsettled(observed(edited(young(coming), "node1")), wrong) == "chronyd has just started"
+    assert unsettled(observed(edited(young(), "node1")), wrong) == ""
 
 
 # -- asked of the nodes -----------------------------------------------------------------------------
@@ -417,8 +417,8 @@ def engine() -> FakeEngine:
     return FakeEngine(on=ALL)
 
 
-def place(engine: FakeEngine) -> Place:
-    return Place(LAB, FakeHost(engine), variables_of(LAB, {"unit": UNITS}), UNITS)
+def env(engine: FakeEngine) -> ExerciseEnv:
+    return ExerciseEnv(LAB, FakeHost(engine), variables_of(LAB, {"unit": UNITS}), UNITS)
 
 
 def answer(out: str = "", rc: int = 0, err: str = "") -> Result:
@@ -454,7 +454,7 @@ def test_a_commands_output_is_compared(
     engine: FakeEngine, words: dict[str, Any], out: str, rc: int, told: str
 ) -> None:
     engine.script(["bash"], answer(out, rc))
-    [result] = ask(place(engine), scene(), check("command", run="true x", on=["node1"], **words))
+    [result] = ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words))
     assert (result.status is Status.PASSED) is (told == "")
     assert told in result.message
 
@@ -464,9 +464,9 @@ def test_a_command_cut_off_by_its_time_is_no_finding(
     engine: FakeEngine, monkeypatch: pytest.MonkeyPatch, words: dict[str, Any]
 ) -> None:
     clock = iter((0.0, 10.0))
-    monkeypatch.setattr("labctl.course.ask.time.monotonic", lambda: next(clock))
+    monkeypatch.setattr("labctl.course.query_checks.time.monotonic", lambda: next(clock))
     engine.script(["bash"], answer("half", 124))
-    [told] = failing(ask(place(engine), scene(), check("command", run="true x", on=["node1"], **words)))
+    [told] = failing(ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words)))
     assert "`true x` did not end within 10 s" in told
 
 
@@ -474,7 +474,7 @@ def test_a_port_that_is_not_tried_in_time_is_not_called_closed(engine: FakeEngin
     engine.script(["python3"], answer(), node="node1")
     engine.script(["python3"], answer(rc=124), node="node4")
     words = {"source": "node4", "port": 2224, "on": ["node1"], "open": False}
-    [told] = failing(ask(place(engine), scene(), check("port", **words)))
+    [told] = failing(ask(env(engine), observed(), check("port", **words)))
     assert "port 2224 could not be tried: no answer within" in told
 
 
@@ -486,14 +486,14 @@ def test_a_node_that_breaks_off_gives_words(engine: FakeEngine) -> None:
         check("port", source="node4", port=2224),
         check("cib", xpath="//x"),
     ):
-        told = failing(ask(place(engine), scene(), one))
+        told = failing(ask(env(engine), observed(), one))
         assert told
         assert all("podman service does not answer" in words for words in told)
 
 
 def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     engine.script(["ssh"], answer(), node="node4")
-    assert not failing(ask(place(engine), scene(), check("login", source="node4", on=["node1"])))
+    assert not failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
     tried = [call.arguments[0] for call in engine.calls if call.method == "run"]
     assert [words[-2] for words in tried if isinstance(words, tuple)] == [
         "root@node1",
@@ -501,10 +501,10 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     ]
     engine.script(["ssh"], answer(rc=255, err="root@node1: Permission denied (publickey)."), node="node4")
     engine.script(["bash"], answer("/root/.ssh/id_ed25519\n"), node="node4")
-    [told] = failing(ask(place(engine), scene(), check("login", source="node4", on=["node1"])))
+    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert "root@node1.example.com does not let node4 in by key" in told
     engine.script(["bash"], answer(), node="node4")
-    [told] = failing(ask(place(engine), scene(), check("login", source="node4", on=["node1"])))
+    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert told == "Not yet: The point: root on node4 has no key yet to log in with."
 
 
@@ -516,7 +516,7 @@ def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good
     engine.script(["python3"], answer(), node="node1")
     engine.script(["python3"], answer(said + "\n"), node="node4")
     one = check("port", source="node4", port=2224, open=wanted, on=["node1"])
-    [result] = ask(place(engine), scene(), one)
+    [result] = ask(env(engine), observed(), one)
     assert (result.status is Status.PASSED) is good
 
 
@@ -536,24 +536,24 @@ def test_the_cib_is_asked_by_xpath(
     engine: FakeEngine, xml: str, rc: int, words: dict[str, Any], told: str
 ) -> None:
     engine.script(["cibadmin"], answer(xml, rc))
-    [result] = ask(place(engine), scene(), check("cib", xpath="//a", **words))
+    [result] = ask(env(engine), observed(), check("cib", xpath="//a", **words))
     assert told in result.message
     assert (result.status is Status.PASSED) is (told == "")
 
 
 def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
-    here = place(engine)
+    here = env(engine)
     one = check("restored", snapshot="before")
-    [told] = failing(ask(here, scene(), one))
+    [told] = failing(ask(here, observed(), one))
     assert "has no snapshot before" in told
     assert isinstance(here.host, FakeHost)
     here.host.ages["before"] = 60.0
     for back in (("", 0.0), ("before", 70.0), ("another", 10.0)):
         here.host.back = back
-        [told] = failing(ask(here, scene(), one))
+        [told] = failing(ask(here, observed(), one))
         assert "was not restored to snapshot before after it was made" in told
     here.host.back = ("before", 50.0)
-    assert failing(ask(here, scene(), one)) == []
+    assert failing(ask(here, observed(), one)) == []
 
 
 # -- the lab's fingerprint ----------------------------------------------------------------------------

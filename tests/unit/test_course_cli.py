@@ -17,7 +17,7 @@ from labctl.cli.course_print import slide, task
 from labctl.cli.language import load
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import attempt, catalog, guide, progress
-from labctl.course.place import Place
+from labctl.course.environment import ExerciseEnv
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, BUSY, FAILED, OK, USAGE, Busy
@@ -180,13 +180,13 @@ def test_up_does_all_where_no_lab_is() -> None:
 
 def test_the_farewell_tells_what_is_left(capsys: pytest.CaptureFixture[str]) -> None:
     course, lab = catalog.load(), load_lab("default", environment={})
-    place = Place(lab, FakeHost(FakeEngine()), {}, {})
+    env = ExerciseEnv(lab, FakeHost(FakeEngine()), {}, {})
 
     def told(*ids: str) -> str:
         record = progress.CourseProgress(lab="default")
         for each in ids:
             record = record.with_record(each, passed="2026-01-01")
-        farewell(place, course, course.find(ids[-1]), record)
+        farewell(env, course, course.find(ids[-1]), record)
         return capsys.readouterr().out
 
     day1 = [each.id for each in course.of_day("day1")]
@@ -232,7 +232,7 @@ def test_a_day_that_cannot_begin_anew_keeps_its_record(known: Known, monkeypatch
     paths = known("day1/names", "day1/ssh", "day2/acl", active="day1/time")
     lab = load_lab("default", environment={})
     host = FakeHost(FakeEngine(on=[node.name for node in lab.nodes]))
-    here = Place(lab, host, {}, {})
+    here = ExerciseEnv(lab, host, {}, {})
     monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: here)
 
     def held(*_: object, **__: object) -> str:
@@ -285,7 +285,7 @@ def test_watching_has_no_moving_line_beside_its_results(
     known: Known, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     known(active="day1/names")
-    place = Place(load_lab("default", environment={}), FakeHost(FakeEngine()), {}, {})
+    env = ExerciseEnv(load_lab("default", environment={}), FakeHost(FakeEngine()), {}, {})
     shown: list[str] = []
 
     def watched(*_: object) -> list[CheckResult]:
@@ -297,7 +297,7 @@ def test_watching_has_no_moving_line_beside_its_results(
         return steps
 
     monkeypatch.setattr("labctl.cli.course_results.require_running", lambda lab: (lab_paths(lab), None))
-    monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: place)
+    monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: env)
     monkeypatch.setattr("labctl.cli.course_results.watched", watched)
     monkeypatch.setattr(console.Steps, "__enter__", line)
     assert run(["check", "--watch", "--quick"]) == OK

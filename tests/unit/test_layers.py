@@ -211,7 +211,7 @@ def test_nothing_imports_the_command_line() -> None:
         ("labctl.lab.apply", "from rich.table import Table"),
         ("labctl.bubble.labd", "import os\nos.system('true')"),
         ("labctl.course.attempt", "from labctl.lab.snapshots import snapshot"),
-        ("labctl.course.ask", "from labctl import console"),
+        ("labctl.course.query_checks", "from labctl import console"),
         ("labctl.nowhere", "import labctl.errors"),
     ],
 )

@@ -20,7 +20,7 @@ SOCKETS = (
 )
 
 
-def knock(
+def try_port(
     source: Node, target: Node, address: str, port: int, protocol: str, *, pace: float = 1.0
 ) -> tuple[str, str]:
     """("open", ""), ("closed", what was met) or ("untried", why not). Raises nothing.

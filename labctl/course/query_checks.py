@@ -10,20 +10,20 @@ from xml.etree import ElementTree as ET
 
 from labctl.checks.cluster import views
 from labctl.checks.result import CheckResult
-from labctl.course.judge import Scene, result, silent
-from labctl.course.kinds import (
-    Asked,
+from labctl.course.check_types import (
     CibCheck,
     CommandCheck,
     LoginCheck,
     PasswordCheck,
     PortCheck,
+    QueryCheck,
     RestoredCheck,
     SchedulerCheck,
 )
-from labctl.course.knock import knock
-from labctl.course.outcome import problems
-from labctl.course.place import Place
+from labctl.course.environment import ExerciseEnv
+from labctl.course.fact_checks import Observation, result, silent
+from labctl.course.port_check import try_port
+from labctl.course.scheduler_checks import problems
 from labctl.engine.base import TIMEOUT_CODES
 from labctl.errors import LabError
 from labctl.guest import scripts
@@ -52,50 +52,50 @@ done
 UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
 
 
-def ask(place: Place, scene: Scene, check: Asked) -> list[CheckResult]:
+def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[CheckResult]:
     """The results of one check. Never raises for a lab's state."""
     if isinstance(check, CibCheck):
-        return [result(scene, check, None, _cib(place, scene, check))]
+        return [result(observed, check, None, _cib(env, observed, check))]
     if isinstance(check, SchedulerCheck):
-        return [result(scene, check, None, _scheduler(place, scene, check))]
+        return [result(observed, check, None, _scheduler(env, observed, check))]
     if isinstance(check, RestoredCheck):
-        return [result(scene, check, None, _restored(place, scene, check))]
+        return [result(observed, check, None, _restored(env, observed, check))]
     if isinstance(check, CommandCheck):
-        return _each(scene, check, lambda name: _command(place, scene, check, name))
+        return _each(observed, check, lambda name: _command(env, observed, check, name))
     if isinstance(check, PasswordCheck):
-        return _each(scene, check, lambda name: _password(place, check, name))
-    if why := silent(scene, check.source):
-        return [result(scene, check, check.source, [why])]
+        return _each(observed, check, lambda name: _password(env, check, name))
+    if why := silent(observed, check.source):
+        return [result(observed, check, check.source, [why])]
     if isinstance(check, LoginCheck):
-        return _each(scene, check, lambda name: _login(place, scene, check, name))
-    return _each(scene, check, lambda name: _port(place, scene, check, name))
+        return _each(observed, check, lambda name: _login(env, observed, check, name))
+    return _each(observed, check, lambda name: _port(env, observed, check, name))
 
 
-def _each(scene: Scene, check: Asked, one: Callable[[str], list[str]]) -> list[CheckResult]:
-    names = scene.targets(check)
+def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[str]]) -> list[CheckResult]:
+    names = observed.targets(check)
     with ThreadPoolExecutor(len(names)) as pool:
-        problems = pool.map(lambda name: [why] if (why := silent(scene, name)) else one(name), names)
-        return [result(scene, check, name, found) for name, found in zip(names, problems, strict=True)]
+        problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
+        return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
 
 
-def _command(place: Place, scene: Scene, check: CommandCheck, node: str) -> list[str]:
-    command = place.fill(check.run)
+def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node: str) -> list[str]:
+    command = env.fill(check.run)
     short = command if "\n" not in command and len(command) <= 60 else ""
     what = Text("`{run}`", run=short) if short else Text("the command behind this check")
-    right = _wanted(place, check) if short else ""
+    right = _wanted(env, check) if short else ""
     began = time.monotonic()
     try:
-        answer = place.node(node).run(["bash", "-c", command], timeout=check.timeout, check=False)
+        answer = env.node(node).run(["bash", "-c", command], timeout=check.timeout, check=False)
     except LabError as error:
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if cut_off(answer, time.monotonic() - began, check.timeout):
-        seconds = f"{check.timeout * scene.pace:.0f}"
+        seconds = f"{check.timeout * observed.pace:.0f}"
         # That says nothing about the lab, whatever exit code the check wants.
         return [Text("{what} did not end within {seconds} s, the lab is busy: check again",
                      what=what, seconds=seconds)]  # fmt: skip
     if check.rc is not None and answer.rc != check.rc:
         return [_found(check, what, right, answer.stderr.strip() or answer.stdout, answer.rc)]
-    if any(_differs(place, check, answer.stdout)):
+    if any(_differs(env, check, answer.stdout)):
         return [_found(check, what, right, answer.stdout, None)]
     return []
 
@@ -105,15 +105,15 @@ def cut_off(answer: Result, seconds: float, limit: float) -> bool:
     return answer.rc in TIMEOUT_CODES and seconds >= limit
 
 
-def _wanted(place: Place, check: CommandCheck) -> str:
+def _wanted(env: ExerciseEnv, check: CommandCheck) -> str:
     """What the output should be or hold, where that is one line; else ""."""
-    right = place.fill(check.contains or check.equals or "", shell=False).strip()
+    right = env.fill(check.contains or check.equals or "", shell=False).strip()
     return "" if "\n" in right else right
 
 
-def _differs(place: Place, check: CommandCheck, output: str) -> Iterator[bool]:
+def _differs(env: ExerciseEnv, check: CommandCheck, output: str) -> Iterator[bool]:
     def filled(text: str) -> str:
-        return place.fill(text, shell=False)
+        return env.fill(text, shell=False)
 
     if check.equals is not None:
         yield output.strip() != filled(check.equals).strip()
@@ -145,11 +145,11 @@ def _found(check: CommandCheck, what: str, right: str, said: str, rc: int | None
     return Text("{what} says: {found}", what=what, found=text or Text("nothing"))
 
 
-def _password(place: Place, check: PasswordCheck, node: str) -> list[str]:
-    user, password = (place.fill(text, shell=False) for text in (check.user, check.password))
+def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
+    user, password = (env.fill(text, shell=False) for text in (check.user, check.password))
     argv = ["python3", "-IS", "-c", scripts.source("has_password.py"), user]
     try:
-        verdict = place.node(node).run(argv, stdin=password, timeout=ASK_SECONDS).stdout.strip()
+        verdict = env.node(node).run(argv, stdin=password, timeout=ASK_SECONDS).stdout.strip()
     except LabError as error:
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if verdict == "no-user":
@@ -157,19 +157,19 @@ def _password(place: Place, check: PasswordCheck, node: str) -> list[str]:
     return [] if verdict == "match" else [Text("{user} has another password, or none", user=user)]
 
 
-def _login(place: Place, scene: Scene, check: LoginCheck, name: str) -> list[str]:
-    node = scene.lab.node(name)
+def _login(env: ExerciseEnv, observed: Observation, check: LoginCheck, name: str) -> list[str]:
+    node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
-        patience = f"ConnectTimeout={CONNECT_SECONDS * scene.pace:.0f}"
+        patience = f"ConnectTimeout={CONNECT_SECONDS * observed.pace:.0f}"
         argv = [*SSH, "-o", patience, f"{check.user}@{word}", "true"]
         try:
-            answer = place.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
+            answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
         except LabError as error:
             reason = error.message
             return [Text("{node} does not answer: {reason}", node=check.source, reason=reason)]
         if not answer.ok:
-            if _keyless(place, check, word):
+            if _keyless(env, check, word):
                 return [Text("root on {source} has no key yet to log in with", source=check.source)]
             said = answer.stderr.strip().splitlines()[-1:] or [str(answer.rc)]
             problems.append(
@@ -184,22 +184,22 @@ def _login(place: Place, scene: Scene, check: LoginCheck, name: str) -> list[str
     return problems
 
 
-def _keyless(place: Place, check: LoginCheck, word: str) -> bool:
+def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
     """Whether there is no key to log in with at all."""
     argv = ["bash", "-c", ANY_KEY, f"{check.user}@{word}"]
     try:
-        answer = place.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
+        answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
     except LabError:
         return False
     return answer.ok and not answer.stdout.strip()
 
 
-def _port(place: Place, scene: Scene, check: PortCheck, name: str) -> list[str]:
-    address = str(scene.lab.node(name).address(scene.lab.cluster.links[0]))
+def _port(env: ExerciseEnv, observed: Observation, check: PortCheck, name: str) -> list[str]:
+    address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node reaches its own ports whatever its firewall says, so another one tries those of the source.
-    source = check.source if name != check.source else next(one for one in scene.nodes if one != name)
-    state, why = knock(
-        place.node(source), place.node(name), address, check.port, check.protocol, pace=scene.pace
+    source = check.source if name != check.source else next(one for one in observed.nodes if one != name)
+    state, why = try_port(
+        env.node(source), env.node(name), address, check.port, check.protocol, pace=observed.pace
     )
     found = why
     words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": found}
@@ -216,28 +216,28 @@ def _port(place: Place, scene: Scene, check: PortCheck, name: str) -> list[str]:
     ]
 
 
-def _members(scene: Scene, check: Asked) -> list[str]:
+def _members(observed: Observation, check: QueryCheck) -> list[str]:
     """Those of the check's nodes on which a cluster runs."""
-    return [name for name in views(scene.lab, scene.facts) if name in scene.targets(check)]
+    return [name for name in views(observed.lab, observed.facts) if name in observed.targets(check)]
 
 
-def _no_cluster(scene: Scene, check: Asked) -> list[str]:
-    return [Text("no cluster is running on {names}", names=", ".join(scene.targets(check)))]
+def _no_cluster(observed: Observation, check: QueryCheck) -> list[str]:
+    return [Text("no cluster is running on {names}", names=", ".join(observed.targets(check)))]
 
 
-def _scheduler(place: Place, scene: Scene, check: SchedulerCheck) -> list[str]:
-    running = _members(scene, check)
-    return problems(scene, check, place.node(running[0])) if running else _no_cluster(scene, check)
+def _scheduler(env: ExerciseEnv, observed: Observation, check: SchedulerCheck) -> list[str]:
+    running = _members(observed, check)
+    return problems(observed, check, env.node(running[0])) if running else _no_cluster(observed, check)
 
 
-def _cib(place: Place, scene: Scene, check: CibCheck) -> list[str]:
-    running = _members(scene, check)
+def _cib(env: ExerciseEnv, observed: Observation, check: CibCheck) -> list[str]:
+    running = _members(observed, check)
     if not running:
-        return _no_cluster(scene, check)
-    xpath = place.fill(check.xpath, shell=False)
+        return _no_cluster(observed, check)
+    xpath = env.fill(check.xpath, shell=False)
     argv = ["cibadmin", "--query", "--xpath", xpath]
     try:
-        answer = place.node(running[0]).run(argv, timeout=ASK_SECONDS, check=False)
+        answer = env.node(running[0]).run(argv, timeout=ASK_SECONDS, check=False)
     except LabError as error:
         return [Text("the configuration (CIB) cannot be read: {found}", found=error.message)]
     if answer.rc not in (0, NO_SUCH):
@@ -264,11 +264,11 @@ def _elements(xml: str) -> list[ET.Element]:
     return list(root) if root.tag == "xpath-query" else [root]
 
 
-def _restored(place: Place, scene: Scene, check: RestoredCheck) -> list[str]:
-    age = place.host.snapshots().get(check.snapshot)
+def _restored(env: ExerciseEnv, observed: Observation, check: RestoredCheck) -> list[str]:
+    age = env.host.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]
-    last, since = place.host.restored()
+    last, since = env.host.restored()
     if last != check.snapshot or since >= age:
         return [Text("the lab was not restored to snapshot {name} after it was made", name=check.snapshot)]
-    return [why for name in scene.targets(check) if (why := silent(scene, name))]
+    return [why for name in observed.targets(check) if (why := silent(observed, name))]

@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from labctl.checks.result import CheckResult
-from labctl.course.ask import cut_off
+from labctl.course.check_types import Check, Proof
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.judge import Scene, result, within
-from labctl.course.kinds import Check, Proof
-from labctl.course.look import gathered, pause
-from labctl.course.place import Place
-from labctl.course.tour import tour
+from labctl.course.fact_checks import Observation, result, within
+from labctl.course.move_check import move_through_nodes
+from labctl.course.observe import gathered, pause
+from labctl.course.query_checks import cut_off
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
 from labctl.text import InlineTranslation, Joined, ProgressCallback, Text
@@ -29,7 +29,7 @@ SAID = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def prove(
-    place: Place,
+    env: ExerciseEnv,
     exercise: Exercise,
     check: Proof,
     again: Callable[[Sequence[Check]], list[CheckResult]],
@@ -38,30 +38,30 @@ def prove(
     """again: judges checks once more, as soon as the lab has come to rest."""
     wanted = [each for each in exercise.checks if each.id in check.checks]
     nodes = check.on or ()
-    scene = Scene(place.lab, exercise.nodes, {}, place.units)
+    observed = Observation(env.lab, exercise.nodes, {}, env.units)
     try:
         if check.moves is not None:
-            service = place.fill(check.moves, shell=False)
-            problems = list(tour(place, nodes[0], service, lambda: _alike(again(wanted)), say))
+            service = env.fill(check.moves, shell=False)
+            problems = list(move_through_nodes(env, nodes[0], service, lambda: _alike(again(wanted)), say))
         else:
-            if trouble := _disturb_all(place, check, nodes, say):
-                return result(scene, check, None, [trouble])
-            after = _after(place, check)
+            if trouble := _disturb_all(env, check, nodes, say):
+                return result(observed, check, None, [trouble])
+            after = _after(env, check)
             problems = [Joined(": ", [after, problem]) for problem in _alike(again(wanted))]
     finally:
         if check.undo:
             for node in nodes:
                 with contextlib.suppress(LabError):
-                    place.node(node).run(["bash", "-c", place.fill(check.undo)], timeout=check.timeout)
-    return result(scene, check, None, list(dict.fromkeys(problems)))
+                    env.node(node).run(["bash", "-c", env.fill(check.undo)], timeout=check.timeout)
+    return result(observed, check, None, list(dict.fromkeys(problems)))
 
 
-def _disturb_all(place: Place, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:
+def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:
     """One node after the other, or all together; the first thing that went wrong."""
     if not check.together:
-        return next(filter(None, (_disturb(place, check, node, say) for node in nodes)), "")
+        return next(filter(None, (_disturb(env, check, node, say) for node in nodes)), "")
     with ThreadPoolExecutor(len(nodes)) as pool:
-        return next(filter(None, list(pool.map(lambda node: _disturb(place, check, node, say), nodes))), "")
+        return next(filter(None, list(pool.map(lambda node: _disturb(env, check, node, say), nodes))), "")
 
 
 def _alike(results: Iterable[CheckResult]) -> list[str]:
@@ -75,16 +75,16 @@ def _alike(results: Iterable[CheckResult]) -> list[str]:
     ]
 
 
-def _disturb(place: Place, check: Proof, node: str, say: ProgressCallback) -> str:
+def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -> str:
     """Reboot the node, or run the proof's command there; what went wrong."""
     if check.reboot:
         say(Text("proof: rebooting {node}", node=node))
         try:
-            reboot(place, node)
+            reboot(env, node)
         except LabError as error:
             return Text("{node} did not come back from its reboot: {found}", node=node, found=error.message)
         return ""
-    command = place.fill(check.run or "")
+    command = env.fill(check.run or "")
     short = _short(command)
     point = check.point.text
     say(
@@ -92,7 +92,7 @@ def _disturb(place: Place, check: Proof, node: str, say: ProgressCallback) -> st
     )
     began = time.monotonic()
     try:
-        answer = place.node(node).run(["bash", "-c", PROBLEM + command], timeout=check.timeout, check=False)
+        answer = env.node(node).run(["bash", "-c", PROBLEM + command], timeout=check.timeout, check=False)
     except LabError as error:
         found = error.message
     else:
@@ -102,7 +102,7 @@ def _disturb(place: Place, check: Proof, node: str, say: ProgressCallback) -> st
         if cut_off(answer, time.monotonic() - began, check.timeout):
             late = Text(
                 "it timed out after {seconds:.0f} s",
-                seconds=check.timeout * place.engine.pace,
+                seconds=check.timeout * env.engine.pace,
             )
             found = Joined("; ", [late, found] if found else [late])
     if check.found is not None:
@@ -126,33 +126,33 @@ def _short(command: str) -> str:
     return command if "\n" not in command and len(command) <= READABLE else ""
 
 
-def _after(place: Place, check: Proof) -> str:
+def _after(env: ExerciseEnv, check: Proof) -> str:
     if check.reboot:
         return Text("after a reboot of {node}", node=", ".join(check.on or ()))
-    short = _short(place.fill(check.run or ""))
+    short = _short(env.fill(check.run or ""))
     return Text("after `{run}`", run=short) if short else Text("after that")
 
 
-def reboot(place: Place, node: str) -> None:
+def reboot(env: ExerciseEnv, node: str) -> None:
     """Reboot a node in order, and wait until it has booted. Raises TimedOut."""
     began = time.monotonic()
     with contextlib.suppress(LabError):  # the connection ends with the node
-        place.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
+        env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
 
     def back() -> bool:
-        facts = gathered(place, [node])[node]
+        facts = gathered(env, [node])[node]
         return isinstance(facts, NodeFacts) and facts.uptime < time.monotonic() - began
 
     wait_until(
         Text("{node} to come back", node=node),
         back,
-        timeout=BOOT_SECONDS * place.engine.pace,
-        every=pause(place, 0.5),
+        timeout=BOOT_SECONDS * env.engine.pace,
+        every=pause(env, 0.5),
         fix="labctl up",
     )
-    booted(place, node)
+    booted(env, node)
 
 
-def booted(place: Place, node: str) -> None:
+def booted(env: ExerciseEnv, node: str) -> None:
     """Wait until systemd has started everything on a node, whether or not all of it went well."""
-    place.node(node).run(["systemctl", "is-system-running", "--wait"], timeout=BOOT_SECONDS, check=False)
+    env.node(node).run(["systemctl", "is-system-running", "--wait"], timeout=BOOT_SECONDS, check=False)

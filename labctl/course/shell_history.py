@@ -7,7 +7,7 @@ import datetime as dt
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from labctl.course.place import Place
+from labctl.course.environment import ExerciseEnv
 from labctl.errors import LabError
 
 SECONDS = 15.0
@@ -21,20 +21,18 @@ TIME = re.compile(r"^#(\d+)\n", re.MULTILINE)
 ASIDE = frozenset({"cd", "clear", "exit", "history", "less", "ll", "logout", "ls", "man", "pwd"})
 
 
-def keep(place: Place) -> None:
+def start_recording(env: ExerciseEnv) -> None:
     """From here on the nodes' shells note what is typed, and when. A restore of the start ends it."""
-    _everywhere(place, KEEP)
+    _everywhere(env, KEEP)
 
 
-def typed(place: Place, since: str) -> dict[str, list[str]]:
+def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
     """The commands typed since then in each node's shells, oldest first. since: UTC, ISO 8601.
 
     A node that does not answer has typed nothing.
     """
     began = dt.datetime.fromisoformat(since).timestamp() if since else 0.0
-    return {
-        name: found for name, said in _everywhere(place, READ).items() if (found := commands(said, began))
-    }
+    return {name: found for name, said in _everywhere(env, READ).items() if (found := commands(said, began))}
 
 
 def commands(history: str, began: float = 0.0) -> list[str]:
@@ -48,14 +46,14 @@ def commands(history: str, began: float = 0.0) -> list[str]:
     return found
 
 
-def _everywhere(place: Place, script: str) -> dict[str, str]:
+def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
     """What a script printed on each node that answered."""
 
     def on(name: str) -> str:
         with contextlib.suppress(LabError):
-            return place.node(name).run(["sh", "-c", script], timeout=SECONDS, check=False).stdout
+            return env.node(name).run(["sh", "-c", script], timeout=SECONDS, check=False).stdout
         return ""
 
-    names = [node.name for node in place.lab.nodes]
+    names = [node.name for node in env.lab.nodes]
     with ThreadPoolExecutor(len(names)) as pool:
         return dict(zip(names, pool.map(on, names), strict=True))

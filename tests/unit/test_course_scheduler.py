@@ -9,18 +9,18 @@ from pydantic import TypeAdapter
 
 from labctl.cli.language import load
 from labctl.course import catalog
-from labctl.course.kinds import Check
+from labctl.course.check_types import Check
+from labctl.course.environment import ExerciseEnv
 from labctl.course.korean import should
-from labctl.course.outcome import dead_constraints, problems
-from labctl.course.place import Place
+from labctl.course.move_check import move_through_nodes
 from labctl.course.scheduler import ALONE, FAILURES, failure, forget, move, parsed, resource_of, stop
-from labctl.course.tour import tour
+from labctl.course.scheduler_checks import dead_constraints, problems
 from labctl.errors import ActionFailed
 from labctl.run import Result
 from labctl.text import told
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
-from tests.unit.test_course_checks import ALL, LAB, TEXT, scene
+from tests.unit.test_course_checks import ALL, LAB, TEXT, observed
 
 CHECK = TypeAdapter(Check)
 NODES = [node.hostname for node in LAB.nodes]
@@ -71,7 +71,7 @@ def asked(engine: FakeEngine, **words: object) -> list[str]:
     one = CHECK.validate_python(
         {"id": "it", "type": "scheduler", "point": TEXT, "look": "true", "on": "node1"} | words
     )
-    return problems(scene(), one, engine.node("node1"))
+    return problems(observed(), one, engine.node("node1"))
 
 
 def test_groups_clones_and_promoted_instances_are_read() -> None:
@@ -231,9 +231,9 @@ def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]
     engine.script(["crm_simulate"], Result((), 0, answer({"vip": then}), ""))
     failure = "<failure op_key='web_start_0' node='node3.example.com' exitreason='port taken'/>"
     engine.script(["crm_mon"], Result((), 0, f"<x><failures>{failure}</failures></x>", ""))
-    place = Place(LAB, FakeHost(engine), {}, {})
+    env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
     judged = iter([[], ["the page does not answer"], []])
-    return list(tour(place, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))
+    return list(move_through_nodes(env, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))
 
 
 def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:

@@ -10,11 +10,11 @@ from labctl.checks.cluster import best, trouble, views
 from labctl.checks.network import address_problems
 from labctl.checks.nodes import ENABLED, name_problems
 from labctl.checks.result import CheckResult, Status
-from labctl.course.kinds import (
+from labctl.course.check_types import (
     AddressCheck,
     BaseCheck,
     ClusterCheck,
-    FromFacts,
+    FactCheck,
     HostnameCheck,
     LinksCheck,
     PcsHostsCheck,
@@ -28,13 +28,13 @@ from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 from labctl.text import Joined, Text
 
-MOST_TOLD = 4
+MAX_PROBLEMS = 4
 SWITCHED_OFF = Text("it is switched off")  # as labctl.probe.gather says it
 COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
 @dataclass(frozen=True)
-class Scene:
+class Observation:
     """What judging needs in addition to the check.
 
     nodes: those of the exercise.  units: logical names to the family's unit names.
@@ -51,13 +51,13 @@ class Scene:
         return self.nodes if check.on in (None, ("all",)) else check.on or ()
 
 
-def result(scene: Scene, check: BaseCheck, node: str | None, problems: list[str]) -> CheckResult:
+def result(observed: Observation, check: BaseCheck, node: str | None, problems: list[str]) -> CheckResult:
     """Passed with the point, or failed with what should be and all that was found."""
     if not problems:
         return CheckResult(check.id, node, Status.PASSED, check.point.text)
-    look = check.look.replace("{node}", node or scene.targets(check)[0])
-    hint = for_lab(scene.lab.name, "labctl up" if _is_off(scene, node) else look)
-    shown = problems[:MOST_TOLD]
+    look = check.look.replace("{node}", node or observed.targets(check)[0])
+    hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look)
+    shown = problems[:MAX_PROBLEMS]
     if more := len(problems) - len(shown):
         shown.append(Text("and {count} more", count=more))
     message = Joined(": ", [check.point.missing, Joined("; ", shown, end=".")], end=".")
@@ -77,54 +77,54 @@ def with_lab(text: str, lab: str) -> str:
     return COMMAND.sub(lambda match: f"`{for_lab(lab, match[1])}`", text)
 
 
-def silent(scene: Scene, node: str) -> str:
+def silent(observed: Observation, node: str) -> str:
     """Why nothing is known of a node, "" when it answered."""
-    facts = scene.facts.get(node)
+    facts = observed.facts.get(node)
     if isinstance(facts, NodeFacts):
         return ""
     reason = facts.reason if isinstance(facts, ProbeFailure) else Text("unknown")
     return Text("{node} does not answer: {reason}", node=node, reason=reason)
 
 
-def _is_off(scene: Scene, node: str | None) -> bool:
+def _is_off(observed: Observation, node: str | None) -> bool:
     """Whether a node has to be switched on before anything else."""
-    facts = scene.facts.get(node) if node else None
+    facts = observed.facts.get(node) if node else None
     return isinstance(facts, ProbeFailure) and facts.reason == SWITCHED_OFF
 
 
-def judge(scene: Scene, check: FromFacts) -> list[CheckResult]:
+def judge(observed: Observation, check: FactCheck) -> list[CheckResult]:
     """The results of one check: one for each node, or one for the lab (node None)."""
     if isinstance(check, ClusterCheck):
-        return [result(scene, check, None, list(_cluster(scene, check)))]
+        return [result(observed, check, None, list(_cluster(observed, check)))]
     if isinstance(check, QuorumCheck):
-        return [result(scene, check, None, list(_quorum(scene, check)))]
+        return [result(observed, check, None, list(_quorum(observed, check)))]
     results = []
-    for name in scene.targets(check):
-        facts = scene.facts.get(name)
+    for name in observed.targets(check):
+        facts = observed.facts.get(name)
         problems = (
-            list(_of_node(scene, check, scene.lab.node(name), facts))
+            list(_of_node(observed, check, observed.lab.node(name), facts))
             if isinstance(facts, NodeFacts)
-            else [silent(scene, name)]
+            else [silent(observed, name)]
         )
-        results.append(result(scene, check, name, problems))
+        results.append(result(observed, check, name, problems))
     return results
 
 
-def _of_node(scene: Scene, check: FromFacts, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
+def _of_node(observed: Observation, check: FactCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
     if isinstance(check, HostnameCheck):
         if facts.hostname != node.hostname:
             words = {"right": node.hostname, "found": facts.hostname}
             yield Text("the host name should be {right} and is {found}", **words)
     elif isinstance(check, ResolveCheck):
-        yield from _resolve(scene, check, node, facts)
+        yield from _resolve(observed, check, node, facts)
     elif isinstance(check, AddressCheck):
-        yield from address_problems(scene.lab, node, facts, check.networks)
+        yield from address_problems(observed.lab, node, facts, check.networks)
     elif isinstance(check, UnitCheck):
-        yield from _units(scene, check, facts)
+        yield from _units(observed, check, facts)
     elif isinstance(check, TimeSourceCheck):
-        yield from _time(scene, check, facts)
+        yield from _time(observed, check, facts)
     elif isinstance(check, PcsHostsCheck):
-        wanted = [scene.lab.node(name).hostname for name in check.hosts]
+        wanted = [observed.lab.node(name).hostname for name in check.hosts]
         missing = [name for name in wanted if name not in (facts.pcs_hosts or ())]
         if missing:
             found = ", ".join(facts.pcs_hosts or ())
@@ -137,18 +137,18 @@ def _of_node(scene: Scene, check: FromFacts, node: NodeSpec, facts: NodeFacts) -
         yield from _links(check, node, facts)
 
 
-def _resolve(scene: Scene, check: ResolveCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
-    others = [scene.lab.node(name) for name in scene.nodes]
-    yield from name_problems(scene.lab, others, facts)
+def _resolve(observed: Observation, check: ResolveCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
+    others = [observed.lab.node(name) for name in observed.nodes]
+    yield from name_problems(observed.lab, others, facts)
     for other in others if check.reach else ():
-        address = str(other.address(scene.lab.cluster.links[0]))
+        address = str(other.address(observed.lab.cluster.links[0]))
         if other.name != node.name and not facts.reach.get(address, False):
             yield Text("{name} ({address}) does not answer a ping", name=other.name, address=address)
 
 
-def _units(scene: Scene, check: UnitCheck, facts: NodeFacts) -> Iterator[str]:
+def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterator[str]:
     for logical in check.units:
-        name = scene.units.get(logical, logical).removesuffix(".service")
+        name = observed.units.get(logical, logical).removesuffix(".service")
         unit = facts.units.get(name)
         if unit is None:
             yield (
@@ -173,13 +173,13 @@ def _units(scene: Scene, check: UnitCheck, facts: NodeFacts) -> Iterator[str]:
             )
 
 
-def _time(scene: Scene, check: TimeSourceCheck, facts: NodeFacts) -> Iterator[str]:
-    daemon, server = facts.unit("chronyd", "chrony"), scene.lab.node(check.server)
+def _time(observed: Observation, check: TimeSourceCheck, facts: NodeFacts) -> Iterator[str]:
+    daemon, server = facts.unit("chronyd", "chrony"), observed.lab.node(check.server)
     if daemon is None or daemon.active != "active" or facts.stratum is None:
         yield Text("chronyd does not answer")
         return
     # A time server answers in the cluster's network only (labctl.cluster.files.chrony_conf).
-    address = str(server.address(scene.lab.cluster.links[0]))
+    address = str(server.address(observed.lab.cluster.links[0]))
     source = next((source for source in facts.sources if source.address == address), None)
     others = ", ".join(other.address for other in facts.sources) or Text("nothing")
     words = {"server": server.hostname, "address": address, "found": source.state if source else others}
@@ -217,16 +217,16 @@ def _links(check: LinksCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]
             yield Text("corosync has another link {number} at {found}", number=number, found=address)
 
 
-def _cluster(scene: Scene, check: ClusterCheck) -> Iterator[str]:
+def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
     for name in check.members:
-        if why := silent(scene, name):
+        if why := silent(observed, name):
             yield why
-    seen = {name: view for name, view in views(scene.lab, scene.facts).items() if name in check.members}
-    view = best(scene.lab, seen)
+    seen = {name: view for name, view in views(observed.lab, observed.facts).items() if name in check.members}
+    view = best(observed.lab, seen)
     if view is None:
         yield Text("no cluster is running on {names}", names=", ".join(check.members))
         return
-    yield from _cluster_name(scene, check)
+    yield from _cluster_name(observed, check)
     if not view.quorate:
         yield Text("the cluster has no quorum")
     if not view.dc:
@@ -235,7 +235,7 @@ def _cluster(scene: Scene, check: ClusterCheck) -> Iterator[str]:
     if len(dcs) > 1:
         yield Text("the nodes name different DCs: {names}", names=", ".join(dcs))
     known = {node.name: node for node in view.nodes}
-    wanted = [scene.lab.node(name).hostname for name in check.members]
+    wanted = [observed.lab.node(name).hostname for name in check.members]
     for name in wanted:
         node = known.pop(name, None)
         short = name.partition(".")[0]
@@ -249,7 +249,7 @@ def _cluster(scene: Scene, check: ClusterCheck) -> Iterator[str]:
         elif node is None:
             yield Text("{name} is not in the cluster", name=name)
         elif state := trouble(node):
-            ended = not node.online and _is_down(scene, name)
+            ended = not node.online and _is_down(observed, name)
             yield (
                 Text(
                     "the cluster is not started on {name} (`systemctl status pacemaker` there shows more)",
@@ -262,9 +262,11 @@ def _cluster(scene: Scene, check: ClusterCheck) -> Iterator[str]:
         yield Text("{name} is in the cluster and should not be", name=name)
 
 
-def _quorum(scene: Scene, check: QuorumCheck) -> Iterator[str]:
+def _quorum(observed: Observation, check: QuorumCheck) -> Iterator[str]:
     """A node that is off, or whose corosync does not run, has no quorum."""
-    facts = [own for name in scene.targets(check) if isinstance(own := scene.facts.get(name), NodeFacts)]
+    facts = [
+        own for name in observed.targets(check) if isinstance(own := observed.facts.get(name), NodeFacts)
+    ]
     groups = {
         frozenset(own.corosync.members.values()) for own in facts if own.corosync and own.corosync.quorate
     }
@@ -278,17 +280,19 @@ def _quorum(scene: Scene, check: QuorumCheck) -> Iterator[str]:
         yield Text("{right} nodes should be left with quorum, and there are {found}", **words)
 
 
-def _is_down(scene: Scene, hostname: str) -> bool:
+def _is_down(observed: Observation, hostname: str) -> bool:
     """Whether a node answers, and reports that its Pacemaker is not running."""
-    facts = next((scene.facts.get(node.name) for node in scene.lab.nodes if node.hostname == hostname), None)
+    facts = next(
+        (observed.facts.get(node.name) for node in observed.lab.nodes if node.hostname == hostname), None
+    )
     daemon = facts.unit("pacemaker") if isinstance(facts, NodeFacts) else None
     return daemon is not None and daemon.active == "inactive"
 
 
-def _cluster_name(scene: Scene, check: ClusterCheck) -> Iterator[str]:
+def _cluster_name(observed: Observation, check: ClusterCheck) -> Iterator[str]:
     if check.name is not None:
         own = [
-            fact.corosync for name in check.members if isinstance(fact := scene.facts.get(name), NodeFacts)
+            fact.corosync for name in check.members if isinstance(fact := observed.facts.get(name), NodeFacts)
         ]
         names = sorted({one.cluster_name for one in own if one is not None and one.cluster_name})
         if names != [check.name]:

@@ -7,9 +7,9 @@ import shlex
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
-from labctl.course.place import Place
-from labctl.course.scheduler import FAILURES, configuration, forecast, forget, resource_of
-from labctl.course.settle import settle
+from labctl.course.cluster_idle import wait_until_idle
+from labctl.course.environment import ExerciseEnv
+from labctl.course.scheduler import FAILURES, configuration, forget, resource_of, simulate
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
 from labctl.text import Joined, ProgressCallback, Text
@@ -23,15 +23,15 @@ until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {n
 """
 
 
-def tour(
-    place: Place, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
+def move_through_nodes(
+    env: ExerciseEnv, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
 ) -> Iterator[str]:
     """What is wrong on any of the nodes.
 
     on: the node whose commands ask the cluster.  service: a resource's id, or an address that one holds.
     judged: looks again, and says what is wrong now.
     """
-    node = place.node(on)
+    node = env.node(on)
     left: list[str] = []
     try:
         resource = resource_of(configuration(node), service)
@@ -42,7 +42,7 @@ def tour(
         while at:
             say(Text("proof: {resource} leaves {node}", resource=resource, node=_short(at)))
             left.append(at)
-            _leave(place, node, resource, at)
+            _leave(env, node, resource, at)
             now = _located(node, resource)
             if now == at:
                 yield Text(
@@ -60,38 +60,38 @@ def tour(
         reason = error.message if isinstance(error, LabError) else error
         yield Text("{node} does not answer: {reason}", node=on, reason=reason)
     finally:
-        _return(place, node, left)
+        _return(env, node, left)
 
 
-def _leave(place: Place, node: Node, resource: str, at: str) -> None:
+def _leave(env: ExerciseEnv, node: Node, resource: str, at: str) -> None:
     words = {"node": shlex.quote(at), "resource": shlex.quote(resource)}
     script = LEAVE
     for name, word in words.items():
         script = script.replace(f"{{{name}}}", word)
-    done = settle(node, pace=place.engine.pace, timeout=_patience(place), first=script)
+    done = wait_until_idle(node, pace=env.engine.pace, timeout=_move_timeout(env), first=script)
     if not done.ok:
         raise ActionFailed(done.stderr.strip())
 
 
-def _return(place: Place, node: Node, left: list[str]) -> None:
+def _return(env: ExerciseEnv, node: Node, left: list[str]) -> None:
     """All nodes may run resources again."""
     with contextlib.suppress(LabError):
         for name in left:
             argv = ["crm_standby", "--node", name, "--lifetime", "reboot", "--delete"]
             node.run(argv, timeout=SECONDS, check=False)
         if left:
-            settle(node, pace=place.engine.pace, timeout=_patience(place))
+            wait_until_idle(node, pace=env.engine.pace, timeout=_move_timeout(env))
 
 
-def _patience(place: Place) -> float:
-    return 2 * float(place.variables.get("pace.operation", 60))
+def _move_timeout(env: ExerciseEnv) -> float:
+    return 2 * float(env.variables.get("pace.operation", 60))
 
 
 def _wanted(node: Node, resource: str) -> bool:
     """Whether the cluster would run it somewhere, had it never failed."""
     cib = configuration(node)
     forget(cib, FAILURES)
-    return bool(forecast(node, cib).where.get(resource))
+    return bool(simulate(node, cib).where.get(resource))
 
 
 def _located(node: Node, resource: str) -> str:

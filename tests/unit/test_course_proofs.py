@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.cli.language import load
-from labctl.course.prove import PROBLEM, reason
+from labctl.course.proofs import PROBLEM, reason
 from labctl.run import run
 from labctl.text import told
 

@@ -48,7 +48,7 @@ class LabControl(Protocol):
 
 
 @dataclass
-class Place:
+class ExerciseEnv:
     """One lab while the course works on it.
 
     variables: see labctl.course.variables.  units: logical names to the family's unit names.
@@ -66,7 +66,7 @@ class Place:
             self._engine = self.host.engine()
         return self._engine
 
-    def moved(self) -> None:
+    def disconnect(self) -> None:
         """The lab was restarted: connections to it are closed."""
         if self._engine is not None:
             self._engine.close()

@@ -12,7 +12,7 @@ from typing import Annotated, Final, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from labctl.course.bilingual import Bilingual, Words
+from labctl.course.bilingual import Bilingual, NonEmpty
 from labctl.description.sections import Frozen
 from labctl.text import Text
 
@@ -56,7 +56,7 @@ class BaseCheck(Frozen):
 
     id: CheckId
     point: Bilingual
-    look: Words
+    look: NonEmpty
     task: Annotated[int, Field(strict=True, ge=1)] | None = None
     on: On | None = None
     requires: tuple[CheckId, ...] = ()
@@ -144,7 +144,7 @@ class CibCheck(BaseCheck):
     """
 
     type: Literal["cib"]
-    xpath: Words
+    xpath: NonEmpty
     count: Annotated[int, Field(strict=True, ge=0)] | None = None
     found: Bilingual | None = None
 
@@ -194,7 +194,7 @@ class CommandCheck(BaseCheck):
     """
 
     type: Literal["command"]
-    run: Words
+    run: NonEmpty
     rc: Annotated[int, Field(strict=True, ge=0, le=255)] | None = 0
     equals: str | None = None
     contains: str | None = None
@@ -216,8 +216,8 @@ class PasswordCheck(BaseCheck):
     """A local user has this password, and it is not locked."""
 
     type: Literal["password"]
-    user: Words
-    password: Words
+    user: NonEmpty
+    password: NonEmpty
 
 
 class PortCheck(BaseCheck):
@@ -250,10 +250,10 @@ class Proof(BaseCheck):
     type: Literal["again"]
     checks: Annotated[tuple[CheckId, ...], Field(min_length=1)]
     reboot: bool = False
-    run: Words | None = None
-    moves: Words | None = None
+    run: NonEmpty | None = None
+    moves: NonEmpty | None = None
     together: bool = False
-    undo: Words | None = None
+    undo: NonEmpty | None = None
     found: Bilingual | None = None
     timeout: Seconds = 60
 
@@ -268,7 +268,7 @@ class Proof(BaseCheck):
         return self
 
 
-FromFacts = (
+FactCheck = (
     HostnameCheck
     | ResolveCheck
     | AddressCheck
@@ -279,5 +279,5 @@ FromFacts = (
     | QuorumCheck
     | LinksCheck
 )
-Asked = CibCheck | SchedulerCheck | CommandCheck | LoginCheck | PasswordCheck | PortCheck | RestoredCheck
-Check = Annotated[FromFacts | Asked | Proof, Field(discriminator="type")]
+QueryCheck = CibCheck | SchedulerCheck | CommandCheck | LoginCheck | PasswordCheck | PortCheck | RestoredCheck
+Check = Annotated[FactCheck | QueryCheck | Proof, Field(discriminator="type")]

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.lower_rows import Upper
+from labctl.cli.status_pane import OutputFilter
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.lower_rows import ROWS
+from tests.rig.status_pane import ROWS
 
 ROOT = Path(__file__).parents[2]
 PATIENCE = 30.0
@@ -66,9 +66,9 @@ class Screen:
         wait_until(what, seen, timeout=PATIENCE, every=0.05)
         return found
 
-    def share(self) -> None:
+    def run_above(self) -> None:
         """A shell above our rows."""
-        self.type(f"clear; {sys.executable} -m tests.rig.lower_rows bash --norc")
+        self.type(f"clear; {sys.executable} -m tests.rig.status_pane bash --norc")
         self.until("our rows", lambda rows: rows[-ROWS:][0] == "[79x3]" and "$" in rows[:-ROWS])
 
     def is_as_before(self) -> None:
@@ -89,7 +89,7 @@ def screen(tmp_path: Path) -> Iterator[Screen]:
 
 
 def test_what_the_program_prints_scrolls_above_our_rows(screen: Screen) -> None:
-    screen.share()
+    screen.run_above()
     screen.type("seq 40")
     rows = screen.until("the last number", lambda rows: rows[-ROWS - 2 :][:2] == ["40", "$"])
     assert rows[:-ROWS] == [*map(str, range(21, 41)), "$"]
@@ -102,7 +102,7 @@ def test_what_the_program_prints_scrolls_above_our_rows(screen: Screen) -> None:
 
 
 def test_a_full_screen_program_has_the_rows_above(screen: Screen) -> None:
-    screen.share()
+    screen.run_above()
     screen.type(f"echo here; {screen.editor}")
     edited = f"last of {24 - ROWS}"
     screen.until("the editor", lambda rows: edited in "\n".join(rows[:-ROWS]) and rows[-ROWS] == "[79x3]")
@@ -111,7 +111,7 @@ def test_a_full_screen_program_has_the_rows_above(screen: Screen) -> None:
 
 
 def test_the_terminal_may_change_its_size(screen: Screen) -> None:
-    screen.share()
+    screen.run_above()
     screen.type("seq 40")
     for columns, height, ours in ((100, 30, ROWS), (50, 12, ROWS), (50, 5, 0), (80, 24, ROWS)):
         screen.tell("resize-window", "-x", str(columns), "-y", str(height))
@@ -128,7 +128,7 @@ def test_the_terminal_may_change_its_size(screen: Screen) -> None:
 
 
 def test_control_keys_are_the_programs(screen: Screen) -> None:
-    screen.share()
+    screen.run_above()
     # Typed ahead of the program, Ctrl-C would reach the shell that is about to start it.
     screen.type("sh -c 'echo begun; exec sleep 99'")
     screen.until("the program", lambda rows: "begun" in rows)
@@ -141,7 +141,7 @@ def test_control_keys_are_the_programs(screen: Screen) -> None:
 
 @pytest.mark.parametrize("within", ["sleep 99", "editor"])
 def test_the_terminal_is_as_before_when_labctl_is_killed(screen: Screen, tmp_path: Path, within: str) -> None:
-    screen.share()
+    screen.run_above()
     program = screen.editor if within == "editor" else within
     screen.type(f"echo $PPID >{tmp_path}/pid; {program}")
     screen.until("the editor", lambda rows: "last of" in "\n".join(rows) or within != "editor")
@@ -169,6 +169,6 @@ SEQUENCES = [
 def test_a_sequence_may_come_in_parts(printed: str, passed: str) -> None:
     whole = f"{printed}.".encode()
     for cut in range(len(whole) + 1):
-        upper = Upper()
+        upper = OutputFilter()
         upper.rows = 20
         assert (upper.passed(whole[:cut]) + upper.passed(whole[cut:])).decode() == f"{passed}."

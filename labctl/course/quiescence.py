@@ -9,11 +9,11 @@ from collections.abc import Sequence
 from labctl.checks.cluster import best_view, views
 from labctl.cluster.pcs import asks_pcsd
 from labctl.cluster.state import LATE
+from labctl.course.check_types import Check, CommandCheck, Proof, TimeSourceCheck, UnitCheck
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.judge import Scene
-from labctl.course.kinds import Check, CommandCheck, Proof, TimeSourceCheck, UnitCheck
-from labctl.course.look import observe, pause
-from labctl.course.place import Place
+from labctl.course.fact_checks import Observation
+from labctl.course.observe import observe, pause
 from labctl.errors import TimedOut
 from labctl.probe.facts import TIMED_OUT, NodeFacts
 from labctl.text import ProgressCallback, Text
@@ -27,7 +27,9 @@ RETURN_SECONDS = 90.0  # the power supply waits for the others, 75 at most; then
 RECOVERY_SECONDS, RECOVERY_AT_MOST = 180.0, 600.0
 
 
-def recovered(place: Place, exercise: Exercise, before: Scene, proof: Proof, say: ProgressCallback) -> None:
+def recovered(
+    env: ExerciseEnv, exercise: Exercise, before: Observation, proof: Proof, say: ProgressCallback
+) -> None:
     """Wait, for a time, until the lab has got over a proof: the next one would meet nodes that are away.
 
     before: the lab as it was before the first proof.  proof: the next one.
@@ -36,65 +38,65 @@ def recovered(place: Place, exercise: Exercise, before: Scene, proof: Proof, say
 
     def at_rest() -> bool:
         nonlocal said
-        reason = not_ready(before, observe(place, exercise), proof)
+        reason = not_ready(before, observe(env, exercise), proof)
         if reason and reason != said:
             say(Text("waiting: {reason}", reason=reason))
             said = reason
         return not reason
 
-    seconds = min(RECOVERY_SECONDS * place.engine.pace, RECOVERY_AT_MOST)
+    seconds = min(RECOVERY_SECONDS * env.engine.pace, RECOVERY_AT_MOST)
     with contextlib.suppress(TimedOut):  # then the next proof says what is wrong
-        wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=pause(place, 1))
+        wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=pause(env, 1))
 
 
-def not_ready(before: Scene, scene: Scene, proof: Proof) -> str:
+def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
     """Why a proof cannot begin yet, in words; "" when it can.
 
     A node that was fenced from its disk leaves the cluster until it is rebooted: the proof that reboots it
     does not wait for it.
     """
-    out = [name for name in proof.on or () if proof.reboot and _stays_out(scene, name)]
-    if missing := [name for name in away(before, scene) if name not in out]:
+    out = [name for name in proof.on or () if proof.reboot and _stays_out(observed, name)]
+    if missing := [name for name in away(before, observed) if name not in out]:
         return Text("{node} is not back yet", node=", ".join(missing))
-    return unsettled(scene, (), out=out)
+    return unsettled(observed, (), out=out)
 
 
-def _stays_out(scene: Scene, name: str) -> bool:
+def _stays_out(observed: Observation, name: str) -> bool:
     """Whether a node is up, with a Pacemaker that has ended and that systemd is not about to start."""
-    fact = scene.facts.get(name)
+    fact = observed.facts.get(name)
     if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
         return False
     daemon = fact.unit("pacemaker")
     return daemon is not None and daemon.active in ("inactive", "failed")
 
 
-def away(before: Scene, scene: Scene) -> list[str]:
+def away(before: Observation, observed: Observation) -> list[str]:
     """Nodes that answered before and do not, or that were online in their cluster and are not."""
     return [
         node.name
         for node in before.lab.nodes
-        if any(has(before, node.name) and not has(scene, node.name) for has in (_answers, _online))
+        if any(has(before, node.name) and not has(observed, node.name) for has in (_answers, _online))
     ]
 
 
-def _answers(scene: Scene, name: str) -> bool:
-    return isinstance(scene.facts.get(name), NodeFacts)
+def _answers(observed: Observation, name: str) -> bool:
+    return isinstance(observed.facts.get(name), NodeFacts)
 
 
-def _online(scene: Scene, name: str) -> bool:
+def _online(observed: Observation, name: str) -> bool:
     """Whether its cluster counts on a node: online, and not about to be fenced."""
-    node = scene.lab.node(name)
-    seen = best_view(scene.lab.cluster_of(node), scene.facts)
+    node = observed.lab.node(name)
+    seen = best_view(observed.lab.cluster_of(node), observed.facts)
     return seen is not None and any(
         one.name == node.hostname and one.online and not one.unclean for one in seen.nodes
     )
 
 
-def too_slow(scene: Scene) -> list[str]:
+def too_slow(observed: Observation) -> list[str]:
     """Nodes with a tool that did not answer the probe in time: busy, or hanging."""
     return [
         name
-        for name, fact in scene.facts.items()
+        for name, fact in observed.facts.items()
         if isinstance(fact, NodeFacts) and any(TIMED_OUT in why for why in fact.silent.values())
     ]
 
@@ -106,29 +108,29 @@ def concerns_pcsd(check: Check) -> bool:
     return isinstance(check, CommandCheck) and asks_pcsd(check.run)
 
 
-def still_booting(scene: Scene, *, late: bool) -> list[str]:
+def still_booting(observed: Observation, *, late: bool) -> list[str]:
     """Those of the nodes that were switched on a moment ago and have not started everything yet.
 
     late: pcsd counts, too.
     """
     return [
         name
-        for name, fact in scene.facts.items()
+        for name, fact in observed.facts.items()
         if isinstance(fact, NodeFacts)
-        and fact.uptime < NODE_STARTS * scene.pace
+        and fact.uptime < NODE_STARTS * observed.pace
         and set(fact.jobs).difference(() if late else LATE)
     ]
 
 
-def coming_back(scene: Scene) -> list[str]:
+def coming_back(observed: Observation) -> list[str]:
     """Nodes that their cluster has switched off a moment ago, and on again."""
     names = {
         node.hostname: node.name
-        for node in scene.lab.nodes
-        if not isinstance(scene.facts.get(node.name), NodeFacts)
+        for node in observed.lab.nodes
+        if not isinstance(observed.facts.get(node.name), NodeFacts)
     }
-    now, longest = time.time(), RETURN_SECONDS * scene.pace
-    history = [one for view in views(scene.lab, scene.facts).values() for one in view.fencings]
+    now, longest = time.time(), RETURN_SECONDS * observed.pace
+    history = [one for view in views(observed.lab, observed.facts).values() for one in view.fencings]
     last = {one.target: one for one in sorted(history, key=lambda one: one.at)}
     return [
         name
@@ -139,46 +141,48 @@ def coming_back(scene: Scene) -> list[str]:
     ]
 
 
-def unsettled(scene: Scene, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
+def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
     """What in the lab is still changing, in words; "" when it is at rest. out: nodes that will not join."""
-    if fenced := coming_back(scene):
+    if fenced := coming_back(observed):
         return Text("{node} was fenced a moment ago and is booting", node=", ".join(fenced))
-    known = {name: fact for name, fact in scene.facts.items() if isinstance(fact, NodeFacts)}
-    if booting := still_booting(scene, late=any(map(concerns_pcsd, wrong))):
+    known = {name: fact for name, fact in observed.facts.items() if isinstance(fact, NodeFacts)}
+    if booting := still_booting(observed, late=any(map(concerns_pcsd, wrong))):
         return Text("{node} has just been switched on", node=", ".join(booting))
-    seen = views(scene.lab, scene.facts)
+    seen = views(observed.lab, observed.facts)
     for view in seen.values():
         controllers = [
-            fact.controller for name, fact in known.items() if scene.lab.node(name).hostname == view.dc
+            fact.controller for name, fact in known.items() if observed.lab.node(name).hostname == view.dc
         ]
         if any(state not in ("S_IDLE", "") for state in controllers) or any(
             node.pending for node in view.nodes
         ):
             return Text("the cluster is still busy")
-    if any(_joining(scene, fact) for name, fact in known.items() if name not in out):
+    if any(_joining(observed, fact) for name, fact in known.items() if name not in out):
         return Text("the cluster is still busy")
     servers = [check.server for check in wrong if isinstance(check, TimeSourceCheck)]
-    addresses = {str(scene.lab.node(name).address(scene.lab.cluster.links[0])) for name in servers}
+    addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
     for fact in known.values():
         daemon = fact.unit("chronyd", "chrony")
         # Waiting does not bring a source that is not configured.
         coming = any(source.address in addresses and source.state != "*" for source in fact.sources)
-        if coming and daemon is not None and daemon.age < CHRONY_STARTS * scene.pace:
+        if coming and daemon is not None and daemon.age < CHRONY_STARTS * observed.pace:
             return Text("chronyd has just started")
     return ""
 
 
-def _joining(scene: Scene, fact: NodeFacts) -> bool:
+def _joining(observed: Observation, fact: NodeFacts) -> bool:
     """Whether a node's Pacemaker was started a moment ago, or is about to be, and it is not online yet."""
     daemon = fact.unit("pacemaker")
     if daemon is None:
         return False
     if daemon.active not in ("active", "activating"):
         return (
-            fact.corosync_conf and daemon.enabled == "enabled" and fact.uptime < CLUSTER_STARTS * scene.pace
+            fact.corosync_conf
+            and daemon.enabled == "enabled"
+            and fact.uptime < CLUSTER_STARTS * observed.pace
         )
-    if daemon.active == "active" and daemon.age >= CLUSTER_STARTS * scene.pace:
+    if daemon.active == "active" and daemon.age >= CLUSTER_STARTS * observed.pace:
         return False
-    node = next((node for node in scene.lab.members if node.hostname == fact.hostname), None)
-    seen = best_view(scene.lab.cluster_of(node) if node else scene.lab, scene.facts)
+    node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)
+    seen = best_view(observed.lab.cluster_of(node) if node else observed.lab, observed.facts)
     return seen is None or not seen.dc or fact.hostname not in seen.online

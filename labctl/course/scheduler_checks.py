@@ -10,21 +10,21 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.course.judge import Scene
-from labctl.course.kinds import SchedulerCheck
+from labctl.course.check_types import SchedulerCheck
+from labctl.course.fact_checks import Observation
 from labctl.course.scheduler import (
     ALONE,
-    Forecast,
+    Simulation,
     can_run,
     configuration,
     failure,
-    forecast,
     forget,
     members,
     move,
     never_failed,
     never_ran,
     resource_of,
+    simulate,
     stop,
 )
 from labctl.engine.base import Node
@@ -35,11 +35,11 @@ MOST = 1_000_000  # Pacemaker's INFINITY
 PLACES = ("somewhere", "nowhere")
 
 
-def problems(scene: Scene, check: SchedulerCheck, node: Node) -> list[str]:
+def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[str]:
     """What the scheduler would do otherwise than the check wants, in words. node: a member of the cluster."""
     try:
         cib = configuration(node)
-        found = list(_Question(scene, check, node, cib).answers())
+        found = list(_Evaluation(observed, check, node, cib).answers())
     except (LabError, ET.ParseError) as error:
         reason = error.message if isinstance(error, LabError) else error
         return [Text("the scheduler cannot be asked: {found}", found=reason)]
@@ -71,15 +71,15 @@ def without_effect(node: Node) -> list[str]:
         return []
 
 
-class _Question:
+class _Evaluation:
     """One check, with the names of resources as this cluster has them."""
 
-    def __init__(self, scene: Scene, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
-        self._scene = scene
+    def __init__(self, observed: Observation, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
+        self._scene = observed
         self._check = check
         self._node = node
         self._cib = copy.deepcopy(cib)
-        self._hosts = {one.name: one.hostname for one in scene.lab.nodes}
+        self._hosts = {one.name: one.hostname for one in observed.lab.nodes}
 
     def answers(self) -> Iterator[str]:
         """Every way in which the check's conditions can be met, and what is wrong then."""
@@ -105,7 +105,7 @@ class _Question:
             options += failure(cib, resource_of(cib, check.failed, ALONE))
             case.append(Text("after a failure of {resource}", resource=check.failed))
         if check.moved is None:
-            yield from _told(case, self._differs(forecast(self._node, cib, options)))
+            yield from _told(case, self._differs(simulate(self._node, cib, options)))
         else:
             yield from self._everywhere(check.moved, case, options)
 
@@ -119,7 +119,7 @@ class _Question:
         for name in self._scene.nodes:
             there = copy.deepcopy(self._cib)
             move(there, resource, self._hosts[name])
-            then = forecast(self._node, there, options)
+            then = simulate(self._node, there, options)
             if then.where.get(resource):
                 ran = True
                 with_it = Text("with {resource} on {node}", resource=moved, node=name)
@@ -144,7 +144,7 @@ class _Question:
         for name in self._check.watched:
             resource, cib = resource_of(self._cib, name, ALONE), copy.deepcopy(self._cib)
             never_ran(cib, resource)
-            then = forecast(self._node, cib)
+            then = simulate(self._node, cib)
             if not then.where.get(resource):  # disabled or unmanaged, whatever its operations are
                 yield Text("{resource} would run nowhere", resource=name)
             elif f"{resource} monitor" not in then.steps:
@@ -153,7 +153,7 @@ class _Question:
                     resource=resource,
                 )
 
-    def _differs(self, then: Forecast) -> Iterator[str]:
+    def _differs(self, then: Simulation) -> Iterator[str]:
         for resource, right in self._check.where.items():
             yield from self._placed(then, resource, right)
         for resource, node in self._check.prefers.items():
@@ -174,7 +174,7 @@ class _Question:
                 found, right = ", ".join(steps) or Text("nothing"), ", ".join(self._check.steps)
                 yield Text("the cluster would do {found} and should do {right}", found=found, right=right)
 
-    def _placed(self, then: Forecast, resource: str, right: str) -> Iterator[str]:
+    def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
         """right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`."""
         at = then.where.get(resource_of(self._cib, resource), frozenset())
         words = {"resource": resource, "found": ", ".join(sorted(name.partition(".")[0] for name in at))}

@@ -47,7 +47,7 @@ REACHING: Final = re.compile(
 )
 
 
-class _RelativePath(Protocol):
+class Pane(Protocol):
     """What is shown in the lower rows."""
 
     def height(self, rows: int) -> int:
@@ -63,7 +63,7 @@ class _RelativePath(Protocol):
         ...
 
 
-class Upper:
+class OutputFilter:
     """Keeps what a program prints in the upper rows.
 
     damaged: it may have erased ours.  aside: it is in the other screen, which editors and pagers use.
@@ -99,7 +99,7 @@ class Upper:
         return b"\x1b[%d;%dr" % (int(found["top"] or 1), bottom)
 
 
-def share(argv: Sequence[str], below: _RelativePath, wake: tuple[int, int]) -> int:
+def run_above(argv: Sequence[str], pane: Pane, wake: tuple[int, int]) -> int:
     """Run a program on this terminal, above these rows; its exit code.
 
     wake: a pipe; a byte in it has the rows drawn again.  However this ends, the terminal is as before.
@@ -112,12 +112,12 @@ def share(argv: Sequence[str], below: _RelativePath, wake: tuple[int, int]) -> i
     program, inside = pty.openpty()
     with run.cleanup_on_exit(["sh", "-c", END, name, saved, AS_BEFORE]), _resized(wake[1]):
         tty.setraw(0, termios.TCSADRAIN)
-        shared = _Shared(screen, program, below)
+        shared = _SplitTerminal(screen, program, pane)
         shared.resize()
         process = run.within(argv, inside)
         os.close(inside)
         try:
-            shared.carry(wake[0], os.pidfd_open(process.pid))
+            shared.relay(wake[0], os.pidfd_open(process.pid))
         finally:
             os.close(program)  # a hang-up, to a program that is still there
             ended = run.hung_up(process)
@@ -126,14 +126,14 @@ def share(argv: Sequence[str], below: _RelativePath, wake: tuple[int, int]) -> i
     return ended
 
 
-class _Shared:
+class _SplitTerminal:
     """The terminal, between the program and our rows."""
 
-    def __init__(self, screen: int, program: int, below: _RelativePath) -> None:
+    def __init__(self, screen: int, program: int, pane: Pane) -> None:
         self._screen = screen
         self._program = program
-        self._below = below
-        self._upper = Upper()
+        self._pane = pane
+        self._upper = OutputFilter()
         self._size = (0, 0)
 
     def resize(self) -> None:
@@ -142,7 +142,7 @@ class _Shared:
         if (columns, rows) == self._size:
             return
         self._size = columns, rows
-        height = self._below.height(rows)
+        height = self._pane.height(rows)
         self._upper.rows = rows - height
         room = b"\n" * height + (b"\x1b[%dA" % height if height else b"")
         _write(self._screen, SAVE + b"\x1b[r" + RESTORE + b"\x1b[J" + room + self._upper.margins)
@@ -150,7 +150,7 @@ class _Shared:
         fcntl.ioctl(self._program, termios.TIOCSWINSZ, size)
         self._draw()
 
-    def carry(self, wake: int, ended: int) -> None:
+    def relay(self, wake: int, ended: int) -> None:
         """Carry bytes both ways until the program has ended, or the terminal is gone. ended: its pidfd."""
         typed = b""
         entered = False
@@ -168,7 +168,7 @@ class _Shared:
                     return
                 _write(self._screen, self._upper.passed(output))
                 if entered:  # a command has begun or ended; keys alone do nothing
-                    self._below.touched()
+                    self._pane.touched()
                 last = now
             elif ended in ready:  # another process may still have the terminal open
                 return
@@ -197,7 +197,7 @@ class _Shared:
     def _draw(self) -> None:
         columns, rows = self._size
         first = self._upper.rows + 1
-        lines = list(self._below.lines(columns - 1, rows - self._upper.rows)) if first <= rows else []
+        lines = list(self._pane.lines(columns - 1, rows - self._upper.rows)) if first <= rows else []
         lines += [""] * (rows - first + 1 - len(lines))
         told = "".join(f"\x1b[{first + number};1H\x1b[0m\x1b[2K{line}" for number, line in enumerate(lines))
         _write(self._screen, SAVE + b"\x1b(B\x0f" + told.encode() + RESTORE)

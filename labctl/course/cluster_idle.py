@@ -14,7 +14,7 @@ do sleep {pause}; done
 """
 
 
-def settle(node: Node, *, pace: float, timeout: float, first: str = "") -> Result:
+def wait_until_idle(node: Node, *, pace: float, timeout: float, first: str = "") -> Result:
     """Wait on a node that is a member. first: lines of shell before that, with {pause} between two looks."""
     script = (first + SETTLED).replace("{pause}", f"{0.2 * pace:.1f}")
     return node.run(["bash", "-c", script], timeout=timeout, check=False)

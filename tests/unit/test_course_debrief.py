@@ -11,10 +11,10 @@ from labctl.cli.course_debrief import farewell
 from labctl.cli.course_host import variable_names
 from labctl.cli.course_work import Grades
 from labctl.cli.main import run
-from labctl.course import catalog, next_exercise, way
+from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.place import Place
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import OK, USAGE, HostLacks
@@ -51,15 +51,15 @@ def record(*ids: str) -> CourseProgress:
     return known
 
 
-def place() -> Place:
-    return Place(LAB, FakeHost(FakeEngine()), {}, {})
+def place() -> ExerciseEnv:
+    return ExerciseEnv(LAB, FakeHost(FakeEngine()), {}, {})
 
 
 def test_the_commands_of_an_attempt_are_those_typed_since_its_begin() -> None:
     hosts = "cat >/etc/hosts <<EOF\n127.0.0.1 localhost\nEOF"
-    assert way.commands(HISTORY) == ["pcs status", hosts, "pcs cluster start --all"]
-    assert way.commands(HISTORY, 103.9) == [hosts, "pcs cluster start --all"]
-    assert way.commands("no time\n") == []
+    assert shell_history.commands(HISTORY) == ["pcs status", hosts, "pcs cluster start --all"]
+    assert shell_history.commands(HISTORY, 103.9) == [hosts, "pcs cluster start --all"]
+    assert shell_history.commands("no time\n") == []
 
 
 def test_the_path_is_one_for_an_afternoon_and_fits_a_lab_of_containers() -> None:

@@ -1,4 +1,4 @@
-"""Runs its arguments above three rows that count: python -m tests.rig.lower_rows bash"""
+"""Runs its arguments above three rows that count: python -m tests.rig.status_pane bash"""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Sequence
 
-from labctl.cli.lower_rows import share
+from labctl.cli.status_pane import run_above
 
 ROWS, EVERY = 3, 0.1
 
@@ -39,7 +39,7 @@ def main() -> None:
             os.write(wake[1], b"t")
 
     threading.Thread(target=tick, daemon=True).start()
-    sys.stdout.write(f"ended with {share(sys.argv[1:], Counting(), wake)}\n")
+    sys.stdout.write(f"ended with {run_above(sys.argv[1:], Counting(), wake)}\n")
 
 
 if __name__ == "__main__":

@@ -73,9 +73,6 @@ class LabPaths:
     drill = _Child("drill.json")  # what a drill has put into the lab, while it is there (labctl.drills)
     snapshots = _Child("snapshots")  # one folder each
     ready = _Child("ready.json")
-    pcsd_starts = _Child(
-        "pcsd-starts"
-    )  # from when `up` leaves pcsd starting until something has waited for it
 
     socket = _Child("podman.sock")
     power = _Child("power.sock")

@@ -137,7 +137,7 @@ class AcceptanceTest:
                 raise ActionFailed(Text("Fencing reported success, but the node is still running."))
 
     def _restore(self) -> None:
-        restore(self._paths, SNAPSHOT, self._progress(), pcsd=False, fencing=False)
+        restore(self._paths, SNAPSHOT, self._progress(), fencing=False)
         marker = self._run(FIRST, "find", "/root", "-path", MARKER)
         if marker or (self._has_disk and self._read() != self._pattern):
             raise ActionFailed(Text("The restored lab differs from its snapshot."))

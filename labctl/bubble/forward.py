@@ -13,7 +13,6 @@ import os
 import select
 import signal
 import socket
-from collections.abc import Callable
 
 from labctl.bubble import kernel
 from labctl.bubble.listeners import listen
@@ -25,22 +24,10 @@ from labctl.text import Text
 
 log = logging.getLogger("labctl.forward")
 CONNECT_SECONDS = 10.0
-START_SECONDS = 60.0  # what pcsd may take to open its port
-START_PAUSE = 0.25
 
 
-async def carry(
-    listener: socket.socket,
-    address: str,
-    port: int,
-    door: PeerUidFilter,
-    *,
-    starts: Callable[[], bool] = lambda: False,
-) -> asyncio.Server:
-    """Serve a listener: what the door lets in goes to address:port of this thread's network.
-
-    starts: whether a port that refuses is one that is not open yet.
-    """
+async def carry(listener: socket.socket, address: str, port: int, door: PeerUidFilter) -> asyncio.Server:
+    """Forward the permitted users' connections to address:port in this thread's network namespace."""
     listener.setblocking(False)
 
     async def one(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -49,7 +36,9 @@ async def carry(
             writer.close()
             return
         try:
-            far_reader, far_writer = await connect(address, port, starts)
+            far_reader, far_writer = await asyncio.wait_for(
+                asyncio.open_connection(address, port), CONNECT_SECONDS
+            )
         except (OSError, TimeoutError):
             writer.close()
             return
@@ -88,20 +77,6 @@ def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
         raise ActionFailed(
             Text("Lab {lab} is not running.", lab=bubble.lab), fix=f"labctl up{lab_flag(bubble.lab)}"
         )
-
-
-async def connect(
-    address: str, port: int, starts: Callable[[], bool]
-) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """A connection to there. starts: see carry. Raises OSError, TimeoutError."""
-    for _ in range(int(START_SECONDS / START_PAUSE)):
-        try:
-            return await asyncio.wait_for(asyncio.open_connection(address, port), CONNECT_SECONDS)
-        except ConnectionRefusedError:
-            if not starts():
-                raise
-        await asyncio.sleep(START_PAUSE)
-    raise TimeoutError
 
 
 async def _pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -15,7 +15,7 @@ import socket
 import sys
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
@@ -38,7 +38,6 @@ from labctl.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.labd")
 
-PCSD_PORT = 2224
 EXIT_REBOOT = 128 + signal.SIGHUP
 APPLIANCE_STARTS_PER_MINUTE = 5
 
@@ -74,7 +73,7 @@ def main() -> int:
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
     files.write(paths.ready, json.dumps(ready | {"since": time.time_ns()}))
-    asyncio.run(serve_forwards(forwards, door, pcsd_starts=paths.pcsd_starts.exists))
+    asyncio.run(serve_forwards(forwards, door))
     return 0
 
 
@@ -98,19 +97,14 @@ def engine_of(settings: Settings, containers: PodmanEngine) -> Engine:
     return MixedEngine(containers, machines, settings.machines)
 
 
-async def serve_forwards(
-    forwards: list[tuple[Forward, socket.socket]], door: PeerUidFilter, *, pcsd_starts: Callable[[], bool]
-) -> None:
+async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], door: PeerUidFilter) -> None:
     """Carry bytes between the listeners, which belong to the host's network, and the lab's.
 
     SIGHUP: the settings have changed (labctl.bubble.daemon).
     """
     again = [sys.executable, "-m", "labctl.bubble.labd", *sys.argv[1:]]
     asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, sys.executable, again)
-    servers = []
-    for to, listener in forwards:
-        late = {"starts": pcsd_starts} if to.port == PCSD_PORT else {}
-        servers.append(await carry(listener, to.address, to.port, door, **late))
+    servers = [await carry(listener, to.address, to.port, door) for to, listener in forwards]
     await asyncio.Event().wait()
     del servers
 

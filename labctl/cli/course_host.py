@@ -78,7 +78,6 @@ class LabHost:
             name,
             Progress(say=self._say),
             give_way=True,
-            pcsd=False,
             lock_timeout=self._lock_timeout,
         )
 

@@ -142,7 +142,6 @@ def task(chosen: Exercise, lab: Lab, *, carry_on: bool) -> None:
     """An exercise as its learner reads it: why, what to reach, where; not the commands."""
     from labctl.cli.course_host import variables
     from labctl.course import guide
-    from labctl.course.attempt import wants_pcsd
     from labctl.course.fact_checks import with_lab
     from labctl.course.variables import fill
 
@@ -190,13 +189,6 @@ def task(chosen: Exercise, lab: Lab, *, carry_on: bool) -> None:
             Text(
                 "New to this? `{guide}` is the day's background.",
                 guide=f"labctl guide {chosen.day}{lang}",
-            )
-        )
-    if wants_pcsd(chosen) and not carry_on:
-        console.prose(
-            Text(
-                "pcsd starts last: for some seconds from now pcs host and pcs cluster may get no answer"
-                " from it."
             )
         )
     if carry_on:

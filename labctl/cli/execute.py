@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import secrets
-import shlex
 import sys
 from collections.abc import Sequence
 from contextlib import closing
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
@@ -16,15 +15,11 @@ from labctl.cli.frame import LabOption, known_lab, require_root, require_running
 from labctl.cli.helping import add
 from labctl.cli.reach import PASS_ON, NodeArgument, Way, tell_who_rests
 from labctl.cli.side_by_side import side_by_side
-from labctl.cluster.pcs import asks_pcsd
-from labctl.errors import ActionFailed, LabError, TimedOut, UsageError
+from labctl.errors import ActionFailed, TimedOut, UsageError
 from labctl.guest import scripts
 from labctl.lab.ssh import root_at, ssh_options
 from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.text import Text
-
-if TYPE_CHECKING:
-    from labctl.description.model import Lab
 
 ALL = "--all"
 CHECK_SECONDS = 10.0
@@ -62,7 +57,6 @@ def execute(
     if node == ALL:
         if not given:
             raise UsageError(Text("{option} needs a command.", option=ALL), fix="labctl exec --all -- uptime")
-        _await_pcsd(paths, known, given)
         ways = {spec.name: Way(paths, bubble, known, spec) for spec in known.nodes}
         marked, ending = _marked(given)
         commands = {name: way.words(marked, stdin=False) for name, way in ways.items()}
@@ -72,7 +66,6 @@ def execute(
         return ended
     spec = known.node(node)
     words = given or ["bash", "-l"]
-    _await_pcsd(paths, known, words)
     terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None: it is closed
     way = Way(paths, bubble, known, spec)
     marked, ending = _marked(words)
@@ -102,21 +95,6 @@ def _marked(words: Sequence[str]) -> tuple[list[str], list[str]]:
     mark = secrets.token_hex(8)
     ending = ["python3", "-c", scripts.source("end_command.py"), mark]
     return ["sh", "-c", MARKED, "sh", mark, *words], ending
-
-
-def _await_pcsd(paths: LabPaths, known: Lab, words: Sequence[str]) -> None:
-    """`up` returns before pcsd answers: the first command that asks it waits."""
-    if not paths.pcsd_starts.exists() or not asks_pcsd(shlex.join(words)):
-        return
-    from labctl.lab import pcsd
-    from labctl.lab.engine import engine_of
-
-    console.note(Text("waiting for pcsd, which starts last"))
-    try:
-        with closing(engine_of(paths)) as engine:
-            pcsd.settle(paths, known, engine)
-    except LabError as error:  # the command itself will show what does not work
-        console.note(error.message)
 
 
 def _ssh_answers(ssh: Sequence[str], where: str) -> bool:
@@ -166,7 +144,6 @@ def ssh(
     known = known_lab(paths)
     where = root_at(known, known.node(node))
     words = [*(command or []), *context.args]
-    _await_pcsd(paths, known, words)
     ended = run.attach([*bubble.enter("--net"), "ssh", *ssh_options(paths), where, *words])
     if ended == SSH_FAILED:  # or the command itself ended so
         console.note(

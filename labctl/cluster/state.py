@@ -71,7 +71,7 @@ class Member:
     """One node's part: its corosync.conf ("" when it has none), its daemons, its view.
 
     booted: everything has started except perhaps pcsd.  pcsd: it is running, or starting.
-    qnetd: corosync-qnetd is running.
+    pcsd_ready: it accepts requests.  qnetd: corosync-qnetd is running.
     rest: the answers to what the caller asked in addition (see ask).
     """
 
@@ -80,6 +80,7 @@ class Member:
     corosync: bool = False
     pacemaker: bool = False
     pcsd: bool = False
+    pcsd_ready: bool = False
     qnetd: bool = False
     view: ClusterView | None = None
     silent: str = ""
@@ -146,6 +147,7 @@ def member_of(facts: NodeFacts) -> Member:
         corosync=_is(facts, "corosync", "active"),
         pacemaker=_is(facts, "pacemaker", "active"),
         pcsd=_is(facts, "pcsd", "active", "activating") or "pcsd.service" in facts.jobs,
+        pcsd_ready=_is(facts, "pcsd", "active"),
         qnetd=_is(facts, "corosync-qnetd", "active"),
         view=facts.cluster,
         rest=facts.answers,
@@ -202,6 +204,7 @@ def parse(text: str) -> Member:
         pacemaker=units.get("pacemaker") == "active",
         # Its start waits for that of pcsd-ruby.
         pcsd=units.get("pcsd") in ("active", "activating") or "pcsd.service" in jobs,
+        pcsd_ready=units.get("pcsd") == "active",
         qnetd=units.get("corosync-qnetd") == "active",
         view=parse_crm_mon(xml.strip()),
         rest=tuple(others),

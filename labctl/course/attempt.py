@@ -6,7 +6,6 @@ import hashlib
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from labctl.cluster.pcs import asks_pcsd
 from labctl.course import progress, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -14,7 +13,7 @@ from labctl.course.fingerprint import digest
 from labctl.course.needs import require
 from labctl.course.observe import gathered
 from labctl.course.progress import CourseProgress
-from labctl.course.steps import StepResult, await_boot, run_steps
+from labctl.course.steps import StepResult, await_boot, await_pcsd_everywhere, run_steps
 from labctl.errors import BadFile, Busy, UsageError, is_full
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
@@ -92,7 +91,7 @@ def begin(
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
-    """Run the preparation. pcsd starts last, and takes seconds; only what needs it waits for it."""
+    """Run the preparation, and wait for the nodes that it has rebooted."""
     if exercise.prepare:
         say(
             Text(
@@ -105,15 +104,8 @@ def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Non
     run_steps(env, exercise, exercise.prepare)
     if exercise.keep:
         await_boot(env)
-
-
-def wants_pcsd(exercise: Exercise) -> bool:
-    """Whether its learner will ask pcsd, which may still be starting when the exercise begins.
-
-    Not if the preparation has stopped pcsd: then the learner has to start it.
-    """
-    ended = any("disable --now {unit.pcsd}" in step.run for step in exercise.prepare)
-    return not ended and any(asks_pcsd(step.run) for step in exercise.solution)
+    if exercise.prepare:
+        await_pcsd_everywhere(env)
 
 
 def _on_the_way(paths: LabPaths) -> None:
@@ -163,6 +155,7 @@ def solve(
 ) -> None:
     """Run the reference solution, from wherever the lab is. Raises LabError."""
     solution_seen(paths, exercise)
+    await_pcsd_everywhere(env)  # the learner may have just rebooted a node
     run_steps(env, exercise, exercise.solution, tell=tell, before=before)
 
 
@@ -181,8 +174,6 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
     run_steps(env, exercise, exercise.cleanup, keep_going=True)
     env.host.go_to(exercise.start)
     env.disconnect()
-    if env.lab.has_machines:  # there a timer starts pcsd after the boot
-        await_boot(env)
     rest = _digest(env)
 
     def over(now: CourseProgress) -> CourseProgress:

@@ -34,7 +34,7 @@ class LabControl(Protocol):
     def go_to(self, start: str, *, fencing: bool = True) -> None:
         """Bring the lab to a state that `up` makes; the first time it is made and kept.
 
-        pcsd may still be starting then, and without `fencing` the fence devices, too. Raises LabError.
+        Without `fencing`, the fence devices may still be starting. Raises LabError.
         """
         ...
 
@@ -43,7 +43,7 @@ class LabControl(Protocol):
         ...
 
     def restore(self, name: str) -> None:
-        """Bring the lab back to a snapshot; pcsd may still be starting then. Raises LabError."""
+        """Bring the lab back to a snapshot. Raises LabError."""
         ...
 
 

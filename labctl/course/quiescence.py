@@ -7,9 +7,7 @@ import time
 from collections.abc import Sequence
 
 from labctl.checks.cluster import best_view, views
-from labctl.cluster.pcs import asks_pcsd
-from labctl.cluster.state import LATE
-from labctl.course.check_types import Check, CommandCheck, Proof, TimeSourceCheck, UnitCheck
+from labctl.course.check_types import Check, Proof, TimeSourceCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import Observation
@@ -101,24 +99,12 @@ def too_slow(observed: Observation) -> list[str]:
     ]
 
 
-def concerns_pcsd(check: Check) -> bool:
-    """Whether a check may fail because pcsd, which starts last and takes seconds, is not there yet."""
-    if isinstance(check, UnitCheck):
-        return "pcsd" in check.units
-    return isinstance(check, CommandCheck) and asks_pcsd(check.run)
-
-
-def still_booting(observed: Observation, *, late: bool) -> list[str]:
-    """Those of the nodes that were switched on a moment ago and have not started everything yet.
-
-    late: pcsd counts, too.
-    """
+def still_booting(observed: Observation) -> list[str]:
+    """Those of the nodes that were switched on a moment ago and have not started everything yet."""
     return [
         name
         for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts)
-        and fact.uptime < NODE_STARTS * observed.pace
-        and set(fact.jobs).difference(() if late else LATE)
+        if isinstance(fact, NodeFacts) and fact.uptime < NODE_STARTS * observed.pace and fact.jobs
     ]
 
 
@@ -146,7 +132,7 @@ def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[st
     if fenced := coming_back(observed):
         return Text("{node} was fenced a moment ago and is booting", node=", ".join(fenced))
     known = {name: fact for name, fact in observed.facts.items() if isinstance(fact, NodeFacts)}
-    if booting := still_booting(observed, late=any(map(concerns_pcsd, wrong))):
+    if booting := still_booting(observed):
         return Text("{node} has just been switched on", node=", ".join(booting))
     seen = views(observed.lab, observed.facts)
     for view in seen.values():

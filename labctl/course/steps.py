@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from labctl.cluster.pcs import asks_pcsd
+from labctl.cluster.pcs import await_pcsd
 from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, Step
-from labctl.course.proofs import BOOT_SECONDS, booted
+from labctl.course.proofs import booted
 from labctl.errors import ActionFailed, LabError
 from labctl.paths import lab_flag
 from labctl.run import Result
@@ -40,18 +40,13 @@ def run_steps(
     before: Callable[[Step, str], None] = lambda *_: None,
     keep_going: bool = False,
 ) -> None:
-    """Run steps in order, each on its nodes together; the first that asks pcsd waits until that has started.
+    """Run steps in order, each on its nodes together.
 
     tell: called for every step and node when it is done; before: with the command, as it begins.
     Raises ActionFailed at the first step that fails, unless keep_going.
     """
-    awaited = False
     for step in steps:
         before(step, command_of(env, step))
-        if not awaited and asks_pcsd(step.run):
-            with contextlib.suppress(LabError):  # a learner's node may be off; the step itself reports it
-                await_boot(env)
-            awaited = True
         try:
             for done in _run(env, exercise, step):
                 tell(done)
@@ -61,17 +56,22 @@ def run_steps(
 
 
 def await_boot(env: ExerciseEnv) -> None:
-    """Wait until systemd has started everything on every node of the lab, pcsd included. Raises LabError."""
+    """Wait until systemd has started everything on every node of the lab. Raises LabError."""
+    nodes = [node.name for node in env.lab.nodes]
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        list(pool.map(lambda node: booted(env, node), nodes))
 
-    def started(node: str) -> None:
-        booted(env, node)
-        if env.lab.has_machines:  # emulated, a boot ends without pcsd: a timer starts it minutes later
-            late = 'systemctl --quiet is-enabled "$0" && systemctl start "$0"'
-            env.node(node).run(["sh", "-c", late, env.units["pcsd"]], timeout=BOOT_SECONDS, check=False)
+
+def await_pcsd_everywhere(env: ExerciseEnv) -> None:
+    """Wait for pcsd on every node where it is still starting."""
+
+    def wait(node: str) -> None:
+        with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
+            await_pcsd(env.node(node))
 
     nodes = [node.name for node in env.lab.nodes]
     with ThreadPoolExecutor(len(nodes)) as pool:
-        list(pool.map(started, nodes))
+        list(pool.map(wait, nodes))
 
 
 def command_of(env: ExerciseEnv, step: Step) -> str:

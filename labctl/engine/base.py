@@ -21,8 +21,8 @@ if TYPE_CHECKING:  # pydantic takes a fifth of a second, and the lab's own daemo
 
 UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))
-# In a container pcsd waits for the cluster; this lets it start (images/node/usr/lib/labctl/second).
-LET_PCSD_START = ("sh", "-c", ": >/run/labctl-formed")
+# In the container images of older releases, pcsd waits up to 30 s for this file before it starts.
+RELEASE_PCSD = "touch /run/labctl-formed"
 TIMEOUT_CODES = (124, 137)  # a run that was cut off: timeout(1) ran out, and the KILL after it
 
 

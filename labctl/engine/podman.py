@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.engine import container
 from labctl.engine.archive import first_file, pack
-from labctl.engine.base import LET_PCSD_START, Appliance, File, Machine, State
+from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
 from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.engine.guest_files import cluster_pace_files, pace_files
 from labctl.engine.handle import Handle
@@ -196,7 +196,7 @@ class PodmanEngine:
         """Start a node that comes back by itself: the cluster is there, its pcsd need not wait for it."""
         self.start(name)
         with contextlib.suppress(LabError):  # it waits for half a minute, then
-            self.execute(name, LET_PCSD_START, timeout=10)
+            self.execute(name, ["sh", "-c", RELEASE_PCSD], timeout=10)
 
     def freeze(self, name: str) -> None:
         self._api.call("POST", f"/containers/{name}/pause")

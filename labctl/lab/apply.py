@@ -61,7 +61,7 @@ class Context:
     """What actions need besides the plan.
 
     images: the shared image store's graph root.  driver: None for a lab without storage.
-    pcsd, fencing: wait for it, too.
+    fencing: also wait for the fence devices.
     """
 
     known: ResolvedLab
@@ -72,7 +72,6 @@ class Context:
     images: Path
     say: ProgressCallback
     driver: Driver | None
-    pcsd: bool = True
     fencing: bool = True
 
     @property

@@ -6,10 +6,11 @@ import contextlib
 from pathlib import Path
 
 from labctl.bubble import start as bubble
+from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
 from labctl.engine.pace import EMULATED
-from labctl.errors import ActionFailed
-from labctl.lab import apply, pcsd, waits
+from labctl.errors import ActionFailed, CommandFailed
+from labctl.lab import apply, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, observe
 from labctl.lab.plan import Action, Do, Until, plan
@@ -47,6 +48,7 @@ def carry_out(
                 _apply(actions, context, observed)
             done += actions
             if not actions and (number or _at_rest(context.lab, observed, until)):
+                _await_pcsd(context, observed, progress)
                 return done, observed
             seen = _wait_for(context, actions, progress)
         raise ActionFailed(
@@ -86,9 +88,6 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
         with progress.during(Text("nodes")):
             progress.say(Text("waiting for the nodes to boot"))
             waits.await_boot(context)
-            # Without a cluster to wait for, pcs is what comes next.
-            if until is Until.NODES:
-                pcsd.when_formed(context)
         if until is Until.NODES:
             return None
         # What a node that was off brings along is seen only now.
@@ -104,7 +103,8 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
             waits.await_cluster(own)
         if context.lab.others:
             waits.await_boot(context, context.lab.others)
-        pcsd.when_formed(context)
+        if context.pace > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
+            apply.apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
     if until.with_storage and context.driver:
         with progress.during(Text("storage")):
             progress.say(Text("waiting for the shared disks"))
@@ -122,6 +122,26 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
                 apply.apply(late, context, seen.members)
                 waits.await_storage(context)
     return None
+
+
+def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) -> None:
+    """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
+    pending = [name for name, member in observed.members.items() if not member.pcsd_ready]
+    if not pending:
+        return
+    timeout = START_SECONDS + apply.PER_NODE_SECONDS * len(pending)
+
+    def wait(name: str) -> None:
+        try:
+            await_pcsd(context.engine.node(name), timeout)
+        except CommandFailed:
+            if context.until is not Until.NODES:  # without a cluster, pcsd is the user's to set up
+                raise
+
+    with progress.during(Text("cluster") if context.until is not Until.NODES else Text("nodes")):
+        if any(observed.members[name].pcsd for name in pending):
+            progress.say(Text("waiting for pcsd"))
+        apply.together(pending, wait)
 
 
 def _at_rest(lab: Lab, observed: Observed, until: Until) -> bool:

@@ -17,7 +17,7 @@ from labctl.errors import LabError
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
-from labctl.lab import amend, apply, lock, machines, pcsd, resolved, storage
+from labctl.lab import amend, apply, lock, machines, resolved, storage
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
@@ -82,7 +82,6 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         images=store.graph_root,
         say=progress.say,
         driver=storage.driver(lab),
-        pcsd=request.pcsd,
         fencing=request.fencing,
     )
     if before and before.machines and not request.replaces:
@@ -111,8 +110,6 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         with progress.during(Text("checks")):
             repaired, healed = heal(context, None if actions else look, repair=request.repair)
         views, wrong = [best_view(cluster, healed.facts) for cluster in lab.clusters], healed.wrong
-    if actions:
-        pcsd.let_start(context)
     actions += repaired
     refused = (
         before is None

@@ -2,27 +2,39 @@
 
 from __future__ import annotations
 
-from contextlib import closing, suppress
+from contextlib import closing
 
 from labctl.bubble.start import Bubble
 from labctl.checks.result import CheckResult
+from labctl.cluster.pcs import await_pcsd
+from labctl.cluster.state import member_of
+from labctl.engine.base import Engine
 from labctl.errors import LabError
-from labctl.lab import pcsd, resolved, waits
+from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import examine
 from labctl.lab.logins import Logins
-from labctl.lab.plan import Until
 from labctl.paths import LabPaths
+from labctl.probe.facts import Facts, NodeFacts
 
 
 def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
     """The results of all checks. Waits for a pcsd that is still starting. Raises BadFile, ActionFailed."""
     known = resolved.known(paths)
     with closing(engine_of(paths, known)) as engine:
-        if known.machines and known.until is not Until.NODES:
-            pcsd.await_answers(engine, known.lab, waits.BOOT_SECONDS, known.pace)
-        elif paths.pcsd_starts.exists():
-            with suppress(LabError):  # the checks report what does not answer
-                pcsd.settle(paths, known.lab, engine)
         seen = examine(engine, known, try_it=True)
+        if _awaited_pcsd(engine, seen.facts):
+            seen = examine(engine, known, try_it=True)
         return [*seen.results, *Logins(known.lab, paths, bubble, engine, seen.facts).check()]
+
+
+def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:
+    """Wait for pcsd on nodes that have just booted. Returns whether the facts are out of date."""
+    waited = False
+    for name, own in facts.items():
+        if isinstance(own, NodeFacts) and "units" not in own.silent and not member_of(own).pcsd_ready:
+            try:
+                waited |= await_pcsd(engine.node(name))
+            except LabError:  # the checks report it
+                waited = True
+    return waited

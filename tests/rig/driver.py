@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import shlex
 import signal
 import sys
 from collections.abc import Mapping, Sequence
@@ -18,7 +17,6 @@ from typing import Any
 from labctl.bubble import start as bubble
 from labctl.bubble.start import Bubble
 from labctl.cluster import state
-from labctl.cluster.pcs import asks_pcsd
 from labctl.cluster.state import Member
 from labctl.engine.base import Engine, State
 from labctl.engine.podman import PodmanEngine
@@ -134,12 +132,10 @@ class Driver:
     def on(self, node: str, *argv: str, timeout: float = 0, check: bool = True) -> Result:
         """A command in a node. Not by `labctl exec`, which has its own test: starting it takes half a second.
 
-        A container goes straight to its lab's podman. A machine is asked through the command line, and so is
-        whatever asks a pcsd that `up` has left starting: the command line waits for it.
+        A container goes straight to its lab's podman. A machine is asked through the command line.
         """
         timeout = timeout or self.patience
-        late = self.paths.pcsd_starts.exists() and asks_pcsd(shlex.join(argv))
-        if late or not isinstance(self.engine, PodmanEngine):
+        if not isinstance(self.engine, PodmanEngine):
             return labctl("exec", node, "--lab", self.name, "--", *argv, timeout=timeout, check=check)
         try:
             return self.engine.node(node).run(argv, timeout=timeout, check=check)

@@ -14,6 +14,7 @@ from labctl.checks.result import Status
 from labctl.cli.course_open import course_flag, under_way
 from labctl.cli.course_results import remember, watched
 from labctl.cli.language import load
+from labctl.cluster import pcs
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
@@ -233,19 +234,11 @@ def test_no_node_answers(here: ExerciseEnv, engine: FakeEngine) -> None:
     assert all("podman service does not answer" in one.message for one in results if one.id == "name")
 
 
-@pytest.mark.parametrize(
-    ("left", "run", "waits"),
-    [
-        (["ssh", "pcsd"], "say it", True),
-        (["pcsd"], "say it", False),
-        (["pcsd"], "pcs cluster status", True),
-        ([], "pcs cluster status", False),
-    ],
-)
+@pytest.mark.parametrize(("left", "waits"), [(["ssh", "pcsd"], True), (["pcsd"], True), ([], False)])
 def test_a_node_that_boots_is_waited_for(
-    here: ExerciseEnv, engine: FakeEngine, left: list[str], run: str, waits: bool
+    here: ExerciseEnv, engine: FakeEngine, left: list[str], waits: bool
 ) -> None:
-    """pcsd starts last; only what asks it waits for it."""
+    run = "say it"
     jobs = "".join(f"{number} {name}.service start running\n" for number, name in enumerate(left))
     commands = recorded.document("healthy", "node3")["commands"]
     told = {"rc": 0, "out": jobs, "err": ""}
@@ -575,65 +568,32 @@ def test_a_node_that_is_off_counts_as_used(here: ExerciseEnv, engine: FakeEngine
     assert not attempt.at_rest(here, "")
 
 
-@pytest.mark.parametrize(
-    ("command", "order"),
-    [
-        ("crm_standby --update on", ["crm_standby --update on"]),
-        ("pcs resource create a Dummy", ["pcs resource create a Dummy"]),
-        ("systemctl stop pcsd", ["is-system-running", "systemctl stop pcsd"]),
-        ("pcs host auth node1", ["is-system-running", "pcs host auth node1"]),
-        ("pcs --force cluster stop", ["is-system-running", "pcs --force cluster stop"]),
-    ],
-)
-def test_a_preparation_waits_for_pcsd_only_when_it_asks_it(
-    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, command: str, order: list[str]
-) -> None:
-    engine.script(["bash", "-e"], Result((), 0, "", ""))
-    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": command}]))
-    seen = [
-        word
-        for call in engine.calls
-        if call.method == "run" and call.node == "node1" and isinstance(call.arguments[0], tuple)
-        for word in (command, "is-system-running")
-        if word in call.arguments[0]
-    ]
-    assert seen == order
+def commands_on(engine: FakeEngine, node: str, *wanted: str) -> list[str]:
+    runs = [call.arguments[0] for call in engine.calls if call.method == "run" and call.node == node]
+    return [word for argv in runs for word in wanted if word in argv]
 
 
-@pytest.mark.parametrize(
-    ("command", "waits"),
-    [("pcs host auth node1", True), ("curl -k https://node1:2224/", True), ("pcs resource disable a", False)],
-)
-def test_a_solution_waits_for_pcsd_where_it_asks_it(
-    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, command: str, waits: bool
+@pytest.mark.parametrize("keep", [False, True])
+def test_a_start_ends_by_waiting_for_pcsd(
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, keep: bool
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
-    for keep in (False, True):
-        exercise = made(solution=[{"on": ["node1"], "run": command, "why": TEXT}], keep=keep)
-        assert attempt.wants_pcsd(exercise) == waits
-        off = [{"on": ["node1"], "run": "systemctl disable --now {unit.pcsd}"}]
-        assert not attempt.wants_pcsd(exercise.model_copy(update={"prepare": made(prepare=off).prepare}))
-        engine.calls.clear()
-        attempt.begin(here, paths, exercise)
-        assert asked_for_boot(engine) == keep, "what is kept is a start that has come to its end"
-        engine.calls.clear()
-        attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)
-        assert asked_for_boot(engine) == waits
+    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": "./prepare"}], keep=keep))
+    assert commands_on(engine, "node1", "./prepare", pcs.AWAIT) == ["./prepare", pcs.AWAIT]
+    assert commands_on(engine, "node4", pcs.AWAIT) == [pcs.AWAIT]
+    assert asked_for_boot(engine) == keep, "what is kept is a start that has come to its end"
+
+
+def test_a_solution_waits_for_pcsd_on_the_nodes_that_are_on(
+    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
+) -> None:
+    engine.script(["bash", "-e"], Result((), 0, "", ""))
+    exercise = made(solution=[{"on": ["node1"], "run": "./solve", "why": TEXT}])
+    attempt.begin(here, paths, exercise)
     engine.stop("node2", timeout=1)
-    attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)  # as far as it goes
-
-
-def test_in_machines_pcsd_is_started_before_a_step_that_asks_it(
-    host: FakeHost, engine: FakeEngine, paths: LabPaths
-) -> None:
-    """Their boot ends without it, and a timer starts it minutes later."""
-    engine.script(["bash", "-e"], Result((), 0, "", ""))
-    for lab, started in ((LAB, 0), (LAB.with_mode("vm"), len(ALL))):
-        engine.calls.clear()
-        there = ExerciseEnv(lab, host, of_lab(lab, {"unit": UNITS}), {**UNITS, "pcsd": "pcsd.service"})
-        attempt.begin(there, paths, made(prepare=[{"on": ["node1"], "run": "pcs host auth node1"}]))
-        words = [str(call.arguments[0]) for call in engine.calls if call.method == "run"]
-        assert len([each for each in words if "systemctl start" in each]) == started
+    engine.calls.clear()
+    attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)
+    assert commands_on(engine, "node1", "./solve", pcs.AWAIT) == [pcs.AWAIT, "./solve"]
 
 
 def asked_for_boot(engine: FakeEngine) -> bool:

@@ -29,7 +29,6 @@ from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, swap
 from labctl.lab.snapshots.snapshot import (
-    BY_COURSE,
     BY_UP,
     META,
     TREE,
@@ -127,16 +126,6 @@ def label_end_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallbac
             )
         )
         return None
-
-
-def keep_again(paths: LabPaths, known: ResolvedLab, name: str, *, say: ProgressCallback) -> Snapshot:
-    """Take a label's snapshot once more, of the lab as it is now, in place of the one that is there.
-
-    The caller must hold the lab's lock. Raises what create() raises; then the old one is still there.
-    """
-    made = _take(known, paths, name, BY_COURSE, say, fast=True)
-    clear_leftovers(paths)
-    return made
 
 
 # -- taking one ----------------------------------------------------------------------------

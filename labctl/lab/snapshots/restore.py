@@ -62,7 +62,6 @@ def restore(
     *,
     for_start: bool = False,
     give_way: bool = False,
-    pcsd: bool = True,
     fencing: bool = True,
     lock_timeout: float = 0.0,
 ) -> Restored:
@@ -70,7 +69,7 @@ def restore(
 
     for_start: the lab's description stays that of today, which must ask for the same machines.
     give_way: where there is no room for the copy alongside the state of today, that goes first.
-    pcsd, fencing: wait until it answers, until the fence devices run, too.
+    fencing: wait until the fence devices run, too.
     Whatever state the lab is in, and whether it runs. Raises UsageError, BadFile, HostLacks, Busy, and
     then the lab is untouched; and what bring_up() raises.
     """
@@ -93,9 +92,7 @@ def restore(
             put(paths, chosen.names, name)
             resolved.save(paths, known)
         woken = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
-        request = Request(
-            paths.lab, options=None, until=known.until, pcsd=pcsd, fencing=fencing, replaces=ran
-        )
+        request = Request(paths.lab, options=None, until=known.until, fencing=fencing, replaces=ran)
         bring_up_held(request, progress, memory_in=woken)
         quorate = chosen.quorate  # beyond "nodes", `up` has waited for it
         if quorate and known.until == Until.NODES:

@@ -6,18 +6,14 @@ up to there; from then on it is a restore away.
 
 from __future__ import annotations
 
-from contextlib import closing
-
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.engine.pace import EMULATED
-from labctl.errors import BadFile, LabError, UsageError
-from labctl.lab import lock, machines, pcsd, resolved, waits
-from labctl.lab.engine import engine_of
+from labctl.errors import BadFile, UsageError
+from labctl.lab import lock, machines, resolved
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
-from labctl.lab.snapshots import capture, copying, snapshot, swap
+from labctl.lab.snapshots import copying, snapshot, swap
 from labctl.lab.snapshots.capture import LABELS
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up_held
@@ -42,8 +38,7 @@ def go_to(
 ) -> bool:
     """Bring the lab to a start, whatever state it is in; what it is now is lost.
 
-    True when it was made from scratch. Where it is restored, pcsd may still be starting, and without
-    `fencing` the fence devices, too.
+    True when it was made from scratch. Without `fencing`, the fence devices may still be starting.
     Raises UsageError, BadFile, HostLacks, Busy, and what bring_up() raises.
     """
     name = label(start)
@@ -51,9 +46,8 @@ def go_to(
         try:
             restore(
                 paths, name, progress,
-                for_start=True, give_way=True, pcsd=False, fencing=fencing, lock_timeout=lock_timeout,
+                for_start=True, give_way=True, fencing=fencing, lock_timeout=lock_timeout,
             )  # fmt: skip
-            _keep_with_pcsd(paths, name, progress, lock_timeout)
             return False
         except (BadFile, UsageError) as error:  # damaged, or the lab's description has changed since
             progress.say(Text("{refused} It is made from scratch.", refused=error.message))
@@ -64,25 +58,6 @@ def go_to(
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         _make(paths, STARTS[start], progress)
     return True
-
-
-def _keep_with_pcsd(paths: LabPaths, name: str, progress: Progress, lock_timeout: float) -> None:
-    """Once for each start of emulated machines: keep it with pcsd running, instead of as `up` left it.
-
-    There pcsd starts behind the cluster, for minutes; every restore would bring that back.
-    """
-    kept, known = snapshot.load(paths, name), resolved.load(paths)
-    if not (known and known.pace > EMULATED and kept.memory and kept.note == snapshot.BY_UP):
-        return
-    what = f"labctl exercise --lab {paths.lab}"
-    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
-        try:
-            progress.say(Text("waiting for pcsd, once; then this start is kept with it"))
-            with closing(engine_of(paths, known)) as engine:
-                pcsd.await_answers(engine, known.lab, waits.BOOT_SECONDS, known.pace)
-            capture.keep_again(paths, known, name, say=progress.say)
-        except LabError as error:
-            progress.say(Text("the old one is kept: {refused}", refused=error.message))
 
 
 def _make(paths: LabPaths, until: Until, progress: Progress) -> None:

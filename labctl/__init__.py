@@ -1,3 +1,24 @@
 """labctl: a real high-availability cluster lab from one command."""
 
+from __future__ import annotations
+
+import importlib
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from labctl.api.lab import Lab
+    from labctl.context import Cancellation, Context
+    from labctl.errors import LabError
+
 __version__ = "0.1.0"
+__all__ = ["Cancellation", "Context", "Lab", "LabError"]
+
+_MODULES = {"Cancellation": "context", "Context": "context", "Lab": "api.lab", "LabError": "errors"}
+
+if not TYPE_CHECKING:  # or a type checker would accept every misspelt name
+
+    def __getattr__(name: str) -> object:
+        """Import a public name on first use: the daemons and the code in nodes import this package, too."""
+        if name not in _MODULES:
+            raise AttributeError(f"module 'labctl' has no attribute {name!r}")
+        return getattr(importlib.import_module(f"labctl.{_MODULES[name]}"), name)

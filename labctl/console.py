@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.cells import cell_len, set_cell_size
 
+from labctl import events
 from labctl import text as texts
 from labctl.errors import LabError
 from labctl.text import ENGLISH, Language, Measured, Text
@@ -162,9 +163,17 @@ def warning(text: str) -> None:
     _err().print(_styled((Text("warning: "), "yellow"), (text, "")))
 
 
+def show_event(event: events.Event) -> None:
+    """Print a note or a warning. Progress is shown only by Steps."""
+    if isinstance(event, events.Note):
+        note(event.message)
+    elif isinstance(event, events.Warned):
+        warning(event.message)
+
+
 def error(problem: LabError) -> None:
     """What happened, what is known, and the command that fixes it."""
-    _err().print(_styled((Text("error: "), "bold red"), (problem.message, "")))
+    _err().print(_styled((Text("error: "), "bold red"), (problem.message, ""), (f" [{problem.code}]", "dim")))
     if problem.details:
         _err().print(_styled((problem.details, "dim")))
     if problem.fix:
@@ -206,7 +215,7 @@ def checks(results: Sequence[Any], *, every: bool = False) -> None:
 
 def _each(results: Sequence[Any]) -> None:
     for result in results:
-        _check(result, told(result.node or getattr(result, "cluster", "")), told(result.message))
+        _check(result, told(result.node or getattr(result, "cluster", None) or ""), told(result.message))
         if str(result.status) == "failed" and result.hint:
             _out().print(_styled((f"    → {command(told(result.hint))}", "cyan")))
 
@@ -242,6 +251,14 @@ class Steps:
     def __exit__(self, *_: object) -> None:
         if self._status:
             self._status.stop()
+
+    def show_event(self, event: events.Event) -> None:
+        if isinstance(event, events.StageStarted):
+            self.stage(event.message)
+        elif isinstance(event, events.Progress):
+            self.say(event.message)
+        else:
+            show_event(event)
 
     def stage(self, name: str) -> None:
         self._stage = told(name)

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import difflib
 import errno
-from collections.abc import Iterable
+import re
+import shlex
+from collections.abc import Iterable, Sequence
 
 from labctl.text import Joined, Text
 
@@ -24,24 +26,42 @@ INTERRUPTED = 130
 
 
 class LabError(Exception):
-    """Something the user can understand and, mostly, fix.
+    """An error that the user can understand and usually fix.
 
-    message: one sentence, what happened.
-    details: what else is known (an output, a list of places); may be long.
-    fix: the command or the step that puts it right.
+    message: one sentence that says what happened.
+    details: additional information, such as a program's output; may be long.
+    fix: a command line (a plain string; join several with &&), or advice in words (a Text).
+    commands: the fix as argv lists. Needed only if `fix` is a Text that names a command.
+    code: stable identifier such as "lab.not_found". The default is that of the class.
     """
 
     exit_code = FAILED
+    code = "failed"
 
-    def __init__(self, message: str, *, details: str = "", fix: str = "") -> None:
+    def __init__(
+        self,
+        message: str,
+        *,
+        details: str = "",
+        fix: str = "",
+        commands: Sequence[Sequence[str]] = (),
+        code: str = "",
+    ) -> None:
         super().__init__(message)
         self.message = message
         self.details = details
-        self.fix = fix
+        self.fix = fix or " && ".join(map(shlex.join, commands))
+        self.code = code or self.code
+        self._commands = [list(argv) for argv in commands]
+
+    @property
+    def commands(self) -> list[list[str]]:
+        """The fix as argv lists to run in order; empty if it is only advice."""
+        return self._commands or ([] if isinstance(self.fix, Text) else _split_commands(self.fix))
 
     @property
     def text(self) -> Text:
-        """All of it, for where an error is one of several."""
+        """Message, details and fix as one text."""
         fix = Text("Fix: {command}", command=self.fix) if self.fix else ""
         return Joined("\n", filter(None, (self.message, self.details, fix)))
 
@@ -49,46 +69,71 @@ class LabError(Exception):
         return str(self.text)
 
 
+def _split_commands(line: str) -> list[list[str]]:
+    if re.search(r"[|;<>$*`]|^\w+=", line):  # needs a shell
+        return [["sh", "-c", line]]
+    try:
+        return [shlex.split(part) for part in line.split(" && ") if part]
+    except ValueError:
+        return []
+
+
 class ActionFailed(LabError):
-    """The lab was asked for something and did not do it."""
+    """An operation on the lab failed."""
 
 
 class CommandFailed(ActionFailed):
-    """An external command ended badly; the details hold argv, exit code and stderr."""
+    """An external command failed; the details hold argv, exit code and stderr."""
+
+    code = "command_failed"
 
 
 class TimedOut(ActionFailed):
     """A wait reached its deadline; the message says what for, the details what was last seen."""
 
+    code = "timed_out"
+
+
+class Cancelled(LabError):
+    """The operation was cancelled through its context."""
+
+    exit_code = INTERRUPTED
+    code = "cancelled"
+
 
 class UsageError(LabError):
-    """The command line names something that does not exist or does not fit."""
+    """An argument is invalid or names something that does not exist."""
 
     exit_code = USAGE
+    code = "usage"
 
 
 class BadFile(LabError):
     """A lab or course file is wrong; the details name file, line and key."""
 
     exit_code = BAD_FILE
+    code = "bad_file"
 
 
 class HostLacks(LabError):
-    """The host lacks what this needs: a program, a feature, room, a free port."""
+    """The host lacks what this needs: a program, a kernel feature, disk space, a free port."""
 
     exit_code = HOST_LACKS
+    code = "host_lacks"
 
 
 class Busy(LabError):
     """Another labctl holds this lab."""
 
     exit_code = BUSY
+    code = "busy"
 
 
 class NotPermitted(LabError):
     """This needs rights that the caller lacks."""
 
     exit_code = NOT_PERMITTED
+    code = "not_permitted"
 
 
 def exit_code(error: BaseException) -> int:
@@ -117,7 +162,13 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 
 def unknown(
-    kind: str, name: str, known: Iterable[str], *, also: Iterable[str] = (), fix: str = ""
+    kind: str,
+    name: str,
+    known: Iterable[str],
+    *,
+    also: Iterable[str] = (),
+    fix: str = "",
+    code: str = "not_found",
 ) -> UsageError:
     """The error for a name that does not exist.
 
@@ -129,4 +180,5 @@ def unknown(
         Text("There is no {kind} {name!r}{nearest}.", kind=kind, name=name, nearest=near),
         details=Text("There are: {names}", names=", ".join(listed)),
         fix=fix,
+        code=code,
     )

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import platformdirs
 
+from labctl.context import current
 from labctl.errors import UsageError
 from labctl.text import Text
 
@@ -21,8 +22,8 @@ DEFAULT_LAB = "default"
 
 
 def state_root() -> Path:
-    """The folder of all labs and images, /var/lib/labctl unless LABCTL_STATE says otherwise."""
-    chosen = os.environ.get("LABCTL_STATE")
+    """The directory of all labs and images: the context's, else LABCTL_STATE, else /var/lib/labctl."""
+    chosen = current().state_dir or os.environ.get("LABCTL_STATE")
     root = Path(chosen) if chosen else platformdirs.site_state_path("labctl")
     if not root.is_absolute():
         raise UsageError(Text("LABCTL_STATE must be an absolute path, not {path}.", path=root))

@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
+from labctl.context import cancellation, current
 from labctl.errors import CommandFailed, HostLacks, TimedOut
 from labctl.text import ProgressCallback, Text
 
@@ -77,12 +78,16 @@ def run(
     """
     words = _words(argv)
     log.debug("run: %s", shlex.join(words))
+    cancel = cancellation()
+    cancel.check()
     text = stdin if isinstance(stdin, str) else None
     with stdin.open("rb") if isinstance(stdin, Path) else contextlib.nullcontext() as file:
         source = file or (subprocess.PIPE if text is not None else subprocess.DEVNULL)
         process = _start(words, stdin=source, env=env, cwd=cwd, pass_fds=pass_fds)
     try:
-        out, err = process.communicate(text, timeout=timeout)
+        with cancel.on_cancel(lambda: kill_group(process)):
+            out, err = process.communicate(text, timeout=timeout)
+        cancel.check()
     except subprocess.TimeoutExpired:
         kill_group(process)
         out, err = _last_words(process)
@@ -129,7 +134,7 @@ def stream(
     deadline.start()
     try:
         assert process.stdout is not None
-        with process.stdout:
+        with process.stdout, cancellation().on_cancel(lambda: kill_group(process)):
             for line in process.stdout:
                 tail = [*tail[-399:], line.rstrip("\n")]
                 on_line(tail[-1])
@@ -143,6 +148,7 @@ def stream(
         raise
     finally:
         deadline.cancel()
+    cancellation().check()
     if late.is_set():
         raise TimedOut(
             Text("{tool} did not end within {seconds:.0f} s.", tool=words[0], seconds=timeout),
@@ -297,7 +303,8 @@ def _words(argv: Sequence[str | Path]) -> tuple[str, ...]:
 
 
 def _environment(env: Mapping[str, str] | None, *, clean: bool = True) -> dict[str, str]:
-    return {**os.environ, **(CLEAN_LOCALE if clean else {}), **(env or {})}
+    state = {"LABCTL_STATE": str(path)} if (path := current().state_dir) else {}
+    return {**os.environ, **state, **(CLEAN_LOCALE if clean else {}), **(env or {})}
 
 
 def _no_program(name: str) -> HostLacks:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable
 from typing import TypeVar, cast
 
 import tenacity
 
+from labctl.context import cancellation
 from labctl.errors import TimedOut
 from labctl.text import Text
 
@@ -15,14 +15,6 @@ T = TypeVar("T")
 
 # A pause is then about an eighth of the time that was waited.
 GROWTH = 1.15
-
-# Set when the user has interrupted: Python tells the main thread alone, the others wait on.
-_given_up = threading.Event()
-
-
-def give_up() -> None:
-    """End every wait of this process, in whatever thread, with TimedOut. There is no way back."""
-    _given_up.set()
 
 
 def wait_until(
@@ -34,6 +26,7 @@ def wait_until(
     at_most: float | None = None,
     last_seen: Callable[[], str] | None = None,
     fix: str = "",
+    code: str = "",
 ) -> T:
     """Call condition until it returns something true; return that.
 
@@ -44,20 +37,19 @@ def wait_until(
     Exceptions of condition are not swallowed: a condition that may fail says so itself.
     """
     retrying = tenacity.Retrying(
-        stop=tenacity.stop_after_delay(timeout) | tenacity.stop_when_event_set(_given_up),
-        sleep=tenacity.sleep_using_event(_given_up),
+        stop=tenacity.stop_after_delay(timeout),
+        sleep=cancellation().sleep,
         wait=pauses(every, at_most),
         retry=tenacity.retry_if_result(lambda value: not value),
     )
     try:
         return cast("T", retrying(condition))  # it tries again as long as that is nothing
     except tenacity.RetryError:
-        if _given_up.is_set():
-            raise TimedOut(Text("The wait for {awaited} was interrupted.", awaited=what)) from None
         raise TimedOut(
             Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=timeout, awaited=what),
             details=Text("Last seen: {seen}", seen=last_seen()) if last_seen else "",
             fix=fix,
+            code=code,
         ) from None
 
 

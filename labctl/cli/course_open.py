@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl import console
-from labctl.cli.language import CODES
 from labctl.errors import UsageError
+from labctl.language import CODES
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 

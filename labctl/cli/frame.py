@@ -2,32 +2,24 @@
 
 from __future__ import annotations
 
-import os
-import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl.errors import ActionFailed, NotPermitted, UsageError
-from labctl.paths import LabPaths, lab_flag, lab_paths
-from labctl.text import Text
+from labctl import console
+from labctl.api import handle
+from labctl.api.lab import Lab
+from labctl.context import Context
+from labctl.language import known
+from labctl.paths import LabPaths
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
-    from labctl.description.model import Lab
-
-LAB_NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
-
-
-def _lab_name(value: str) -> str:
-    if not LAB_NAME.fullmatch(value):
-        raise UsageError(
-            Text("{name!r} is not a lab's name.", name=value),
-            details=Text("Lower-case letters, digits and dashes, a letter first, 31 at most."),
-            fix="labctl up --lab my-lab",
-        )
-    return value
+    from labctl.description.model import Lab as Description
 
 
 def _family_name(value: str | None) -> str | None:
@@ -64,7 +56,9 @@ ModeOption = Annotated[
 ]
 LabOption = Annotated[
     str,
-    typer.Option("--lab", "-l", metavar="NAME", envvar="LABCTL_LAB", help="Which lab.", callback=_lab_name),
+    typer.Option(
+        "--lab", "-l", metavar="NAME", envvar="LABCTL_LAB", help="Which lab.", callback=handle.valid_lab_name
+    ),
 ]
 JsonOption = Annotated[bool, typer.Option("--json", help="The result as JSON on standard output.")]
 FileOption = Annotated[
@@ -79,39 +73,39 @@ WaitOption = Annotated[
 ]
 
 
-def require_root(what: str) -> None:
-    """Raises NotPermitted unless this is root."""
-    if os.geteuid() != 0:
-        raise NotPermitted(
-            Text("labctl {what} needs root: it makes namespaces, mounts and containers.", what=what),
-            fix=Text("sudo labctl {what}   (or ./lab {what}, which asks for it)", what=what),
-        )
+NodeArgument = Annotated[str, typer.Argument(metavar="NODE", help="Node name, e.g. node1.")]
+
+
+def cli_context() -> Context:
+    """The context of a command: notes and warnings go to standard error."""
+    return Context(language=known(console.language().code) or "en", on_event=console.show_event)
+
+
+@contextmanager
+def showing_progress(title: str, *, quiet: bool = False) -> Iterator[Context]:
+    """A context whose progress is shown, too, until the block ends."""
+    with console.Steps(title, quiet=quiet) as steps:
+        yield replace(cli_context(), on_event=steps.show_event)
+
+
+def open_lab(name: str, context: Context | None = None) -> Lab:
+    """The handle of a lab. Its operations check that the lab exists."""
+    return Lab(name, context or cli_context())
+
+
+def require_root(_command: str) -> None:
+    handle.require_root()
 
 
 def require_lab(name: str) -> LabPaths:
-    """The paths of a lab that exists. Raises UsageError."""
-    paths = lab_paths(name)
-    if not paths.root.is_dir():
-        raise UsageError(
-            Text("There is no lab {lab!r}.", lab=name),
-            fix=Text("labctl up{lab_flag}   (labctl ls shows the labs)", lab_flag=lab_flag(name)),
-        )
-    return paths
+    return Lab(name).require_exists()
 
 
 def require_running(name: str) -> tuple[LabPaths, Bubble]:
-    """The paths and the bubble of a lab that runs. Raises UsageError, ActionFailed."""
-    from labctl.bubble import start as bubble
-
-    paths = require_lab(name)
-    found = bubble.find(paths)
-    if found is None:
-        raise ActionFailed(Text("Lab {lab} is not running.", lab=name), fix=f"labctl up{lab_flag(name)}")
-    return paths, found
+    return Lab(name).paths, Lab(name).require_running()
 
 
-def known_lab(paths: LabPaths) -> Lab:
-    """The lab as `up` was last called for it. Raises BadFile."""
+def known_lab(paths: LabPaths) -> Description:
     from labctl.lab import resolved
 
     return resolved.known(paths).lab

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from inspect import cleandoc
 from typing import Any
 
@@ -14,9 +14,55 @@ from labctl.cli.language import for_a_learner
 from labctl.text import Text
 
 
-def add(app: typer.Typer, name: str, command: Callable[..., int], **settings: Any) -> None:
-    """Add a command to the app."""
-    app.command(name, cls=Command, **settings)(for_a_learner(command))
+def sections() -> dict[str, tuple[str, ...]]:
+    """The headings of `labctl --help` and their commands, in the order shown."""
+    return {
+        Text("Labs"): ("up", "down", "ls", "snapshot"),
+        Text("Inspection"): ("status", "why", "validate", "wait", "logs"),
+        Text("Node access"): ("exec", "ssh", "cp", "console", "forward", "ssh-config", "inventory"),
+        Text("Failure testing"): ("power", "fault", "drill", "agent"),
+        Text("Course"): (
+            "guide",
+            "exercise",
+            "work",
+            "check",
+            "hint",
+            "solve",
+            "debrief",
+            "finish",
+            "progress",
+        ),
+        Text("Host and tools"): ("doctor", "build", "image", "podman", "virsh", "schema", "completion"),
+    }
+
+
+def add(
+    app: typer.Typer,
+    name: str,
+    command: Callable[..., int],
+    *,
+    result: str | Sequence[str] = (),
+    examples: Sequence[str] = (),
+    **settings: Any,
+) -> None:
+    """Add a command to the app.
+
+    result: the model of its --json document as "module:Class", or several alternatives. It is a name so that
+    only `labctl schema` imports it.  examples: command lines for the end of its help.
+    """
+    callback: Any = for_a_learner(command)
+    callback.result_models = (result,) if isinstance(result, str) else tuple(result)
+    callback.examples = tuple(examples)
+    app.command(name, cls=Command, **settings)(callback)
+
+
+def result_models(command: Any, name: str = "") -> dict[str, tuple[str, ...]]:
+    """The result models of this command and of all commands below it, by name, e.g. "snapshot list"."""
+    models = getattr(command.callback, "result_models", ())
+    found = {name: models} if models else {}
+    for word, below in getattr(command, "commands", {}).items():
+        found |= result_models(below, f"{name} {word}".strip())
+    return found
 
 
 class Command(TyperCommand):
@@ -32,6 +78,10 @@ class Command(TyperCommand):
         _turned(self)
         _titles()
         super().format_help(ctx, formatter)
+        if examples := getattr(self.callback, "examples", ()):
+            console.line(Text(" Examples:"))
+            for example in examples:
+                console.line(f"   {console.command(example)}")
 
 
 class Group(TyperGroup):
@@ -46,6 +96,13 @@ class Group(TyperGroup):
     def format_help(self, ctx: Any, formatter: Any) -> None:
         for each in (self, *self.commands.values()):
             _turned(each)
+        if ctx.parent is None:
+            listed: dict[str, Any] = {}
+            for heading, names in sections().items():
+                for name in filter(self.commands.__contains__, names):
+                    listed[name] = self.commands[name]
+                    listed[name].rich_help_panel = console.told(heading)
+            self.commands = {**listed, **self.commands}
         _titles()
         super().format_help(ctx, formatter)
 

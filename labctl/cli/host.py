@@ -1,4 +1,4 @@
-"""The host's side: doctor, build, schema, completion."""
+"""The host's side: doctor, build, completion."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SHELLS = ("bash", "zsh", "fish", "powershell")
 
 def register(app: typer.Typer) -> None:
     """Add these commands to the app."""
-    for command in (doctor, build, schema, completion):
+    for command in (doctor, build, completion):
         add(app, command.__name__, command)
 
 
@@ -62,14 +62,6 @@ def build(
     for package in ("pacemaker", "corosync", "pcs", "resource-agents", "fence-agents"):
         if package in image.packages:
             console.line(f"  {package} {image.packages[package]}")
-    return OK
-
-
-def schema() -> int:
-    """The JSON Schema of a lab's description, for editors."""
-    from labctl.description.file.form import lab_schema
-
-    console.document(lab_schema())
     return OK
 
 

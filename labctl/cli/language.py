@@ -5,24 +5,20 @@ from __future__ import annotations
 import functools
 import json
 import os
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import replace
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import TYPE_CHECKING, Any
 
 from labctl import console
 from labctl.errors import LabError
+from labctl.language import Code, from_locale, known, load
 from labctl.paths import LabPaths, lab_paths
-from labctl.text import ENGLISH, Language
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult
 
-Code = Literal["en", "ko"]
-CODES: Final[tuple[Code, ...]] = ("en", "ko")
 ENVIRONMENT = "LABCTL_LANG"
-LOCALE: Final = Path(__file__).parents[1] / "locale"
 
 
 def speak(lab: str | None = None, chosen: str | None = None) -> Code:
@@ -38,28 +34,6 @@ def speak(lab: str | None = None, chosen: str | None = None) -> Code:
     if code != console.language().code:
         console.speak(load(code))
     return code
-
-
-@functools.cache
-def load(code: Code) -> Language:
-    if code == "en":
-        return ENGLISH
-    from gettext import GNUTranslations
-
-    with (LOCALE / code / "LC_MESSAGES/labctl.mo").open("rb") as compiled:
-        return Language(code, GNUTranslations(compiled).gettext)
-
-
-def known(word: str | None) -> Code | None:
-    """The language of this name, None when there is none."""
-    return next((code for code in CODES if code == word), None)
-
-
-def from_locale(environment: Mapping[str, str] | None = None) -> Code:
-    """The language that the locale asks for: LC_ALL before LC_MESSAGES before LANG (locale(7))."""
-    given = os.environ if environment is None else environment
-    chosen = next((given[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if given.get(name)), "")
-    return "ko" if chosen.partition("_")[0].partition(".")[0] == "ko" else "en"
 
 
 def last_asked(paths: LabPaths) -> Code | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+import shlex
 import signal
 import sys
 import threading
@@ -15,6 +16,7 @@ import typer.exceptions
 
 import labctl
 from labctl import console
+from labctl.api.handle import ROOT_REQUIRED
 from labctl.cli import (
     agent,
     course,
@@ -28,6 +30,7 @@ from labctl.cli import (
     logs,
     look,
     power,
+    schema,
     snapshot,
     ssh_config,
     why,
@@ -65,7 +68,7 @@ app = typer.Typer(
 )
 for commands in (
     life, look, execute, why, inside, power, fault, drill, ssh_config, logs, agent, host, image, snapshot,
-    course,
+    course, schema,
 ):  # fmt: skip
     commands.register(app)
 
@@ -130,10 +133,7 @@ def run(arguments: list[str]) -> int:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return OK
     except LabError as error:
-        if os.environ.get("LABCTL_DEBUG"):
-            console.bug(traceback.format_exc())
-        console.error(error)
-        return exit_code(error)
+        return _report(error, arguments)
     except OSError as error:
         known = _from_os(error)
         if known is None:
@@ -142,6 +142,15 @@ def run(arguments: list[str]) -> int:
         return exit_code(known)
     except Exception as error:  # noqa: BLE001 (the one place where a bug becomes exit code 70)
         return _bug(error)
+
+
+def _report(error: LabError, arguments: list[str]) -> int:
+    if os.environ.get("LABCTL_DEBUG"):
+        console.bug(traceback.format_exc())
+    if error.code == ROOT_REQUIRED:
+        error.fix = shlex.join(["sudo", "labctl", *arguments])
+    console.error(error)
+    return exit_code(error)
 
 
 def _from_os(error: OSError) -> LabError | None:

@@ -18,9 +18,11 @@ def side_by_side(commands: Mapping[str, Sequence[str]], endings: Iterable[Sequen
 
     endings: commands that end what the others leave running elsewhere when they are interrupted.
     """
-    from concurrent.futures import ThreadPoolExecutor, as_completed
+    from concurrent.futures import as_completed
 
-    pool = ThreadPoolExecutor(len(commands))
+    from labctl.threads import ThreadPool
+
+    pool = ThreadPool(len(commands))
     with run.cleanup_on_exit(*endings) as leash:
         begun = [pool.submit(_one, name, words) for name, words in commands.items()]
         pool.shutdown(wait=False)

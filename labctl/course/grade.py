@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 from labctl.checks.result import CheckResult, Status, skipped
@@ -18,6 +17,7 @@ from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
 from labctl.errors import TimedOut
 from labctl.text import Joined, MappedText, ProgressCallback, Text
+from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 SETTLE_SECONDS, SETTLE_AT_MOST = 150.0, 600.0
@@ -91,7 +91,7 @@ def _once(
     observed = observe(env, exercise)
     found: dict[str, list[CheckResult]] = {}
     left = list(checks)
-    with ThreadPoolExecutor(AT_ONCE) as pool:
+    with ThreadPool(AT_ONCE) as pool:
         while left:
             waited_for = {check.id for check in left}
             ready = [check for check in left if not waited_for.intersection(check.requires)]

@@ -6,7 +6,6 @@ import contextlib
 import re
 import time
 from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 
 from labctl.checks.result import CheckResult
 from labctl.course.check_types import Check, Proof
@@ -19,6 +18,7 @@ from labctl.course.query_checks import cut_off
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
 from labctl.text import InlineTranslation, Joined, ProgressCallback, Text
+from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
@@ -60,7 +60,7 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
     """One node after the other, or all together; the first thing that went wrong."""
     if not check.together:
         return next(filter(None, (_disturb(env, check, node, say) for node in nodes)), "")
-    with ThreadPoolExecutor(len(nodes)) as pool:
+    with ThreadPool(len(nodes)) as pool:
         return next(filter(None, list(pool.map(lambda node: _disturb(env, check, node, say), nodes))), "")
 
 

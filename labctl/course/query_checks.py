@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree as ET
 
 from labctl.checks.cluster import views
@@ -29,6 +28,7 @@ from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.run import Result
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -73,7 +73,7 @@ def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[Chec
 
 def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[str]]) -> list[CheckResult]:
     names = observed.targets(check)
-    with ThreadPoolExecutor(len(names)) as pool:
+    with ThreadPool(len(names)) as pool:
         problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
         return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 import datetime as dt
 import re
-from concurrent.futures import ThreadPoolExecutor
 
 from labctl.course.environment import ExerciseEnv
 from labctl.errors import LabError
+from labctl.threads import ThreadPool
 
 SECONDS = 15.0
 # Each prompt writes the command before it; else only the shell's end does. With HISTTIMEFORMAT set, even to
@@ -55,5 +55,5 @@ def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
         return ""
 
     names = [node.name for node in env.lab.nodes]
-    with ThreadPoolExecutor(len(names)) as pool:
+    with ThreadPool(len(names)) as pool:
         return dict(zip(names, pool.map(on, names), strict=True))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import shlex
 from collections.abc import Callable, Iterable
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from labctl.cluster.pcs import await_pcsd
@@ -17,6 +16,7 @@ from labctl.errors import ActionFailed, LabError
 from labctl.paths import lab_flag
 from labctl.run import Result
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 UNLESS_SECONDS = 30.0
 
@@ -58,7 +58,7 @@ def run_steps(
 def await_boot(env: ExerciseEnv) -> None:
     """Wait until systemd has started everything on every node of the lab. Raises LabError."""
     nodes = [node.name for node in env.lab.nodes]
-    with ThreadPoolExecutor(len(nodes)) as pool:
+    with ThreadPool(len(nodes)) as pool:
         list(pool.map(lambda node: booted(env, node), nodes))
 
 
@@ -70,7 +70,7 @@ def await_pcsd_everywhere(env: ExerciseEnv) -> None:
             await_pcsd(env.node(node))
 
     nodes = [node.name for node in env.lab.nodes]
-    with ThreadPoolExecutor(len(nodes)) as pool:
+    with ThreadPool(len(nodes)) as pool:
         list(pool.map(wait, nodes))
 
 
@@ -95,7 +95,7 @@ def _run(env: ExerciseEnv, exercise: Exercise, step: Step) -> list[StepResult]:
             )
         return [StepResult(step, HOST, command, result)]
     nodes = exercise.targets(step.on)
-    with ThreadPoolExecutor(len(nodes)) as pool:
+    with ThreadPool(len(nodes)) as pool:
         return list(pool.map(lambda node: _on_node(env, exercise, step, node, command), nodes))
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar
@@ -17,6 +16,7 @@ from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView, parse_crm_mon
 from labctl.run import Result
 from labctl.text import Text
+from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 COMMAND_SECONDS = 60.0
@@ -114,5 +114,5 @@ class Members:
 
     def each(self, nodes: Iterable[str], do: Callable[[str], T]) -> Sequence[T]:
         """The same for all of them, side by side. Raises the first error when all have ended."""
-        with ThreadPoolExecutor(len(self.names)) as pool:
+        with ThreadPool(len(self.names)) as pool:
             return list(pool.map(do, nodes))

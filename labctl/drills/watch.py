@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Callable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from dataclasses import replace
 
 from labctl.drills.members import Members
@@ -13,6 +13,7 @@ from labctl.drills.service import SEEN, UNIT
 from labctl.drills.witness import Witness, is_whole, parse
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.text import Text
+from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 LOOK_SECONDS = 0.5
@@ -31,7 +32,7 @@ class Watch:
         self._seen = {name: Witness(name) for name in members.names}
         self._layers = {name: members.engine.writable_layer(name) for name in members.names}
         self._asked: dict[str, Future[Witness]] = {}
-        self._pool = ThreadPoolExecutor(len(members.names))
+        self._pool = ThreadPool(len(members.names))
 
     def begin(self, *, timeout: float) -> None:
         """Let every node start a new record, and wait until each has written down how it sees the cluster.

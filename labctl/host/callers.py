@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from labctl.context import current
+
 # proc(5). An open one keeps showing the network namespace that it was opened in.
 CONNECTIONS: Final = Path("/proc/thread-self/net/tcp")
 NOBODY: Final = 2**32 - 1  # a login id that was never set, pam_loginuid(8)
@@ -19,11 +21,14 @@ LOGIN: Final = Path("/proc/self/loginuid")
 
 def callers() -> list[int]:
     """User ids: root's, and that of the user who called sudo, doas, pkexec or su."""
-    return sorted({0, *_became_root(os.environ, LOGIN)})
+    owner = current().owner
+    return sorted({0, *(_became_root(os.environ, LOGIN) if owner is None else [owner])})
 
 
 def caller(environment: Mapping[str, str] = os.environ, *, login: Path = LOGIN) -> int:
     """The id of the user who called it, whoever they became for that."""
+    if (owner := current().owner) is not None:
+        return owner
     return next((uid for uid in _became_root(environment, login) if uid), 0)
 
 

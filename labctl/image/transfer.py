@@ -11,13 +11,14 @@ import select
 import termios
 import time
 from collections.abc import Callable, Iterable, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
 from labctl import run
 from labctl.errors import CommandFailed, TimedOut
 from labctl.image.transaction import Transaction
 from labctl.text import Measured, ProgressCallback, Text, without_colours
+from labctl.threads import ThreadPool
 
 if TYPE_CHECKING:
     import psutil
@@ -88,7 +89,7 @@ def transfer(
             "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_words(),
         )  # fmt: skip
         client = DockerClient(client_call=prefix, client_type="podman")
-        copying = stack.enter_context(ThreadPoolExecutor(1)).submit(call, client.image)
+        copying = stack.enter_context(ThreadPool(1)).submit(call, client.image)
         stack.callback(_stop, copying, marker)
         read, active = 0, time.monotonic()
         while (readable := select.select([ours], [], [], POLL_SECONDS)[0]) or not copying.done():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Collection, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import wait
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
@@ -29,7 +29,8 @@ from labctl.paths import LabPaths
 from labctl.storage import disks
 from labctl.storage.driver import Driver
 from labctl.text import Joined, ProgressCallback, Text
-from labctl.wait import give_up, wait_until
+from labctl.threads import ThreadPool
+from labctl.wait import wait_until
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0
@@ -287,13 +288,9 @@ def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living
 
 def together(items: Collection[T], work: Callable[[T], None]) -> None:
     """Do the work for all items at the same time; wait for every one; raise what went wrong as one error."""
-    with ThreadPoolExecutor(max_workers=max(1, min(len(items), 16))) as pool:
+    with ThreadPool(max_workers=max(1, min(len(items), 16))) as pool:
         futures = [pool.submit(work, item) for item in items]
-        try:
-            wait(futures)
-        except KeyboardInterrupt:
-            give_up()  # or the pool would wait for waits that nobody wants any more
-            raise
+        wait(futures)
     errors = [error for future in futures if (error := future.exception())]
     if not errors:
         return

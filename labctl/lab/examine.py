@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from labctl.checks import lab_checks
@@ -14,6 +13,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.probe.facts import TIMED_OUT, Event, Facts, NodeFacts, StorageFacts, history
 from labctl.probe.gather import gather, why_no_outside
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 PROBE_SECONDS = 10.0
 
@@ -51,7 +51,7 @@ def examine(
 def _look(engine: Engine, known: ResolvedLab, *, try_it: bool, question: str, since: float) -> Examined:
     lab, until = known.lab, known.until
     no_outside = why_no_outside() if try_it else Text("it was not asked for")
-    with ThreadPoolExecutor(1) as alongside:
+    with ThreadPool(1) as alongside:
         looked = alongside.submit(storage.look, engine, lab, until, try_it=try_it)
         machines = engine.observe()
         facts = gather(

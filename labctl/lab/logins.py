@@ -6,7 +6,6 @@ Everything else enters a node through its engine or with a token, which works ev
 from __future__ import annotations
 
 import json
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from labctl.bubble.start import Bubble
@@ -22,6 +21,7 @@ from labctl.paths import LabPaths, for_lab
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.run import run
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 KEY, PASSWORD, PCSD = "login.key", "login.password", "login.pcsd"
 LOGINS = {
@@ -46,7 +46,7 @@ class Logins:
 
     def check(self) -> list[CheckResult]:
         """One result per login and node; never raises for a node's state."""
-        with ThreadPoolExecutor(PARALLEL_NODES) as pool:
+        with ThreadPool(PARALLEL_NODES) as pool:
             by_node = list(pool.map(self._check_node, self.lab.nodes))
         return [results[check] for check in LOGINS for results in by_node]
 

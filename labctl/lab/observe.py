@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
 from labctl.checks.cluster import best
@@ -18,6 +17,7 @@ from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
 from labctl.storage.driver import Driver
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 
 @dataclass(frozen=True)
@@ -103,7 +103,7 @@ def observe(
     }
     # A node that was too busy for the probe may answer a short question: who is silent to both is broken.
     asked = [name for name in on if name not in told]
-    with ThreadPoolExecutor(max_workers=max(1, len(asked))) as pool:
+    with ThreadPool(max_workers=max(1, len(asked))) as pool:
         answers = pool.map(lambda name: state.ask(engine.node(name), more), asked)
         members = dict(zip(asked, answers, strict=True))
     members |= {name: state.member_of(own) for name, own in told.items()}

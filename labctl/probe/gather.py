@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +15,7 @@ from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.text import Joined, Text
+from labctl.threads import ThreadPool
 
 # Families call the two last ones by either name; the node shows those that it has.
 UNITS = ("corosync", "corosync-qdevice", "pacemaker", "pcsd", "sshd", "ssh", "chronyd", "chrony")
@@ -78,7 +78,7 @@ def gather(
         for node in wanted
         if node.name not in documents
     }
-    with ThreadPoolExecutor(max(1, len(documents))) as threads:
+    with ThreadPool(max(1, len(documents))) as threads:
         asked = {
             name: threads.submit(_probe, engine, name, source, document, timeout)
             for name, document in documents.items()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from labctl.engine.base import Engine
@@ -17,6 +16,7 @@ from labctl.host import processes
 from labctl.run import run
 from labctl.storage.base import PROGRAM, TARGET
 from labctl.text import Text
+from labctl.threads import ThreadPool
 
 log = logging.getLogger(__name__)
 
@@ -32,7 +32,7 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
     servers = targets(proc)
     if not servers or not addresses:
         return
-    with ThreadPoolExecutor(len(servers)) as pool:
+    with ThreadPool(len(servers)) as pool:
         problems = [problem for problem in pool.map(lambda pid: _ask(pid, addresses), servers) if problem]
     if problems:
         raise _unconfirmed(addresses, "\n".join(problems))

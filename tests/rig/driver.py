@@ -26,6 +26,7 @@ from labctl.paths import LabPaths, lab_paths
 from labctl.probe.facts import ClusterView
 from labctl.run import Result, run, spawn
 from labctl.wait import wait_until
+from tests.rig.errors import error_codes
 from tests.rig.warm import labctl_warm
 
 ROOT = Path(__file__).parents[2]
@@ -46,10 +47,11 @@ def labctl(
     return run([*LABCTL, *words], timeout=timeout, check=check, env=env, cwd=ROOT)
 
 
-def refused(result: Result, code: int, *words: str, fix: str = "") -> None:
-    """It ended with this exit code, said these words, and how to fix it; it is no bug's traceback."""
+def refused(result: Result, code: int, *words: str, error: str = "", fix: str = "") -> None:
+    """It failed with this exit code and error code, printed these words and this fix, and no traceback."""
     assert "Traceback" not in result.stderr + result.stdout, result.stderr
     assert result.rc == code, result.describe()
+    assert not error or error in error_codes(result.stderr), result.stderr
     for word in words:
         assert word in result.stderr
     if fix:

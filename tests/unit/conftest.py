@@ -7,14 +7,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.cli import frame
+from labctl.api import handle
+from labctl.bubble import start
+from labctl.description.load import load_lab
+from labctl.lab import engine, resolved
+from labctl.lab.options import Options
 from labctl.paths import LabPaths
+from tests.fakes.engine import FakeEngine
 
 
 @pytest.fixture(autouse=True)
 def anybody(monkeypatch: pytest.MonkeyPatch) -> None:
     """labctl's commands want to be root's; unit tests make no lab, so whoever runs them will do."""
-    monkeypatch.setattr(frame, "os", SimpleNamespace(geteuid=lambda: 0))
+    monkeypatch.setattr(handle, "os", SimpleNamespace(geteuid=lambda: 0))
 
 
 @pytest.fixture
@@ -24,3 +29,16 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
     found = LabPaths("x", tmp_path / "labs" / "x")
     found.root.mkdir(parents=True)
     return found
+
+
+@pytest.fixture
+def running_lab(paths, monkeypatch):
+    """Lab x with two nodes, as the API sees a running lab. Returns its fake engine."""
+    lab = load_lab("x", nodes=2, environment={})
+    resolved.save(paths, resolved.ResolvedLab(options=Options(), described=lab, lab=lab))
+    fake = FakeEngine(on=["node1", "node2"])
+    bubble = SimpleNamespace(pid=1, enter=lambda *namespaces: ["nsenter", *namespaces])
+    monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)
+    monkeypatch.setattr(engine, "engine_of", lambda *_: fake)
+    monkeypatch.setenv("LABCTL_LAB", "x")
+    return fake

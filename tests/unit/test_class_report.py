@@ -12,12 +12,12 @@ from types import MappingProxyType
 
 import pytest
 
-from labctl.cli.language import load
 from labctl.cli.main import run
 from labctl.course import catalog, gradebook
 from labctl.course.class_report import merge
 from labctl.course.progress import CourseProgress
 from labctl.errors import OK, USAGE, UsageError
+from labctl.language import load
 from labctl.text import told
 
 COURSE = catalog.load()

@@ -13,7 +13,6 @@ import pytest
 from labctl.checks.result import Status
 from labctl.cli.course_open import course_flag, under_way
 from labctl.cli.course_results import remember, watched
-from labctl.cli.language import load
 from labctl.cluster import pcs
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
@@ -25,6 +24,7 @@ from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
 from labctl.errors import ActionFailed, BadFile, Busy, UsageError
+from labctl.language import load
 from labctl.paths import LabPaths
 from labctl.run import Result
 from labctl.text import told as in_language

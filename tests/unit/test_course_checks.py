@@ -11,7 +11,6 @@ import pytest
 from pydantic import TypeAdapter
 
 from labctl.checks.result import CheckResult, Status
-from labctl.cli.language import load
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge, with_lab
@@ -23,6 +22,7 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import State
 from labctl.errors import ActionFailed
+from labctl.language import load
 from labctl.probe.facts import Fencing, NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
 from labctl.run import Result

@@ -14,7 +14,6 @@ from labctl.cli import life
 from labctl.cli.course_debrief import farewell
 from labctl.cli.course_host import variable_names
 from labctl.cli.course_print import slide, task
-from labctl.cli.language import load
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import attempt, catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
@@ -23,6 +22,7 @@ from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, BUSY, FAILED, OK, USAGE, Busy
 from labctl.lab import resolved
 from labctl.lab.plan import Until
+from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from tests.fakes.course import FakeHost

@@ -12,7 +12,6 @@ import pytest
 import yaml
 
 from labctl.cli.course_host import variable_names
-from labctl.cli.language import CODES, from_locale
 from labctl.course import catalog
 from labctl.course.bilingual import HANGUL
 from labctl.course.catalog import bad_course, read_exercise
@@ -20,6 +19,7 @@ from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
 from labctl.course.variables import fill, unknown_variables
 from labctl.errors import BAD_FILE, USAGE, BadFile, UsageError
+from labctl.language import CODES, from_locale
 from labctl.run import run
 
 VARIABLES = variable_names()

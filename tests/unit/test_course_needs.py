@@ -7,12 +7,12 @@ import shlex
 import pytest
 
 from labctl.cli.course_host import existing_labs
-from labctl.cli.language import load
 from labctl.course import catalog, needs
 from labctl.errors import UsageError
 from labctl.image.family import families
 from labctl.lab import resolved
 from labctl.lab.options import Options
+from labctl.language import load
 from labctl.paths import lab_paths
 from labctl.text import told
 

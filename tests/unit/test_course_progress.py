@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 
 from labctl.cli.course_host import variable_names
-from labctl.cli.language import load
 from labctl.course import catalog, gradebook, progress
 from labctl.course.bilingual import HANGUL
 from labctl.course.progress import CourseProgress, ExerciseRecord
 from labctl.errors import BadFile, UsageError
 from labctl.lab import down
+from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from labctl.wait import wait_until

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.cli.language import load
 from labctl.course.proofs import PROBLEM, reason
+from labctl.language import load
 from labctl.run import run
 from labctl.text import told
 

@@ -7,7 +7,6 @@ from xml.etree import ElementTree as ET
 import pytest
 from pydantic import TypeAdapter
 
-from labctl.cli.language import load
 from labctl.course import catalog
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
@@ -16,6 +15,7 @@ from labctl.course.move_check import move_through_nodes
 from labctl.course.scheduler import ALONE, FAILURES, failure, forget, move, parsed, resource_of, stop
 from labctl.course.scheduler_checks import dead_constraints, problems
 from labctl.errors import ActionFailed
+from labctl.language import load
 from labctl.run import Result
 from labctl.text import told
 from tests.fakes.course import FakeHost

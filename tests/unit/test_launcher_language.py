@@ -6,8 +6,8 @@ import shutil
 
 import pytest
 
-from labctl.cli.language import from_locale
 from labctl.course.bilingual import HANGUL
+from labctl.language import from_locale
 from tests.unit import test_launcher
 from tests.unit.test_launcher import ROOT, Clone, apt_get, lacking
 

@@ -18,17 +18,18 @@ from labctl.run import run
 ROOT = Path(__file__).parents[2]
 
 # Layer: (modules, longest prefix wins; layers they may use beside their own).
-GROUND = ("text", "errors", "run", "wait", "paths", "packaged", "files", "daemon_socket", "family")
+GROUND = ("text", "errors", "context", "run", "wait", "paths", "packaged", "files", "daemon_socket", "family")
 LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
-    "text": (("labctl.text",), ()),
+    "text": (("labctl.text", "labctl.language"), ()),
     "errors": (("labctl.errors",), ("text",)),
-    "run": (("labctl.run",), ("text", "errors")),
-    "wait": (("labctl.wait",), ("text", "errors")),
-    "paths": (("labctl.paths", "labctl.places"), ("text", "errors")),
+    "context": (("labctl.context", "labctl.events", "labctl.threads"), ("text", "errors")),
+    "run": (("labctl.run",), ("text", "errors", "context")),
+    "wait": (("labctl.wait",), ("text", "errors", "context")),
+    "paths": (("labctl.paths", "labctl.places"), ("text", "errors", "context")),
     "packaged": (("labctl.packaged",), ("text", "errors")),
     "files": (("labctl.files",), ("text", "wait")),
     "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
-    "console": (("labctl.console", "labctl.streams"), ("text", "errors")),
+    "console": (("labctl.console", "labctl.streams"), ("text", "errors", "context")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
     "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family")),
@@ -54,7 +55,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("labctl.storage",),
         ("guest", "facts", "description", "engine.base", "host", *GROUND),
     ),
-    "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", "text", "errors")),
+    "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", *GROUND)),
     "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
     "lab": (
         ("labctl.lab",),
@@ -75,9 +76,14 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("lab", "exercises", "image", "storage", "checks", "facts", "bubble", "engine", "engine.base",
          "description", "host", *GROUND),
     ),
+    "api": (
+        ("labctl.api",),
+        ("exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
+         "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile", *GROUND),
+    ),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
-        ("console", "exercises", "drills", "lab", "description", "engine", "engine.base", "storage",
+        ("api", "console", "exercises", "drills", "lab", "description", "engine", "engine.base", "storage",
          "cluster", "bubble", "image", "facts", "faults", "guest", "checks", "host", "acceptance", *GROUND),
     ),
 }  # fmt: skip
@@ -146,8 +152,8 @@ def violations(module: str, source: str, *, package: bool = False) -> list[str]:
         top = target.split(".")[0]
         if module not in ONLY_IN.get(top, (module,)):
             found.append(f"{module} imports {target}: only {' and '.join(ONLY_IN[top])} may")
-        # The package itself holds nothing but the version.
-        if top == "labctl" and target != "labctl" and layer_of(target) not in allowed:
+        # The package itself holds the version and exports the public names.
+        if top == "labctl" and "labctl" not in (module, target) and layer_of(target) not in allowed:
             found.append(f"{module} ({own}) imports {target} ({layer_of(target)})")
     tree = ast.walk(ast.parse(source))
     attributes = (ast.unparse(node) for node in tree if isinstance(node, ast.Attribute))
@@ -186,6 +192,8 @@ def test_modules_and_folders_have_no_circle() -> None:
     modules: dict[str, set[str]] = {}
     folders: dict[str, set[str]] = {}
     for module, path in MODULES.items():
+        if module == "labctl":  # it imports its public names on first use
+            continue
         own = ".".join(module.split(".")[:2])
         for target in imports(module, path.read_text(), package=path.name == "__init__.py") - {module}:
             modules.setdefault(module, set()).add(target)

@@ -8,8 +8,8 @@ import messages
 import pytest
 from babel.messages.pofile import read_po
 
-from labctl.cli.language import load
 from labctl.course.bilingual import HANGUL
+from labctl.language import load
 from labctl.text import InlineTranslation, Joined, MappedText, Text, recognised, told
 
 LABCTL = Path(__file__).parents[2] / "labctl"

@@ -8,28 +8,24 @@ import threading
 import pytest
 
 from labctl.bubble import switch
-from labctl.cli import power
 from labctl.cli.main import run
-from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE, ActionFailed
-from labctl.lab import engine as lab_engine
 from labctl.paths import LabPaths
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import refuses
 
 
 @pytest.fixture
-def engine(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> FakeEngine:
-    fake = FakeEngine(on=["node1", "node2"])
-    threading.Thread(target=switch.serve, args=(paths.power, fake), daemon=True).start()
+def engine(paths, running_lab):
+    threading.Thread(target=switch.serve, args=(paths.power, running_lab), daemon=True).start()
     wait_until("the switch", paths.power.exists, timeout=20)
-    monkeypatch.setattr(power, "require_running", lambda _: (paths, None))
-    monkeypatch.setattr(lab_engine, "engine_of", lambda *_: fake)
-    monkeypatch.setattr(power, "known_lab", lambda _: load_lab("x", nodes=2, environment={}))
-    return fake
+    return running_lab
 
 
-def test_the_switch_is_the_supplys(engine: FakeEngine, capsys: pytest.CaptureFixture[str]) -> None:
+def test_power_switches_the_node_and_reports_its_state(
+    engine: FakeEngine, capsys: pytest.CaptureFixture[str]
+) -> None:
     for action, state in (("off", "off"), ("on", "on"), ("cycle", "on")):
         assert run(["power", action, "node1.example.com", "--lab", "x", "--json"]) == OK
         assert json.loads(capsys.readouterr().out) == {"lab": "x", "node": "node1", "power": state}
@@ -44,8 +40,7 @@ def test_a_node_without_a_machine_is_not_switched_on(
 ) -> None:
     """Its BMC's lamp is lit, so that the others may consider it fenced; nothing boots."""
     engine.remove("node2")
-    assert run(["power", "on", "node2"]) == FAILED
-    assert "labctl up" in capsys.readouterr().err
+    refuses(capsys, ["power", "on", "node2"], FAILED, "node.missing", fix="labctl up")
     assert run(["power", "off", "node2"]) == OK
     engine.freeze("node1")
     assert run(["power", "on", "node1"]) == OK

@@ -12,7 +12,6 @@ import json
 import shutil
 import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TypeVar
 
@@ -23,6 +22,7 @@ from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
+from labctl.threads import ThreadPool
 
 MEMORY = "memory"  # the folder in a snapshot: one file for each machine that was on
 CLOCK_SECONDS = 20.0
@@ -115,7 +115,7 @@ def together(act: Callable[[str], T], names: Sequence[str]) -> list[T]:
 
     Not apply's: that gives up every wait at Ctrl-C, and here machines must still be let go.
     """
-    with ThreadPoolExecutor(max_workers=max(1, min(len(names), 16))) as pool:
+    with ThreadPool(max_workers=max(1, min(len(names), 16))) as pool:
         return list(pool.map(act, names))
 
 

@@ -1,0 +1,74 @@
+"""Switching a node's power through the same supply that its BMC uses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Literal, get_args
+
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Result
+from labctl.bubble.switch import switch
+from labctl.engine.base import State
+from labctl.errors import ActionFailed, LabError, unknown
+from labctl.text import Text
+
+PowerAction = Literal["off", "on", "cycle"]
+
+
+class PowerResult(Result):
+    """The power state of a node after it was switched."""
+
+    lab: str
+    node: str
+    power: Literal["on", "off"]
+
+
+@operation
+def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
+    """Cut a node's power, switch it on, or both. Raises UsageError, ActionFailed."""
+    from labctl.faults import active
+
+    if action not in get_args(PowerAction):
+        raise unknown(Text("power action"), action, get_args(PowerAction), code="power.unknown_action")
+    lab.require_running()
+    name = lab.description().node(node).name
+    before = states(lab, [name]).get(name)
+    if action != "off":
+        for each in active(lab.paths):
+            if each.fault.kind == "power-off" and name in each.fault.nodes:
+                raise ActionFailed(
+                    Text("{node} cannot boot while fault {fault} is active.", node=name, fault=each.id),
+                    fix=f"labctl fault heal {each.id}{lab.flag}",
+                    code="power.held_by_fault",
+                )
+        if before is State.MISSING:
+            raise ActionFailed(
+                Text("The container or VM of {node} does not exist.", node=name),
+                fix=f"labctl up{lab.flag}",
+                code="node.missing",
+            )
+    switch(lab.paths, action, name)
+    if action == "on" and before is State.FROZEN:  # it never lost power, so it is still frozen
+        report_stopped_nodes(lab, [name])
+    return PowerResult(lab=lab.name, node=name, power="off" if action == "off" else "on")
+
+
+def states(lab: LabHandle, names: Iterable[str]) -> dict[str, State]:
+    """The power state of each node; empty if the engine does not answer."""
+    try:
+        with lab.engine() as engine:
+            machines = engine.observe()
+    except LabError:  # the caller has a more specific error to report
+        return {}
+    return {name: machines[name].state if name in machines else State.MISSING for name in names}
+
+
+def report_stopped_nodes(lab: LabHandle, names: Iterable[str]) -> None:
+    """Send a note for each of these nodes that is not running; podman and ssh do not name the fix."""
+    up = f"labctl up{lab.flag}"
+    for name, state in states(lab, names).items():
+        if state is State.OFF:
+            lab.context.note(Text("{node} is powered off. To start it: {up}", node=name, up=up))
+        elif state is not State.ON:
+            word = Text("frozen") if state is State.FROZEN else Text("missing")
+            lab.context.note(Text("{node} is {state}. To recover it: {up}", node=name, state=word, up=up))

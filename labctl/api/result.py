@@ -1,0 +1,78 @@
+"""The base class of results. A result's dump is the command's `--json` document."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Any, Literal, Self
+
+from pydantic import BaseModel, ConfigDict, Field, PlainSerializer, SerializationInfo, WrapValidator
+
+from labctl.language import Code, load
+from labctl.text import ENGLISH, Text, told
+
+if TYPE_CHECKING:
+    from labctl.checks.result import CheckResult
+
+
+def _keep_text(value: Any, validate: Any) -> Any:
+    return value if isinstance(value, Text) else validate(value)
+
+
+def _dump_text(value: str, info: SerializationInfo) -> str:
+    return str(told(value, info.context or ENGLISH))
+
+
+Message = Annotated[str, WrapValidator(_keep_text), PlainSerializer(_dump_text, return_type=str)]
+"""A string for people. Unlike a `str` field, it keeps a Text translatable."""
+
+
+def optional(**settings: Any) -> Any:
+    """A field whose key is left out of the document if its value is None."""
+    return Field(default=None, exclude_if=lambda value: value is None, **settings)
+
+
+def internal(default: Any = None) -> Any:
+    """A field for Python callers that is in neither the document nor the schema."""
+    return Field(default=default, exclude=True, repr=False)
+
+
+def _allow_new_keys(schema: dict[str, Any]) -> None:
+    schema.pop("additionalProperties", None)  # later releases may add keys
+
+
+class Result(BaseModel):
+    """An immutable result of an operation."""
+
+    model_config = ConfigDict(
+        frozen=True,
+        extra="forbid",
+        defer_build=True,  # a command pays only for the models that it uses
+        serialize_by_alias=True,
+        validate_by_name=True,
+        json_schema_extra=_allow_new_keys,
+    )
+
+    def document(self, language: Code = "en") -> dict[str, Any]:
+        """The JSON document, with its messages in this language."""
+        return self.model_dump(mode="json", context=load(language))
+
+
+class Check(Result):
+    """One check of one node, or of the whole lab if `node` is null."""
+
+    id: str
+    node: str | None
+    status: Literal["passed", "failed", "skipped"]
+    message: Message
+    hint: Message
+    cluster: str | None = optional(description="Only in a lab with several clusters.")
+
+    @classmethod
+    def of(cls, result: CheckResult) -> Self:
+        return cls(
+            id=result.id,
+            node=result.node,
+            status=result.status.value,
+            message=result.message,
+            hint=result.hint,
+            cluster=result.cluster or None,
+        )

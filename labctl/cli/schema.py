@@ -1,0 +1,36 @@
+"""labctl schema."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.helping import add, result_models
+from labctl.errors import OK, unknown
+from labctl.text import Text
+
+
+def register(app: typer.Typer) -> None:
+    add(app, "schema", schema, examples=["labctl schema", "labctl schema snapshot list"])
+
+
+def schema(
+    context: typer.Context,
+    command: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[COMMAND]…", help="Command whose --json output to describe."),
+    ] = None,
+) -> int:
+    """Print the JSON Schema of the lab file, or of a command's --json output."""
+    from labctl.api.schema import lab_file_schema, result_schema
+
+    if not command:
+        console.document(lab_file_schema())
+        return OK
+    name, models = " ".join(command), result_models(context.find_root().command)
+    if name not in models:
+        raise unknown(Text("command with JSON output"), name, models, code="schema.not_found")
+    console.document(result_schema(*models[name]))
+    return OK

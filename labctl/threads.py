@@ -1,0 +1,50 @@
+"""Worker threads that inherit the context of the operation that starts them."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import replace
+from typing import Any, ParamSpec, TypeVar
+
+from labctl.context import ACTIVE, Cancellation, cancellation, current
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class ThreadPool(ThreadPoolExecutor):
+    """Use this instead of ThreadPoolExecutor, whose workers would lose the context.
+
+    Python delivers Ctrl-C to the main thread only. If it ends the pool's `with` block, the workers are
+    cancelled; nothing else in the process is.
+    """
+
+    def __init__(self, max_workers: int) -> None:
+        super().__init__(max(1, max_workers))
+        self._context = replace(current(), cancel=Cancellation())
+        self._link = contextlib.ExitStack()
+        self._link.enter_context(cancellation().on_cancel(self._context.cancel.cancel))
+
+    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+        def work() -> T:
+            ACTIVE.set(self._context)
+            return fn(*args, **kwargs)
+
+        return super().submit(contextvars.copy_context().run, work)
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        try:
+            super().shutdown(wait, cancel_futures=cancel_futures)
+        except KeyboardInterrupt:
+            self._context.cancel.cancel()
+            raise
+        if wait:
+            self._link.close()
+
+    def __exit__(self, kind: Any, error: BaseException | None, traceback: Any) -> None:
+        if isinstance(error, KeyboardInterrupt):
+            self._context.cancel.cancel()
+        self.shutdown()

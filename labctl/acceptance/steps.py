@@ -93,7 +93,9 @@ class AcceptanceTest:
             mode=None if mixed else wanted.mode,
         )
         user = self._request
-        request = Request(NAME, options, vm_image=user.vm_image, libvirt_uri=user.libvirt_uri, label=False)
+        request = Request(
+            NAME, options, vm_image=user.vm_image, libvirt_uri=user.libvirt_uri, take_snapshot=False
+        )
         bring_up(request, self._progress())
 
     def _contents(self) -> None:

@@ -28,8 +28,8 @@ from labctl.bubble.settings import Forward, Settings
 from labctl.engine.base import Engine
 from labctl.engine.podman import PodmanEngine
 from labctl.errors import LabError
-from labctl.faults.keeper import Keeper
-from labctl.faults.kind import Inside
+from labctl.faults.base import DaemonAccess
+from labctl.faults.server import FaultServer
 from labctl.host.callers import PeerUidFilter
 from labctl.paths import LabPaths
 from labctl.storage.base import LIO
@@ -66,7 +66,7 @@ def main() -> int:
         threading.Thread(target=serve_bmcs, args=(settings, supply, stop), daemon=True).start()
     paths = LabPaths(settings.lab, Path(settings.root))
     threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
-    faults = Keeper(paths, Inside(engine, supply, keeper))
+    faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
     threading.Thread(target=faults.serve, daemon=True).start()
     threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
     door = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))

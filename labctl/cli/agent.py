@@ -49,11 +49,11 @@ def try_agent(
     if not file.is_file():
         raise UsageError(Text("There is no file {path}.", path=file))
     given = dict(_split(each) for each in options or ())
+    from labctl.agents.standalone import Agent
+    from labctl.agents.tester import AgentTest
     from labctl.checks.report import as_json as to_json
     from labctl.checks.report import write_junit
     from labctl.lab import lock
-    from labctl.lab.agent_alone import Agent
-    from labctl.lab.agent_test import AgentTest
     from labctl.lab.engine import engine_of
 
     command = f"labctl agent test{lab_flag(lab)}"

@@ -77,7 +77,7 @@ class LabHost:
             self._paths,
             name,
             Progress(say=self._say),
-            give_way=True,
+            discard_first=True,
             lock_timeout=self._lock_timeout,
         )
 

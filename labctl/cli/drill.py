@@ -23,7 +23,7 @@ from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.drills.field import Field
+    from labctl.drills.actions import ClusterActions
     from labctl.drills.plan import Step
 
 JunitOption = Annotated[
@@ -101,10 +101,10 @@ def cts(
     """The faults of ClusterLabs' own test suite, in a random order."""
     chosen = _seed(seed)
 
-    def steps(field: Field) -> Iterable[Step]:
+    def steps(actions: ClusterActions) -> Iterable[Step]:
         from labctl.drills import plan
 
-        return _until(minutes, islice(plan.cts(field.nodes, chosen, first), faults))
+        return _until(minutes, islice(plan.cts(actions.nodes, chosen, first), faults))
 
     return _drill("cts", lab, resource, probe, as_json, junit, wait, steps=steps, seed=chosen)
 
@@ -125,18 +125,18 @@ def random_(
     """Any faults that the lab can have, one after the other."""
     chosen = _seed(seed)
 
-    def steps(field: Field) -> Iterable[Step]:
+    def steps(actions: ClusterActions) -> Iterable[Step]:
         from labctl.drills import plan
 
-        return _until(minutes, plan.anything(field.nodes, chosen, field.possible()))
+        return _until(minutes, plan.random_steps(actions.nodes, chosen, actions.possible()))
 
     return _drill("random", lab, resource, probe, as_json, junit, wait, steps=steps, seed=chosen)
 
 
 def _until(minutes: float | None, steps: Iterable[Step]) -> Iterator[Step]:
     """These steps, and no new one when the time is over."""
-    end = time.monotonic() + minutes * 60 if minutes else math.inf
-    return takewhile(lambda _: time.monotonic() < end, steps)
+    outcome = time.monotonic() + minutes * 60 if minutes else math.inf
+    return takewhile(lambda _: time.monotonic() < outcome, steps)
 
 
 def _seed(given: int | None) -> int:
@@ -152,7 +152,7 @@ def _drill(
     junit: Path | None,
     wait: float,
     *,
-    steps: Callable[[Field], Iterable[Step]] | None = None,
+    steps: Callable[[ClusterActions], Iterable[Step]] | None = None,
     seed: int | None = None,
 ) -> int:
     """One drill, from the command line to its exit code."""
@@ -163,10 +163,10 @@ def _drill(
         require_output_path(junit)
     paths, bubble = require_running(lab)
     from labctl.checks.report import write_junit
-    from labctl.drills import drill, report, sound
-    from labctl.drills.judge import verdict
+    from labctl.drills import drill, preflight, report
     from labctl.drills.members import Members
     from labctl.drills.plan import Step
+    from labctl.drills.verdict import verdict
     from labctl.lab import lock, resolved
     from labctl.lab.engine import engine_of
 
@@ -179,18 +179,18 @@ def _drill(
         if seed is not None:
             console.note(Text("seed {seed}", seed=seed))
         members = Members(engine, known.lab)
-        sound.claim(members, paths, known, shown.say)
+        preflight.claim(members, paths, known, shown.say)
         one = drill.Drill(members, paths, bubble, shown.say, resource or "", words)
-        end = one.run(steps or (lambda _: [Step(1, name, at_service=True)]))
-    results = verdict(end)
+        outcome = one.run(steps or (lambda _: [Step(1, name, at_service=True)]))
+    results = verdict(outcome)
     if junit:
         write_junit(results, junit, f"labctl drill {name}")
     if as_json:
-        console.document(report.document(end, results, drill=name, seed=seed))
+        console.document(report.document(outcome, results, drill=name, seed=seed))
     else:
-        console.table(report.COLUMNS, [report.row(each) for each in end.rounds])
+        console.table(report.COLUMNS, [report.row(each) for each in outcome.rounds])
         console.checks(results)
-    if end.interrupted:
+    if outcome.interrupted:
         return INTERRUPTED
     return FAILED if any(result.failed for result in results) else OK
 

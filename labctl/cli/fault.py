@@ -16,8 +16,8 @@ from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
 from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.faults import Active, Place
-    from labctl.faults.kind import Kind, Lack
+    from labctl.faults.base import Kind, LabConnection, Unsupported
+    from labctl.faults.record import ActiveFault
 
 LASTING = typer.Option("--for", metavar="TIME", help="End it after 30s, 5m or 1h; else `heal` does.")
 BETWEEN = typer.Option(
@@ -34,8 +34,8 @@ AMOUNT = typer.Option(
 
 def register(app: typer.Typer) -> None:
     """Add these commands to the app."""
-    about = "Break the lab on purpose, and repair it again."
-    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    description = "Break the lab on purpose, and repair it again."
+    group = typer.Typer(cls=Group, help=description, no_args_is_help=True)
     add(group, "list", list_)
     add(group, "inject", inject)
     add(group, "heal", heal)
@@ -45,17 +45,17 @@ def register(app: typer.Typer) -> None:
 def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     """Every kind of fault, what it does, and which the lab has at this moment."""
     require_root("fault list")
-    from labctl.faults.kinds import ALL
+    from labctl.faults.registry import ALL
 
     paths = lab_paths(lab)
-    there, lacks = _there(paths), _lacks(paths)
+    current, unsupported = _there(paths), _unsupported(paths)
     if as_json:
-        kinds = [_kind_document(kind, lacks.get(kind.name)) for kind in ALL]
-        console.document({"lab": lab, "active": [document(one) for one in there], "kinds": kinds})
+        kinds = [_kind_document(kind, unsupported.get(kind.name)) for kind in ALL]
+        console.document({"lab": lab, "active": [document(one) for one in current], "kinds": kinds})
         return OK
     console.table(
         [Text("kind"), Text("what happens"), "labctl fault inject …"],
-        [[kind.name, _about(kind, lacks.get(kind.name)), kind.example] for kind in ALL],
+        [[kind.name, _about(kind, unsupported.get(kind.name)), kind.example] for kind in ALL],
     )
     console.line(
         Text(
@@ -83,10 +83,11 @@ def inject(
 ) -> int:
     """Break something. It is broken when the command returns."""
     require_root("fault inject")
-    from labctl import faults
+    from labctl.faults import client
     from labctl.faults.amount import seconds
+    from labctl.faults.record import Fault
 
-    wanted = faults.Fault(
+    wanted = Fault(
         kind=kind,
         nodes=tuple(nodes or ()),
         between=between,
@@ -98,10 +99,10 @@ def inject(
         seconds=seconds(lasting) if lasting else None,
     )
     paths, _ = require_running(lab)
-    place = place_of(paths)
-    with faults.turn(paths, place.engine.pace):
+    connection = connection_of(paths)
+    with client.fault_lock(paths, connection.engine.pace):
         require_no_drill(paths)
-        begun = faults.inject(place, wanted)
+        begun = client.inject(connection, wanted)
     if as_json:
         console.document({"lab": lab, "fault": document(begun)})
     else:
@@ -119,15 +120,15 @@ def heal(
 ) -> int:
     """End faults: all of them, or those that are named."""
     require_root("fault heal")
-    from labctl import faults
+    from labctl.faults import client
 
     paths, _ = require_running(lab)
     require_no_drill(paths)
-    ended = [one.id for one in faults.heal(paths, ids or (), pace=place_of(paths).engine.pace)]
+    ended = [one.id for one in client.heal(paths, ids or (), pace=connection_of(paths).engine.pace)]
     if not ids and paths.drill.exists():
-        from labctl.drills import leftovers
+        from labctl.drills import cleanup
 
-        if leftovers.clear_killed(lab):
+        if cleanup.clean_up_interrupted(lab):
             console.note(Text("removed what a drill had left that was killed"))
     if as_json:
         console.document({"lab": lab, "healed": ended})
@@ -151,12 +152,12 @@ def require_no_drill(paths: LabPaths) -> None:
         raise Busy(busy.message, fix=Text("wait for it to end, or end it with Ctrl-C")) from None
 
 
-def place_of(paths: LabPaths) -> Place:
+def connection_of(paths: LabPaths) -> LabConnection:
     """A running lab as labctl.faults takes it."""
-    from labctl.faults import Place
+    from labctl.faults.base import LabConnection
     from labctl.lab.engine import engine_of
 
-    return Place(paths, known_lab(paths), engine_of(paths))
+    return LabConnection(paths, known_lab(paths), engine_of(paths))
 
 
 def tell(paths: LabPaths) -> bool:
@@ -177,7 +178,7 @@ def documents(paths: LabPaths) -> list[dict[str, Any]]:
     return [document(one) for one in _there(paths)]
 
 
-def _there(paths: LabPaths) -> tuple[Active, ...]:
+def _there(paths: LabPaths) -> tuple[ActiveFault, ...]:
     """The faults of a lab; with a lab that is off, they are over."""
     from labctl.bubble import start as bubble
     from labctl.faults.record import active
@@ -185,9 +186,9 @@ def _there(paths: LabPaths) -> tuple[Active, ...]:
     return active(paths) if paths.faults.exists() and bubble.find(paths) else ()
 
 
-def sentence(paths: LabPaths, one: Active) -> str:
+def sentence(paths: LabPaths, one: ActiveFault) -> str:
     """A fault, and how it ends."""
-    from labctl.faults.kinds import KINDS
+    from labctl.faults.registry import KINDS
 
     words = {"id": one.id, "fault": one.fault.words}
     if not KINDS[one.fault.kind].lasts:
@@ -200,7 +201,7 @@ def sentence(paths: LabPaths, one: Active) -> str:
     return Text("{id}: {fault}, {seconds:.0f} s left", seconds=one.left, **words)
 
 
-def document(one: Active) -> dict[str, Any]:
+def document(one: ActiveFault) -> dict[str, Any]:
     """A fault for programs."""
     fault, left = one.fault, one.left
     return {
@@ -219,33 +220,41 @@ def document(one: Active) -> dict[str, Any]:
     }
 
 
-def _kind_document(kind: Kind, lack: Lack | None) -> dict[str, Any]:
+def _kind_document(kind: Kind, obstacle: Unsupported | None) -> dict[str, Any]:
     return {
         "kind": kind.name,
-        "about": kind.about,
+        "about": kind.description,
         "example": f"labctl fault inject {kind.example}",
-        "lacks": lack.reason if lack else None,
+        "lacks": obstacle.reason if obstacle else None,
     }
 
 
-def _about(kind: Kind, lack: Lack | None) -> str:
-    return Text("{about} Not here: {reason}.", about=kind.about, reason=lack.reason) if lack else kind.about
+def _about(kind: Kind, obstacle: Unsupported | None) -> str:
+    return (
+        Text("{description} Not here: {reason}.", description=kind.description, reason=obstacle.reason)
+        if obstacle
+        else kind.description
+    )
 
 
-def _lacks(paths: LabPaths) -> dict[str, Lack]:
+def _unsupported(paths: LabPaths) -> dict[str, Unsupported]:
     """Which kinds are not possible in a lab that is running, and why."""
     from labctl.bubble import start as bubble
     from labctl.engine.base import State
-    from labctl.faults.kinds import ALL
+    from labctl.faults.registry import ALL
 
     if bubble.find(paths) is None:
         return {}
-    place = place_of(paths)
-    machines = place.engine.observe()
-    on = [node for node in place.lab.nodes if node.name in machines and machines[node.name].state is State.ON]
+    connection = connection_of(paths)
+    machines = connection.engine.observe()
+    on = [
+        node
+        for node in connection.lab.nodes
+        if node.name in machines and machines[node.name].state is State.ON
+    ]
     found = {}
     for kind in ALL:
         with suppress(LabError):  # that node does not answer
-            if lack := kind.lacks(place, on[:1]):
-                found[kind.name] = lack
+            if obstacle := kind.unsupported(connection, on[:1]):
+                found[kind.name] = obstacle
     return found

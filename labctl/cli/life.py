@@ -108,7 +108,7 @@ def up(
         libvirt_uri=libvirt_uri,
         until=until or as_far_as_the_exercise(lab),
         dry_run=dry_run,
-        label=snapshot,
+        take_snapshot=snapshot,
         check=True,
         repair=not exercise,  # what is broken may be its task
         lock_timeout=wait,
@@ -151,10 +151,10 @@ def _clear_drill(lab: str, *, dry_run: bool) -> None:
     """Remove what a killed drill has left, as far as the nodes that are on allow it."""
     if dry_run or not lab_paths(lab).drill.exists():
         return
-    from labctl.drills import leftovers
+    from labctl.drills import cleanup
 
     with suppress(LabError):  # the record stays, and so does what it names
-        if leftovers.clear_killed(lab):
+        if cleanup.clean_up_interrupted(lab):
             console.note(Text("removed what a drill had left that was killed"))
 
 

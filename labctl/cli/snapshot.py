@@ -49,7 +49,7 @@ def create(
     if as_json:
         console.document({"snapshot": made.document(), "seconds": round(seconds, 3)})
         return OK
-    size = copying.text(made.size)
+    size = copying.format_size(made.size)
     done = Text(
         "Snapshot {name} of lab {lab}: {size} in {seconds:.1f} s.",
         name=made.name,
@@ -95,7 +95,13 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
         )
         return OK
     rows = [
-        [one.name, _age(one.age), copying.text(one.size), _of(one), recognised(one.note, snapshot.NOTES)]
+        [
+            one.name,
+            _age(one.age),
+            copying.format_size(one.size),
+            _of(one),
+            recognised(one.note, snapshot.NOTES),
+        ]
         for one in found
     ]
     console.table([Text("snapshot"), Text("age"), Text("size"), Text("of"), Text("remark")], rows)

@@ -25,7 +25,7 @@ ASK_SECONDS = 0.05
 PROBE_SECONDS = 0.1  # a slow command is run less often
 PROBE_LIMIT = 5.0
 # Only the end of what it says is kept: a page that it fetches may be of any size.
-LAST_WORDS = '{ "$@"; echo "exit code $?"; } 2>&1 | tail -c 1000'
+CAPTURE_TAIL = '{ "$@"; echo "exit code $?"; } 2>&1 | tail -c 1000'
 
 
 def ticks(every: float) -> Iterator[tuple[int, float]]:
@@ -58,7 +58,7 @@ def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
     for number, due in ticks(PROBE_SECONDS * pace):
         try:
             said = run(
-                ["sh", "-c", LAST_WORDS, "sh", *command], timeout=PROBE_LIMIT * pace, check=False
+                ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=PROBE_LIMIT * pace, check=False
             ).stdout
         except TimedOut:
             said = f"no end within {PROBE_LIMIT * pace:.0f} s"

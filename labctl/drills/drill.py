@@ -8,19 +8,19 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from labctl.bubble.start import Bubble
-from labctl.drills import leftovers, report, rounds
-from labctl.drills.field import BACK_SECONDS, Field
-from labctl.drills.judge import End
+from labctl.drills import cleanup, report, rounds
+from labctl.drills.actions import REJOIN_SECONDS, ClusterActions
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
 from labctl.drills.rounds import Round
-from labctl.drills.stage import Stage, prepared
 from labctl.drills.steps import STEPS
+from labctl.drills.testbed import Testbed, prepared
+from labctl.drills.verdict import DrillOutcome
 from labctl.errors import LabError
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
 
-MACHINES_DOUBT = 1.0  # s between the clocks of virtual machines
+VM_CLOCK_SKEW = 1.0  # s between the clocks of virtual machines
 
 INTERRUPTED = Text("interrupted: undoing the fault, removing what the drill has made")
 
@@ -37,10 +37,10 @@ class Drill:
     paths: LabPaths
     bubble: Bubble
     say: ProgressCallback
-    own: str = ""
+    resource_name: str = ""
     probe: Sequence[str] = ()
 
-    def run(self, steps: Callable[[Field], Iterable[Step]]) -> End:
+    def run(self, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
         """Bring each fault, wait until the cluster is whole again, and clear everything away.
 
         steps: chooses the faults, one at a time.  Ctrl-C ends the drill early, and so does a cluster that
@@ -48,71 +48,78 @@ class Drill:
         """
         try:
             with prepared(
-                self.members, self.paths, self.bubble, self.say, own=self.own, probe=self.probe
-            ) as stage:
-                end = self._faults(stage, steps)
+                self.members,
+                self.paths,
+                self.bubble,
+                self.say,
+                resource_name=self.resource_name,
+                probe=self.probe,
+            ) as testbed:
+                outcome = self._faults(testbed, steps)
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt):
                 self.say(INTERRUPTED)
             self._clear()
             raise
-        return replace(end, left=self._clear())
+        return replace(outcome, left=self._clear())
 
     def _clear(self) -> str:
         """Remove everything; what could not be removed."""
         try:
-            leftovers.clear(self.members, self.paths)
+            cleanup.clear(self.members, self.paths)
         except LabError as error:
             return error.text
         return ""
 
-    def _faults(self, stage: Stage, steps: Callable[[Field], Iterable[Step]]) -> End:
-        end = End(self.paths.lab)
+    def _faults(self, testbed: Testbed, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
+        outcome = DrillOutcome(self.paths.lab)
         try:
-            for step in steps(stage.field):
+            for step in steps(testbed.actions):
                 try:
-                    made = self._round(stage, step, end)
+                    made = self._round(testbed, step, outcome)
                 except LabError as error:  # a node has gone between two faults; what is known stays known
-                    made = Round(step, time.time(), trouble=error.message)
-                end = replace(end, rounds=(*end.rounds, made))
+                    made = Round(step, time.time(), error=error.message)
+                outcome = replace(outcome, rounds=(*outcome.rounds, made))
                 self.say(report.line(made))
-                if made.whole is None or made.silent:
+                if made.healthy_after is None or made.unresponsive:
                     break  # the next fault would hit something else than a cluster that serves
         except KeyboardInterrupt:
             self.say(INTERRUPTED)
-            leftovers.end_fault(self.members, self.paths)
-            end = replace(end, interrupted=True)
-        return stage.compare(end)
+            cleanup.end_fault(self.members, self.paths)
+            outcome = replace(outcome, interrupted=True)
+        return testbed.compare(outcome)
 
-    def _round(self, stage: Stage, step: Step, so_far: End) -> Round:
-        field, watch, trouble = stage.field, stage.field.watch, ""
-        watch.begin(timeout=BACK_SECONDS)
-        field.runner = field.find_runner()
-        field.switched_on.clear()
-        step = replace(step, nodes=(field.runner,)) if step.at_service else step
+    def _round(self, testbed: Testbed, step: Step, so_far: DrillOutcome) -> Round:
+        actions, reader, error = testbed.actions, testbed.actions.reader, ""
+        reader.begin(timeout=REJOIN_SECONDS)
+        actions.service_node = actions.find_service_node()
+        actions.switched_on.clear()
+        step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
         self.say(report.title(step))
-        field.began = time.time()
+        actions.began = time.time()
         try:
-            STEPS[step.test](field, step)
-        except LabError as error:
-            trouble = "; ".join([error.message, *leftovers.end_fault(self.members, self.paths)])
-        whole = watch.await_whole(stage.running, timeout=BACK_SECONDS, meanwhile=field.rescue())
-        silent = whole is not None and not stage.is_answered()
-        began = field.began
-        witnesses, now = watch.look(at_dead=True), time.time()
-        doubt = MACHINES_DOUBT if self.members.lab.has_machines else 0.0
+            STEPS[step.test](actions, step)
+        except LabError as failure:
+            error = "; ".join([failure.message, *cleanup.end_fault(self.members, self.paths)])
+        healthy_after = reader.await_healthy(
+            testbed.running, timeout=REJOIN_SECONDS, on_poll=actions.power_restorer()
+        )
+        unresponsive = healthy_after is not None and not testbed.is_answered()
+        began = actions.began
+        traces, now = reader.look(from_disk=True), time.time()
+        clock_skew = VM_CLOCK_SKEW if self.members.lab.has_machines else 0.0
         known = {number for each in so_far.rounds for number in each.lost}
         made = replace(
-            rounds.figures(step, began, witnesses, stage.silence(began, now), doubt=doubt),
-            lost=tuple(number for number in stage.compare(so_far).lost if number not in known),
-            switched_on=tuple(field.switched_on),
-            silent=silent,
-            trouble=trouble,
+            rounds.figures(step, began, traces, testbed.outage(began, now), clock_skew=clock_skew),
+            lost=tuple(number for number in testbed.compare(so_far).lost if number not in known),
+            switched_on=tuple(actions.switched_on),
+            unresponsive=unresponsive,
+            error=error,
         )
-        if whole is None:
-            stopped = rounds.stopped(witnesses, stage.running)
-            return replace(made, missing=rounds.missing(witnesses), stopped=stopped)
-        if any(view.failed for each in witnesses for view in each.views[-1:]):
+        if healthy_after is None:
+            stopped = rounds.stopped(traces, testbed.running)
+            return replace(made, missing=rounds.missing(traces), stopped=stopped)
+        if any(view.failed for each in traces for view in each.views[-1:]):
             with contextlib.suppress(LabError):  # the next fault waits for every node anyway
                 self.members.run("crm_resource", "--cleanup")  # so that the next failure is a new one
-        return replace(made, whole=max(0.0, whole - began))
+        return replace(made, healthy_after=max(0.0, healthy_after - began))

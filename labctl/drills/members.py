@@ -31,12 +31,12 @@ class Members:
     """The members of a lab's cluster; of several, those of the first.  whole: the lab with all it has."""
 
     engine: Engine
-    whole: Lab
+    full_lab: Lab
 
     @cached_property
     def lab(self) -> Lab:
         """The lab as this cluster sees it."""
-        return self.whole.clusters[0]
+        return self.full_lab.clusters[0]
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -89,7 +89,7 @@ class Members:
         argv: Sequence[str],
         *,
         timeout: float,
-        meanwhile: Callable[[], None] = lambda: None,
+        on_poll: Callable[[], None] = lambda: None,
     ) -> None:
         """A command on each of these nodes, again and again until it has succeeded: one may be booting.
 
@@ -104,7 +104,7 @@ class Members:
             return False
 
         def all_done() -> bool:  # no wait in each thread: Ctrl-C would have to wait for all of them
-            meanwhile()
+            on_poll()
             left[:] = [node for node, done in zip(left, self.each(left, one), strict=True) if not done]
             return not left
 

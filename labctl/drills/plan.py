@@ -41,8 +41,8 @@ Names = tuple[str, ...]
 Choose = Callable[[random.Random, Sequence[str]], tuple[Names, Names]]
 
 
-def one(chance: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
-    return (chance.choice(nodes),), ()
+def one(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
+    return (rng.choice(nodes),), ()
 
 
 def none(*_: object) -> tuple[Names, Names]:
@@ -50,18 +50,18 @@ def none(*_: object) -> tuple[Names, Names]:
     return (), ()
 
 
-def every(chance: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
+def every(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
     """All, in any order."""
-    return tuple(chance.sample(nodes, len(nodes))), ()
+    return tuple(rng.sample(nodes, len(nodes))), ()
 
 
-def some(chance: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
+def some(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
     """At least one, not all."""
-    return tuple(sorted(chance.sample(nodes, chance.randint(1, len(nodes) - 1)))), ()
+    return tuple(sorted(rng.sample(nodes, rng.randint(1, len(nodes) - 1)))), ()
 
 
-def sides(chance: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
-    chosen, _ = some(chance, nodes)
+def sides(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
+    chosen, _ = some(rng, nodes)
     return chosen, tuple(node for node in nodes if node not in chosen)
 
 
@@ -98,9 +98,9 @@ def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[Step]:
 
 
 def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int) -> Step:
-    chance = random.Random(f"{seed}/{number}/{test}")  # noqa: S311
-    daemon = chance.choice(DAEMONS) if test in ("ComponentFail", "hang-daemon") else ""
-    hit, others = choose(chance, nodes)
+    rng = random.Random(f"{seed}/{number}/{test}")  # noqa: S311
+    daemon = rng.choice(DAEMONS) if test in ("ComponentFail", "hang-daemon") else ""
+    hit, others = choose(rng, nodes)
     return Step(number, test, hit, others, daemon)
 
 
@@ -120,13 +120,13 @@ FAULTS: Final[Mapping[str, Choose]] = {
 }
 
 
-def anything(nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)) -> Iterator[Step]:
+def random_steps(nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)) -> Iterator[Step]:
     """Without an end: tests of CTS and faults of the lab, whatever comes.
 
     possible: those of FAULTS that this lab can have.
     """
     tests = {**CTS, **{name: FAULTS[name] for name in possible}}
-    chance = random.Random(f"{seed}/anything")  # noqa: S311
+    rng = random.Random(f"{seed}/anything")  # noqa: S311
     for number in count(1):
-        test = chance.choice(list(tests))
+        test = rng.choice(list(tests))
         yield step(number, test, tests[test], nodes, seed)

@@ -7,9 +7,9 @@ from typing import Any
 
 from labctl.checks.report import as_json
 from labctl.checks.result import CheckResult
-from labctl.drills.judge import End
 from labctl.drills.plan import Step
 from labctl.drills.rounds import Round
+from labctl.drills.verdict import DrillOutcome
 from labctl.text import Text
 
 COLUMNS = (
@@ -17,17 +17,19 @@ COLUMNS = (
 )  # fmt: skip
 
 
-def document(end: End, results: Sequence[CheckResult], *, drill: str, seed: int | None) -> dict[str, Any]:
+def document(
+    outcome: DrillOutcome, results: Sequence[CheckResult], *, drill: str, seed: int | None
+) -> dict[str, Any]:
     """The contract of `drill --json`: seconds after each fault, null for what did not happen."""
     return {
-        "lab": end.lab,
+        "lab": outcome.lab,
         "drill": drill,
         "seed": seed,
-        "interrupted": end.interrupted,
-        "figures": figures(end.rounds),
-        "acknowledged": end.answered,
-        "lost": len(end.lost),
-        "faults": [_fault(each) for each in end.rounds],
+        "interrupted": outcome.interrupted,
+        "figures": figures(outcome.rounds),
+        "acknowledged": outcome.answered,
+        "lost": len(outcome.lost),
+        "faults": [_fault(each) for each in outcome.rounds],
         **as_json(results),
     }
 
@@ -39,7 +41,7 @@ def figures(rounds: Sequence[Round]) -> dict[str, dict[str, float] | None]:
         "fence": [each.fencing for each in rounds if each.fencing is not None],
         "recover": [each.recovered for each in rounds if each.recovered is not None],
         "gap": [each.gap for each in rounds],
-        "whole": [each.whole for each in rounds if each.whole is not None],
+        "whole": [each.healthy_after for each in rounds if each.healthy_after is not None],
     }
     return {name: _summary(values) for name, values in found.items()}
 
@@ -65,17 +67,17 @@ def _fault(each: Round) -> dict[str, Any]:
         "fencing": _seconds(each.fencing),
         "gap": _seconds(each.gap),
         "recovered": _seconds(each.recovered),
-        "whole": _seconds(each.whole),
+        "whole": _seconds(each.healthy_after),
         "lost": list(each.lost),
         "twice": [
-            {"resource": double.resource, "nodes": list(double.nodes), "seconds": _seconds(double.seconds)}
-            for double in each.doubles
+            {"resource": overlap.resource, "nodes": list(overlap.nodes), "seconds": _seconds(overlap.seconds)}
+            for overlap in each.overlaps
         ],
         "missing": list(each.missing),
         "switched_on": list(each.switched_on),
         "stopped": list(each.stopped),
-        "silent": each.silent,
-        "trouble": each.trouble,
+        "silent": each.unresponsive,
+        "trouble": each.error,
     }
 
 
@@ -91,10 +93,10 @@ def row(each: Round) -> list[str]:
         str(step.number),
         step.test,
         step.where,
-        _told(each.noticed),
+        _format(each.noticed),
         fenced,
-        _told(each.gap),
-        _told(each.whole),
+        _format(each.gap),
+        _format(each.healthy_after),
     ]
 
 
@@ -106,13 +108,13 @@ def title(step: Step) -> Text:
 def line(each: Round) -> Text:
     """The same, as it is over."""
     return Text(
-        "{number} {test}: silence {gap:.1f} s, whole after {whole}",
+        "{number} {test}: silence {gap:.1f} s, whole after {healthy_after}",
         number=each.step.number,
         test=each.step.test,
         gap=each.gap,
-        whole=_told(each.whole) or Text("never"),
+        healthy_after=_format(each.healthy_after) or Text("never"),
     )
 
 
-def _told(seconds: float | None) -> str:
+def _format(seconds: float | None) -> str:
     return "" if seconds is None else f"{seconds:.1f} s"

@@ -26,20 +26,20 @@ from labctl.wait import wait_until
 
 GROUP: Final = "labctl-drill"
 ADDRESS, LOG = f"{GROUP}-address", f"{GROUP}-log"
-FOLDER: Final = "/usr/lib/ocf/resource.d/labctl-drill"  # a provider of its own
-SEEN: Final = f"{FOLDER}/seen"  # a witness's record, on a disk that outlives the node's power
+DIRECTORY: Final = "/usr/lib/ocf/resource.d/labctl-drill"  # a provider of its own
+TRACE_FILE: Final = f"{DIRECTORY}/seen"  # a witness's record, on a disk that outlives the node's power
 UNIT: Final = "labctl-drill.service"
 PORT = 7799
-LONGEST_SECONDS = 24 * 3600.0  # longer than any drill; a witness that nobody has stopped ends by itself
+MAX_SECONDS = 24 * 3600.0  # longer than any drill; a witness that nobody has stopped ends by itself
 READ_SECONDS = 60.0
 ANSWER_SECONDS = 2  # an address that is used answers at once
 BOOT_SECONDS = 90.0
 
-WATCH = f"""\
+TRACER_UNIT = f"""\
 [Unit]
 Description=Witness of a labctl drill
 [Service]
-ExecStart=/usr/bin/python3 -IS {FOLDER}/drill_watch.py {FOLDER}/watch.json {SEEN}
+ExecStart=/usr/bin/python3 -IS {DIRECTORY}/drill_watch.py {DIRECTORY}/watch.json {TRACE_FILE}
 Nice=-5
 """
 
@@ -47,13 +47,13 @@ Nice=-5
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     """Put the programs into all nodes, and start their witnesses, which come back after a boot."""
     pace = members.engine.pace
-    told = json.dumps({"until": time.time() + LONGEST_SECONDS * pace, "pace": pace, "evidence": evidence})
+    told = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
     files = [
-        File(f"{FOLDER}/log", scripts.source("drill_agent.sh").encode(), 0o755),
-        File(f"{FOLDER}/drill_log.py", scripts.source("drill_log.py").encode()),
-        File(f"{FOLDER}/drill_watch.py", scripts.source("drill_watch.py").encode()),
-        File(f"{FOLDER}/watch.json", told.encode()),
-        File(f"{UNITS}/{UNIT}", WATCH.encode()),
+        File(f"{DIRECTORY}/log", scripts.source("drill_agent.sh").encode(), 0o755),
+        File(f"{DIRECTORY}/drill_log.py", scripts.source("drill_log.py").encode()),
+        File(f"{DIRECTORY}/drill_watch.py", scripts.source("drill_watch.py").encode()),
+        File(f"{DIRECTORY}/watch.json", told.encode()),
+        File(f"{UNITS}/{UNIT}", TRACER_UNIT.encode()),
         at_boot(UNIT, UNITS),
     ]
 
@@ -66,7 +66,7 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
 
 def uninstall(members: Members) -> None:
     """Remove all that from every node, also from one that boots. Raises TimedOut for one that stays off."""
-    paths = f"{FOLDER} {WANTS}/{UNIT} {UNITS}/{UNIT} /run/{GROUP}*"  # the last are the agent's
+    paths = f"{DIRECTORY} {WANTS}/{UNIT} {UNITS}/{UNIT} /run/{GROUP}*"  # the last are the agent's
     gone = f"systemctl stop {UNIT} 2>/dev/null; rm -rf {paths}"
     members.until_done(
         Text("every node to let go of the drill"),
@@ -87,7 +87,7 @@ def free_disk(members: Members) -> str:
 
 
 def _is_blank(members: Members, node: str, disk: str) -> bool:
-    argv = ["python3", "-IS", f"{FOLDER}/drill_log.py", "blank", disk]
+    argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "blank", disk]
     return members.engine.node(node).run(argv, timeout=READ_SECONDS, check=False).ok
 
 
@@ -97,10 +97,10 @@ def free_address(members: Members, resources: str) -> IPv4Address:
     resources: the CIB's section, which may have addresses, too. Another cluster of the lab may have more, and
     people add some by hand: those answer.
     """
-    lab = members.whole
+    lab = members.full_lab
     network = lab.network(lab.cluster.links[0])
     used = {network.bridge, lab.bmc_address, lab.storage.address}
-    used |= {leg.address for node in lab.nodes for leg in node.interfaces}
+    used |= {interface.address for node in lab.nodes for interface in node.interfaces}
     used |= {lab.vips.nfs, lab.vips.web, lab.vips.mariadb, lab.vips.web_exercise}
     highest = int(network.subnet.broadcast_address) - 1
     candidates = (IPv4Address(number) for number in range(highest, int(network.subnet.network_address), -1))
@@ -132,8 +132,8 @@ def create(members: Members, service: Service) -> None:
     speed = Pace(members.engine.pace)
     _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, speed=speed)
     meta = ET.SubElement(group, "meta_attributes", id=f"{GROUP}-meta")
-    stay = {"id": f"{GROUP}-stay", "name": "resource-stickiness", "value": "100"}
-    ET.SubElement(meta, "nvpair", stay)  # a node that comes back is no reason to interrupt it again
+    period = {"id": f"{GROUP}-stay", "name": "resource-stickiness", "value": "100"}
+    ET.SubElement(meta, "nvpair", period)  # a node that comes back is no reason to interrupt it again
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
@@ -191,7 +191,7 @@ def resources(members: Members) -> str:
 
 def written(members: Members, service: Service) -> list[Run]:
     """What is on the disk, as a node reads it."""
-    argv = ["python3", "-IS", f"{FOLDER}/drill_log.py", "read", service.drill, service.disk]
+    argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "read", service.drill, service.disk]
     for node in members.running():
         try:
             told = json.loads(members.on(node, *argv, timeout=READ_SECONDS).stdout)

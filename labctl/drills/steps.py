@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 
-from labctl.drills.field import Field
+from labctl.drills.actions import ClusterActions
 from labctl.drills.plan import FAULTS, Step
 from labctl.faults import Fault
 from labctl.text import Text
@@ -21,131 +21,131 @@ MOMENT_SECONDS = 3.0  # for what must not make a difference
 CIB = "/var/lib/pacemaker/cib"
 
 
-def failover(field: Field, _: Step) -> None:
+def failover(actions: ClusterActions, _: Step) -> None:
     """The node that runs the service loses its power."""
-    with field.fault(Fault("power-off", nodes=(field.runner,))):
-        field.await_recovery(timeout=HOLD_SECONDS)
+    with actions.fault(Fault("power-off", nodes=(actions.service_node,))):
+        actions.await_recovery(timeout=HOLD_SECONDS)
 
 
-def split_brain(field: Field, _: Step) -> None:
+def split_brain(actions: ClusterActions, _: Step) -> None:
     """The node that runs the service is cut off from all others."""
-    others = [node for node in field.nodes if node != field.runner]
-    with field.fault(Fault("cut", between=f"{field.runner}/{','.join(others)}")):
-        field.await_recovery(timeout=HOLD_SECONDS)
+    others = [node for node in actions.nodes if node != actions.service_node]
+    with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
+        actions.await_recovery(timeout=HOLD_SECONDS)
 
 
-def flip(field: Field, step: Step) -> None:
-    with field.stopping(*step.nodes):
-        field.stop(*step.nodes)
-        field.await_recovery(timeout=HOLD_SECONDS)
-        field.start(*step.nodes)
+def flip(actions: ClusterActions, step: Step) -> None:
+    with actions.stopping(*step.nodes):
+        actions.stop(*step.nodes)
+        actions.await_recovery(timeout=HOLD_SECONDS)
+        actions.start(*step.nodes)
 
 
-def restart(field: Field, step: Step) -> None:
+def restart(actions: ClusterActions, step: Step) -> None:
     """Each node for itself, one after the other."""
-    with field.stopping(*step.nodes):
+    with actions.stopping(*step.nodes):
         for node in step.nodes:
-            field.stop(node)
-            field.start(node)
+            actions.stop(node)
+            actions.start(node)
 
 
-def stop_together(field: Field, step: Step) -> None:
-    with field.stopping(*step.nodes):
-        field.stop(*step.nodes)
-        field.start(*step.nodes)
+def stop_together(actions: ClusterActions, step: Step) -> None:
+    with actions.stopping(*step.nodes):
+        actions.stop(*step.nodes)
+        actions.start(*step.nodes)
 
 
-def stop_one_by_one(field: Field, step: Step) -> None:
-    with field.stopping(*step.nodes):
+def stop_one_by_one(actions: ClusterActions, step: Step) -> None:
+    with actions.stopping(*step.nodes):
         for node in step.nodes:
-            field.stop(node)
-        field.start(*step.nodes)
+            actions.stop(node)
+        actions.start(*step.nodes)
 
 
-def start_one_by_one(field: Field, step: Step) -> None:
-    with field.stopping(*step.nodes):
-        field.stop(*step.nodes)
+def start_one_by_one(actions: ClusterActions, step: Step) -> None:
+    with actions.stopping(*step.nodes):
+        actions.stop(*step.nodes)
         for node in step.nodes:
-            field.start(node)
+            actions.start(node)
 
 
-def partial_start(field: Field, step: Step) -> None:
+def partial_start(actions: ClusterActions, step: Step) -> None:
     """Stopped while it starts, as soon as its controller answers.
 
     One that is told to stop before that never hears of it, and systemd waits for half an hour.
     """
     [node] = step.nodes
-    with field.stopping(node):
-        field.stop(node)
-        field.members.on(node, "systemctl", "start", "--no-block", "corosync", "pacemaker")
-        patience = f"--timeout={5 * field.members.engine.pace:.0f}s"
-        controller = ["crmadmin", patience, "--status", field.members.hostname(node)]
-        field.members.until_done(Text("Pacemaker's controller"), [node], controller, timeout=HOLD_SECONDS)
-        field.stop(node)
-        field.start(node)
+    with actions.stopping(node):
+        actions.stop(node)
+        actions.members.on(node, "systemctl", "start", "--no-block", "corosync", "pacemaker")
+        timeout_option = f"--timeout={5 * actions.members.engine.pace:.0f}s"
+        controller = ["crmadmin", timeout_option, "--status", actions.members.hostname(node)]
+        actions.members.until_done(Text("Pacemaker's controller"), [node], controller, timeout=HOLD_SECONDS)
+        actions.stop(node)
+        actions.start(node)
 
 
-def fence(field: Field, step: Step) -> None:
+def fence(actions: ClusterActions, step: Step) -> None:
     [node] = step.nodes
-    host = field.members.hostname(node)
-    patience = f"--timeout={HOLD_SECONDS * field.members.engine.pace:.0f}"  # its own is 120 s
-    field.members.run("stonith_admin", "--reboot", host, patience, timeout=HOLD_SECONDS, not_on=node)
+    host = actions.members.hostname(node)
+    timeout_option = f"--timeout={HOLD_SECONDS * actions.members.engine.pace:.0f}"  # its own is 120 s
+    actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
 
 
-def standby(field: Field, step: Step) -> None:
+def standby(actions: ClusterActions, step: Step) -> None:
     [node] = step.nodes
-    with field.standby(node):
-        field.await_leaving(node, timeout=HOLD_SECONDS)
+    with actions.standby(node):
+        actions.await_leaving(node, timeout=HOLD_SECONDS)
 
 
-def maintenance(field: Field, _: Step) -> None:
+def maintenance(actions: ClusterActions, _: Step) -> None:
     """What fails in it is recovered after it."""
-    with field.maintenance():
-        field.fail(field.service, field.runner)
+    with actions.maintenance():
+        actions.fail(actions.service, actions.service_node)
         time.sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
 
 
-def fail(field: Field, _: Step) -> None:
-    field.fail(field.service, field.runner)
+def fail(actions: ClusterActions, _: Step) -> None:
+    actions.fail(actions.service, actions.service_node)
 
 
-def kill_daemon(field: Field, step: Step) -> None:
+def kill_daemon(actions: ClusterActions, step: Step) -> None:
     """Pacemaker starts its daemons again, and whoever has lost corosync is fenced: nobody helps them."""
-    with field.fault(Fault("kill-daemon", nodes=step.nodes, daemon=step.daemon)):
-        field.watch.await_whole([field.service], timeout=HOLD_SECONDS)
+    with actions.fault(Fault("kill-daemon", nodes=step.nodes, daemon=step.daemon)):
+        actions.reader.await_healthy([actions.service], timeout=HOLD_SECONDS)
 
 
-def any_fault(field: Field, step: Step) -> None:
+def any_fault(actions: ClusterActions, step: Step) -> None:
     """A fault of the lab, until the cluster gets on without a node, or for a while."""
     where = {"between": step.where} if step.others else {"nodes": step.nodes}
-    with field.fault(Fault(step.test, daemon=step.daemon, **where)):
-        field.await_recovery(timeout=FAULT_SECONDS)
+    with actions.fault(Fault(step.test, daemon=step.daemon, **where)):
+        actions.await_recovery(timeout=FAULT_SECONDS)
 
 
-def split(field: Field, step: Step) -> None:
-    with field.fault(Fault("cut", between=step.where)):
-        field.await_recovery(timeout=HOLD_SECONDS)
+def split(actions: ClusterActions, step: Step) -> None:
+    with actions.fault(Fault("cut", between=step.where)):
+        actions.await_recovery(timeout=HOLD_SECONDS)
 
 
-def reattach(field: Field, step: Step) -> None:
+def reattach(actions: ClusterActions, step: Step) -> None:
     """The service runs on without a cluster, and is found again."""
-    with field.maintenance(), field.stopping(*step.nodes):
-        field.stop(*step.nodes)
-        field.start(*step.nodes)
+    with actions.maintenance(), actions.stopping(*step.nodes):
+        actions.stop(*step.nodes)
+        actions.start(*step.nodes)
 
 
-def lose_cib(field: Field, step: Step) -> None:
+def lose_cib(actions: ClusterActions, step: Step) -> None:
     """A node starts first, and without its configuration; it gets that of the others."""
     [node] = step.nodes
-    others = [each for each in field.nodes if each != node]
-    with field.stopping(*field.nodes):
-        field.stop(*field.nodes)
-        field.members.on(node, "sh", "-c", f"rm -f {CIB}/cib*")
-        field.start(node)
-        field.start(*others)
+    others = [each for each in actions.nodes if each != node]
+    with actions.stopping(*actions.nodes):
+        actions.stop(*actions.nodes)
+        actions.members.on(node, "sh", "-c", f"rm -f {CIB}/cib*")
+        actions.start(node)
+        actions.start(*others)
 
 
-STEPS: Mapping[str, Callable[[Field, Step], None]] = {
+STEPS: Mapping[str, Callable[[ClusterActions, Step], None]] = {
     "failover": failover,
     "split-brain": split_brain,
     "Flip": flip,

@@ -1,18 +1,59 @@
-"""Breaking a lab on purpose, and putting it right again.
+"""Fault injection. New code uses `Lab.fault()`, which also takes the fault lock and respects drills.
 
-    place = Place(paths, lab, engine)
-    with turn(paths, engine.pace):
+This module keeps the released interface (docs/stability.md), including its parameter names:
+
+    place = Place(places, lab, engine)
+    with turn(places, engine.pace):
         cut = inject(place, Fault("cut", between="node1,node2/node3", seconds=30))
-    heal(paths, [cut.id])
+    heal(places, [cut.id])
 
-inject() returns once the fault has its effect, heal() once it is undone. The lab's daemon sets faults up and
-ends them (labctl.faults.keeper): also when the process that asked for them was killed.
+The lab's daemon injects and heals faults (labctl.faults.server), even if the requesting process is killed.
 """
 
 from __future__ import annotations
 
-from labctl.faults.ask import heal, inject, turn
-from labctl.faults.kind import Place
-from labctl.faults.record import Active, Fault, active, names_of
+from collections.abc import Iterable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from labctl.faults import client, record
+from labctl.faults.base import LabConnection
+from labctl.faults.record import ActiveFault as Active
+from labctl.faults.record import Fault, names_of
+
+if TYPE_CHECKING:
+    from labctl.description.model import Lab
+    from labctl.engine.base import Engine
+    from labctl.paths import LabPaths
 
 __all__ = ["Active", "Fault", "Place", "active", "heal", "inject", "names_of", "turn"]
+
+
+@dataclass(frozen=True)
+class Place:
+    """The released form of LabConnection."""
+
+    places: LabPaths
+    lab: Lab
+    engine: Engine
+
+
+def turn(places: LabPaths, pace: float) -> AbstractContextManager[object]:
+    """Hold the lab's fault lock."""
+    return client.fault_lock(places, pace)
+
+
+def inject(place: Place, fault: Fault) -> Active:
+    """Inject a fault, and return when it has taken effect."""
+    return client.inject(LabConnection(place.places, place.lab, place.engine), fault)
+
+
+def heal(places: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[Active, ...]:
+    """Heal the given faults, or all of them, and return those that were healed."""
+    return client.heal(places, ids, pace=pace)
+
+
+def active(places: LabPaths) -> tuple[Active, ...]:
+    """Return the lab's active faults, oldest first."""
+    return record.active(places)

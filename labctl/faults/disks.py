@@ -11,67 +11,72 @@ from labctl.engine.base import File
 from labctl.engine.container import mac
 from labctl.errors import UsageError, unknown
 from labctl.faults import nft
-from labctl.faults.kind import Inside, Kind, Place
-from labctl.faults.links import Cut
+from labctl.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.faults.network import Cut
 from labctl.faults.nft import Flow
-from labctl.faults.record import Active, Fault
+from labctl.faults.record import ActiveFault, Fault
 from labctl.paths import lab_flag
 from labctl.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
 from labctl.text import Text
 
-WITHOUT = "/run/labctl-without.json"
+REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0
 
 
 class DiskGone(Kind):
     name = "disk-gone"
-    about = Text("A shared disk gives errors.")
+    description = Text("A shared disk gives errors.")
     example = "disk-gone --disk sdb"
-    takes = frozenset({"disk"})
+    options = frozenset({"disk"})
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:
-        _require_target(place)
-        names = [disk.name for disk in place.lab.storage.disks]
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        _require_target(connection)
+        names = [disk.name for disk in connection.lab.storage.disks]
         if fault.disk not in names:
-            raise unknown(Text("shared disk"), fault.disk, names, fix=place.command(f"inject {self.example}"))
+            raise unknown(
+                Text("shared disk"), fault.disk, names, fix=connection.command(f"inject {self.example}")
+            )
         return {}
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         target = lab.engine.node(TARGET)
         document = without(json.loads(target.get(CONFIG)), fault.fault.disk)
-        target.put([File(WITHOUT, json.dumps(document).encode(), mode=0o600)])
-        target.run([PROGRAM, "apply", "--force", WITHOUT], timeout=SECONDS)
+        target.put([File(REDUCED_CONFIG, json.dumps(document).encode(), mode=0o600)])
+        target.run([PROGRAM, "apply", "--force", REDUCED_CONFIG], timeout=SECONDS)
 
-    def heal(self, fault: Active, lab: Inside) -> None:  # noqa: ARG002 (all that the lab's file has comes back)
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (all that the lab's file has comes back)
         if lab.engine.is_on(TARGET):
             lab.engine.node(TARGET).run([PROGRAM, "apply", CONFIG], timeout=SECONDS)
 
 
 class TargetGone(Cut):
     name = "target-gone"
-    about = Text("None of the shared disks can be reached.")
+    description = Text("None of the shared disks can be reached.")
     example = "target-gone"
-    takes = frozenset()
+    options = frozenset()
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (there is one)
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (there is one)
         """With the lio driver containers' sessions are the host's, and do not pass the lab's network."""
-        _require_target(place)
-        if place.lab.storage.driver == LIO and not place.lab.has_machines:
+        _require_target(connection)
+        if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
             return {"sessions": True}
-        card = (mac(TARGET, "eth0"),)
-        return {"flows": [asdict(flow) for flow in (Flow(card, ()), Flow((), card))], "action": nft.DROP}
+        address = (mac(TARGET, "eth0"),)
+        return {
+            "flows": [asdict(flow) for flow in (Flow(address, ()), Flow((), address))],
+            "action": nft.DROP,
+        }
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         if lab.sessions and "sessions" in fault.plan:
             lab.sessions.take_away()
         else:
             super().inject(fault, lab)
 
-    def resume(self, fault: Active, lab: Inside) -> None:
+    def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         if "sessions" in fault.plan:
             self.inject(fault, lab)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         if lab.sessions and "sessions" in fault.plan:
             lab.sessions.give_back()
         else:
@@ -89,9 +94,9 @@ def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
     return changed
 
 
-def _require_target(place: Place) -> None:
-    if place.lab.storage.driver == NONE:
+def _require_target(connection: LabConnection) -> None:
+    if connection.lab.storage.driver == NONE:
         raise UsageError(
-            Text("Lab {lab} has no shared disks.", lab=place.paths.lab),
-            fix=f"labctl up --until all{lab_flag(place.paths.lab)}",
+            Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
+            fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
         )

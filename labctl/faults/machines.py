@@ -7,26 +7,26 @@ from typing import Any
 
 from labctl.engine.base import State
 from labctl.faults import nft
-from labctl.faults.kind import Inside, Kind, Place
-from labctl.faults.record import Active, Fault
+from labctl.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.faults.record import ActiveFault, Fault
 from labctl.text import Text
 
 
 class PowerOff(Kind):
     name = "power-off"
-    about = Text("The node loses its power and stays off.")
+    description = Text("The node loses its power and stays off.")
     example = "power-off node2"
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         self.resume(fault, lab)
         for node in fault.fault.nodes:
             lab.power.power_off(node)
 
-    def resume(self, fault: Active, lab: Inside) -> None:
+    def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             lab.power.hold(node)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             lab.power.release(node)
             lab.power.power_on(node)
@@ -34,33 +34,33 @@ class PowerOff(Kind):
 
 class Crash(Kind):
     name = "crash"
-    about = Text("The node dies on the spot, and boots again.")
+    description = Text("The node dies on the spot, and boots again.")
     example = "crash node2"
     lasts = False
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             lab.power.power_off(node)
             lab.power.power_on(node)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             lab.power.power_on(node)
 
 
 class Freeze(Kind):
     name = "freeze"
-    about = Text("The node hangs; its power stays on.")
+    description = Text("The node hangs; its power stays on.")
     example = "freeze node2"
 
-    def ends_with_boot(self, fault: Active) -> bool:  # noqa: ARG002
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             lab.engine.freeze(node)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             machine = lab.engine.observe().get(node)
             if machine is not None and machine.state is State.FROZEN:  # else it was fenced meanwhile
@@ -69,15 +69,15 @@ class Freeze(Kind):
 
 class BmcGone(Kind):
     name = "bmc-gone"
-    about = Text("The node's BMC does not answer, so that nobody can fence the node.")
+    description = Text("The node's BMC does not answer, so that nobody can fence the node.")
     example = "bmc-gone node2"
     needs_running = False
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:
-        return {"ports": [place.lab.node(node).bmc_port for node in fault.nodes]}
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        return {"ports": [connection.lab.node(node).bmc_port for node in fault.nodes]}
 
-    def inject(self, fault: Active, lab: Inside) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
         nft.put(nft.closed_ports(fault.id, fault.plan["ports"]))
 
-    def heal(self, fault: Active, lab: Inside) -> None:  # noqa: ARG002
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
         nft.remove("inet", fault.id)

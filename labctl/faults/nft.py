@@ -19,7 +19,7 @@ from labctl.run import run
 from labctl.text import Text
 
 SECONDS = 15.0
-TO_MANY = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00"  # broadcast and multicast, IEEE 802
+MULTICAST = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00"  # broadcast and multicast, IEEE 802
 DROP = "drop"
 NETDEV_HOOKS = {"prerouting": "ingress", "forward": "egress", "postrouting": "egress"}
 
@@ -98,7 +98,7 @@ def links(name: str, flows: Sequence[Flow], action: str = DROP, devices: Sequenc
         hook = hooks["forward" if flow.senders else "postrouting"]
         hook += [
             f"{sent}ether daddr {_set(flow.receivers)} jump {own}",
-            f"{sent}{TO_MANY} oif @{ports} jump {own}",
+            f"{sent}{MULTICAST} oif @{ports} jump {own}",
         ]
     learn += dropped
     parts += [_hook(hook, rules, devices) for hook, rules in hooks.items() if rules]

@@ -17,7 +17,7 @@ from labctl.paths import LabPaths
 
 FORMAT = 1
 
-Stage = Literal["beginning", "active", "ending"]
+Phase = Literal["beginning", "active", "ending"]
 
 
 @dataclass(frozen=True)
@@ -55,7 +55,7 @@ class Fault:
 
 
 @dataclass(frozen=True)
-class Active:
+class ActiveFault:
     """A fault that a lab has.
 
     id: names it to heal().  since: seconds since the epoch.  ends: on the host's monotonic clock, or None.
@@ -70,7 +70,7 @@ class Active:
     plan: Mapping[str, Any] = field(default_factory=dict, repr=False)
     boot: str = ""
     machines: Mapping[str, str] = field(default_factory=dict, repr=False)
-    stage: Stage = "beginning"
+    stage: Phase = "beginning"
     trouble: str = ""
 
     @property
@@ -79,7 +79,7 @@ class Active:
         return None if self.ends is None else max(0.0, self.ends - time.monotonic())
 
     @classmethod
-    def of(cls, raw: Mapping[str, Any]) -> Active:
+    def of(cls, raw: Mapping[str, Any]) -> ActiveFault:
         """From JSON. Raises TypeError, KeyError for something else."""
         return cls(**{**raw, "fault": fault_of(raw["fault"])})
 
@@ -92,23 +92,23 @@ def fault_of(raw: Mapping[str, Any]) -> Fault:
     return Fault(**values)
 
 
-def active(paths: LabPaths) -> tuple[Active, ...]:
+def active(paths: LabPaths) -> tuple[ActiveFault, ...]:
     """The faults that a lab has, the oldest first; none for one that is not there."""
     found = [each for path in paths.faults.glob("*.json") if (each := _read(path))]
     return tuple(sorted(found, key=lambda each: (each.since, each.id)))
 
 
-def names_of(faults: Sequence[Active]) -> str:
+def names_of(faults: Sequence[ActiveFault]) -> str:
     """For a message: each with its id."""
     return ", ".join(f"{one.id} ({one.fault.words})" for one in faults)
 
 
-def save(paths: LabPaths, one: Active) -> None:
+def save(paths: LabPaths, one: ActiveFault) -> None:
     paths.faults.mkdir(mode=0o700, exist_ok=True)
     files.write(_path(paths, one.id), json.dumps({"format": FORMAT, **asdict(one)}), mode=0o600)
 
 
-def forget(paths: LabPaths, one: Active) -> None:
+def remove_record(paths: LabPaths, one: ActiveFault) -> None:
     _path(paths, one.id).unlink(missing_ok=True)
 
 
@@ -116,13 +116,13 @@ def _path(paths: LabPaths, name: str) -> Path:
     return paths.faults / f"{name}.json"
 
 
-def _read(path: Path) -> Active | None:
+def _read(path: Path) -> ActiveFault | None:
     """None for one that has ended at this moment, and for another version's."""
     try:
         raw = json.loads(path.read_text())
         if raw.pop("format") != FORMAT:
             return None
-        return Active.of(raw)
+        return ActiveFault.of(raw)
     except (OSError, ValueError, KeyError, TypeError):
         return None
 

@@ -14,7 +14,7 @@ from labctl.errors import ActionFailed, LabError
 from labctl.image.own import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
-from labctl.lab.snapshots.copying import raze
+from labctl.lab.snapshots.copying import force_remove
 from labctl.paths import GONE, LabPaths, image_store, lab_paths, labs_root
 from labctl.storage.lio_host import CLAIMS
 from labctl.text import ProgressCallback, Text
@@ -118,11 +118,11 @@ def _remove_images() -> None:
 def _remove(paths: LabPaths) -> None:
     try:
         if paths.gone.exists():  # by a labctl that was killed
-            raze(paths.gone)
+            force_remove(paths.gone)
         # Under another name first: a `check` that ends now would write its result into it.
         with contextlib.suppress(FileNotFoundError):
             paths.root.rename(paths.gone)
-            raze(paths.gone)
+            force_remove(paths.gone)
     except OSError as error:
         raise ActionFailed(
             Text("The folder of lab {lab} could not be removed.", lab=paths.lab),

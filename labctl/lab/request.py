@@ -30,7 +30,7 @@ class Request:
 
     options: None leaves the lab as it is, whatever its file says by now.
     vm_image: a distribution's cloud image to make the machines of.  libvirt_uri: another libvirtd for them.
-    label: take a snapshot of a lab that was made from nothing.
+    take_snapshot: take a snapshot of a lab that was made from nothing.
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
     check: judge the lab as `validate` does.  repair: put right what that finds wrong.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
@@ -43,7 +43,7 @@ class Request:
     libvirt_uri: str | None = None
     until: Until = Until.ALL
     dry_run: bool = False
-    label: bool = True
+    take_snapshot: bool = True
     fencing: bool = True
     check: bool = False
     repair: bool = True

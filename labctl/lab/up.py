@@ -100,10 +100,10 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
-    if request.label and from_nothing and made == {node.name for node in lab.nodes}:
+    if request.take_snapshot and from_nothing and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
             progress.say(Text("keeping this state, so that it is a restore away"))
-            capture.label_end_state(paths, known, say=progress.say)
+            capture.snapshot_initial_state(paths, known, say=progress.say)
     views, wrong = [observed.view(cluster) for cluster in lab.clusters], ()
     repaired: list[Action] = []
     if request.check and not from_nothing:
@@ -176,7 +176,7 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, 
 
 def _finish_what_was_killed(paths: LabPaths, progress: Progress) -> None:
     """A snapshot or a restore that was killed half-way, a connection to the machines' host that was lost."""
-    capture.let_go_on(paths, progress.say)
+    capture.resume_if_frozen(paths, progress.say)
     if paths.root.is_dir() and swap.finish_interrupted(paths):
         progress.say(Text("finished the restore that was killed"))
     if bubble.find(paths) and hypervisor_of(paths).is_lost():

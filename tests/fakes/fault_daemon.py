@@ -7,8 +7,8 @@ import socket
 import threading
 from collections.abc import Iterator
 
-from labctl.faults.keeper import Keeper
-from labctl.faults.kind import Inside
+from labctl.faults.base import DaemonAccess
+from labctl.faults.server import FaultServer
 from labctl.paths import LabPaths
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
@@ -25,8 +25,8 @@ class Power:
 
 
 @contextlib.contextmanager
-def at_work(paths: LabPaths, engine: FakeEngine, power: Power) -> Iterator[Keeper]:
-    found, stop = Keeper(paths, Inside(engine, power)), threading.Event()
+def at_work(paths: LabPaths, engine: FakeEngine, power: Power) -> Iterator[FaultServer]:
+    found, stop = FaultServer(paths, DaemonAccess(engine, power)), threading.Event()
     for work, given in ((found.serve, ()), (found.watch, (stop,))):
         threading.Thread(target=work, args=given, daemon=True).start()
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from labctl.drills.service import FOLDER, GROUP, LOG, UNIT
+from labctl.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from labctl.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.guest.scripts.drill_log import RECORD, START
 from labctl.wait import wait_until
@@ -64,7 +64,7 @@ def nothing_is_left(lab: Driver) -> None:
     assert not lab.paths.drill.exists()
     for node in ("node1", "node2"):
         assert GROUP not in lab.on(node, "cibadmin", "--query").stdout
-        assert not lab.on(node, "test", "-e", FOLDER, check=False).ok
+        assert not lab.on(node, "test", "-e", DIRECTORY, check=False).ok
         assert not lab.on(node, "systemctl", "cat", UNIT, check=False).ok
     for disk in lab.paths.disks.glob("sd?.img"):
         with disk.open("rb") as file:

@@ -9,13 +9,13 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.agents import tester
+from labctl.agents.standalone import DIRECTORY, ID, seconds
 from labctl.cli import agent
 from labctl.cli.main import run
 from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE, ActionFailed
-from labctl.lab import agent_test
 from labctl.lab import engine as lab_engine
-from labctl.lab.agent_alone import FOLDER, ID, seconds
 from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
@@ -92,8 +92,8 @@ class Cluster:
 @pytest.fixture
 def cluster(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
     played = Cluster()
-    monkeypatch.setattr(agent_test, "switch", played.switch)
-    monkeypatch.setattr(agent_test, "NOTICE_SECONDS", 0.1)
+    monkeypatch.setattr(tester, "switch", played.switch)
+    monkeypatch.setattr(tester, "NOTICE_SECONDS", 0.1)
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: played.engine)
     monkeypatch.setattr(agent, "require_running", lambda _: (paths, None))
     monkeypatch.setattr(agent, "known_lab", lambda _: load_lab("x", nodes=2, environment={}))
@@ -140,7 +140,7 @@ def test_a_good_agent_passes_every_step(
     ], "a CI system knows a case again on whatever node it ran"
     assert all(float(case.get("time", "")) >= 0 for case in cases)
     put = [call for call in cluster.engine.calls if call.method == "put"]
-    assert [(call.node, f"{FOLDER}/my-agent" in str(call)) for call in put] == [
+    assert [(call.node, f"{DIRECTORY}/my-agent" in str(call)) for call in put] == [
         ("node1", True),
         ("node2", True),
     ]

@@ -11,13 +11,13 @@ import pytest
 from junitparser import JUnitXml
 
 from labctl.checks.report import write_junit
-from labctl.drills import ledger, plan, report, rescue, rounds, witness
+from labctl.drills import ledger, plan, power_restorer, report, rounds, trace
 from labctl.drills.evidence import evidence, last_of, names
-from labctl.drills.judge import End, verdict
 from labctl.drills.ledger import Answer, Gap, Run
 from labctl.drills.plan import Step
 from labctl.drills.rounds import Round
-from labctl.drills.witness import Double, Stay, Witness
+from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap
+from labctl.drills.verdict import DrillOutcome, verdict
 
 NODES = ("node1", "node2", "node3")
 HOSTS = {f"{node}.example.com": node for node in NODES}
@@ -60,22 +60,24 @@ def test_the_longest_gap_counts_from_the_fault_to_the_end() -> None:
 # -- witnesses -------------------------------------------------------------------------
 
 
-def seen(healthy: tuple[str, ...] = NODES, runner: str = "node1", **changes: object) -> dict[str, object]:
+def seen(
+    healthy: tuple[str, ...] = NODES, service_node: str = "node1", **changes: object
+) -> dict[str, object]:
     """A view as a node writes it down."""
     return {
         "dc": "node1.example.com",
         "quorate": True,
         "healthy": [f"{node}.example.com" for node in healthy],
         "unclean": [],
-        "started": {"web": [f"{runner}.example.com"] if runner else []},
+        "started": {"web": [f"{service_node}.example.com"] if service_node else []},
         "failed": [],
         "fenced": [],
         **changes,
     }
 
 
-def record(looked: float, *changes: dict[str, object]) -> str:
-    return f"{looked:31.3f}\n" + "".join(json.dumps(change) + "\n" for change in changes)
+def record(updated: float, *changes: dict[str, object]) -> str:
+    return f"{updated:31.3f}\n" + "".join(json.dumps(change) + "\n" for change in changes)
 
 
 def test_a_witness_tells_what_its_node_surely_ran() -> None:
@@ -85,8 +87,11 @@ def test_a_witness_tells_what_its_node_surely_ran() -> None:
         {"at": 104.0, "before": 103.8, "runs": ["db"]},
         {"at": 105.0, "view": seen()},
     )
-    found = witness.parse("node1", text + '{"at": 1', HOSTS)
-    assert set(found.stays) == {Stay("web", "node1", 100.0, 103.8), Stay("db", "node1", 100.0, 110.0)}
+    found = trace.parse("node1", text + '{"at": 1', HOSTS)
+    assert set(found.periods) == {
+        ActivePeriod("web", "node1", 100.0, 103.8),
+        ActivePeriod("db", "node1", 100.0, 110.0),
+    }
     assert found.views[0].healthy == set(NODES)
     assert found.views[0].started == {"web": ("node1",)}
     assert replace(found, asked=111.0).view is found.views[0]
@@ -95,25 +100,25 @@ def test_a_witness_tells_what_its_node_surely_ran() -> None:
 
 
 def test_one_after_the_other_is_not_twice() -> None:
-    first = Stay("web", "node1", 100.0, 110.0)
-    assert witness.doubles([first, Stay("web", "node2", 110.1, 120.0)]) == []
-    assert witness.doubles([first, Stay("db", "node2", 105.0, 120.0)]) == []
-    assert witness.doubles([first, Stay("web", "node1", 100.0, 120.0)]) == []
-    both = Stay("web", "node2", 108.0, 120.0)
-    assert witness.doubles([first, both]) == [Double("web", ("node1", "node2"), 108.0, 2.0)]
-    assert witness.doubles([first, both], doubt=2.5) == []
+    first = ActivePeriod("web", "node1", 100.0, 110.0)
+    assert trace.overlaps([first, ActivePeriod("web", "node2", 110.1, 120.0)]) == []
+    assert trace.overlaps([first, ActivePeriod("db", "node2", 105.0, 120.0)]) == []
+    assert trace.overlaps([first, ActivePeriod("web", "node1", 100.0, 120.0)]) == []
+    both = ActivePeriod("web", "node2", 108.0, 120.0)
+    assert trace.overlaps([first, both]) == [Overlap("web", ("node1", "node2"), 108.0, 2.0)]
+    assert trace.overlaps([first, both], clock_skew=2.5) == []
 
 
-def witnesses(view: dict[str, object] | None, *, asked: float = 110.5) -> list[Witness]:
+def traces(view: dict[str, object] | None, *, asked: float = 110.5) -> list[NodeTrace]:
     text = record(110.0, {"at": 100.0, "view": view})
-    return [witness.parse(node, text, HOSTS, asked=asked) for node in NODES]
+    return [trace.parse(node, text, HOSTS, asked=asked) for node in NODES]
 
 
 @pytest.mark.parametrize(
     "broken",
     [
         seen(healthy=("node1", "node2")),
-        seen(runner=""),
+        seen(service_node=""),
         seen(quorate=False),
         seen(dc=""),
         None,
@@ -121,12 +126,12 @@ def witnesses(view: dict[str, object] | None, *, asked: float = 110.5) -> list[W
     ids=["a member is missing", "a resource runs nowhere", "no quorum", "no DC", "no Pacemaker"],
 )
 def test_whole_is_what_every_node_sees(broken: dict[str, object] | None) -> None:
-    good = witnesses(seen())
-    assert witness.is_whole(good, ["web"])
-    assert not witness.is_whole(witnesses(seen(), asked=120.0), ["web"]), "nobody looks any more"
-    assert not witness.is_whole(good, ["web"], since=110.1)
-    [_, _, other] = witnesses(broken)
-    assert not witness.is_whole([*good[:2], other], ["web"])
+    good = traces(seen())
+    assert trace.is_healthy(good, ["web"])
+    assert not trace.is_healthy(traces(seen(), asked=120.0), ["web"]), "nobody looks any more"
+    assert not trace.is_healthy(good, ["web"], since=110.1)
+    [_, _, other] = traces(broken)
+    assert not trace.is_healthy([*good[:2], other], ["web"])
 
 
 @pytest.mark.parametrize(
@@ -134,27 +139,27 @@ def test_whole_is_what_every_node_sees(broken: dict[str, object] | None) -> None
     [
         (seen(), False),
         (seen(healthy=("node2", "node3"), unclean=["node1.example.com"]), False),
-        (seen(healthy=("node2", "node3"), runner="node1"), False),
-        (seen(healthy=("node2", "node3"), runner="node2", quorate=False), False),
-        (seen(healthy=("node2", "node3"), runner="node2"), True),
+        (seen(healthy=("node2", "node3"), service_node="node1"), False),
+        (seen(healthy=("node2", "node3"), service_node="node2", quorate=False), False),
+        (seen(healthy=("node2", "node3"), service_node="node2"), True),
     ],
     ids=["not noticed", "to be fenced", "no longer there", "the wrong side", "recovered"],
 )
 def test_a_cluster_has_recovered_when_it_got_on_without_a_node(view: dict[str, object], has: bool) -> None:
-    back = {"at": 107.0, "view": seen(runner="node2")}  # the node is back before anybody looked
-    found = [witness.parse(node, record(110.0, {"at": 105.0, "view": view}, back), HOSTS) for node in NODES]
-    assert witness.recovered(found, "web", 100.0) is has
-    assert not witness.recovered(found, "web", 106.0)
+    back = {"at": 107.0, "view": seen(service_node="node2")}  # the node is back before anybody looked
+    found = [trace.parse(node, record(110.0, {"at": 105.0, "view": view}, back), HOSTS) for node in NODES]
+    assert trace.recovered(found, "web", 100.0) is has
+    assert not trace.recovered(found, "web", 106.0)
 
 
 def test_a_clone_runs_as_before_when_each_instance_does() -> None:
     everywhere = [f"{node}.example.com" for node in NODES]
     running = ["web", "dlm", "dlm", "dlm"]
-    whole = witnesses(seen(started={"web": everywhere[:1], "dlm": everywhere}))
-    assert witness.is_whole(whole, running)
-    assert rounds.stopped(whole, running) == ()
-    less = witnesses(seen(started={"web": everywhere[:1], "dlm": everywhere[:2]}))
-    assert not witness.is_whole(less, running)
+    healthy_after = traces(seen(started={"web": everywhere[:1], "dlm": everywhere}))
+    assert trace.is_healthy(healthy_after, running)
+    assert rounds.stopped(healthy_after, running) == ()
+    less = traces(seen(started={"web": everywhere[:1], "dlm": everywhere[:2]}))
+    assert not trace.is_healthy(less, running)
     assert rounds.stopped(less, running) == ("dlm",)
 
 
@@ -168,49 +173,56 @@ def test_the_figures_of_a_failover() -> None:
         "view": seen(healthy=("node2", "node3"), fenced=[["node3.example.com", "yesterday"]]),
     }
     fences = [["node3.example.com", "yesterday"], ["node1.example.com", "today"]]
-    fenced = {"at": 113.0, "view": seen(healthy=("node2", "node3"), runner="", fenced=fences)}
-    found = [witness.parse(node, record(130.0, before, noticed, fenced), HOSTS) for node in NODES]
-    made = rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 118.0), doubt=0.0)
+    fenced = {"at": 113.0, "view": seen(healthy=("node2", "node3"), service_node="", fenced=fences)}
+    found = [trace.parse(node, record(130.0, before, noticed, fenced), HOSTS) for node in NODES]
+    made = rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 118.0), clock_skew=0.0)
     assert (made.noticed, made.fencing, made.fenced) == (9.0, 13.0, ("node1",))
     assert (made.recovered, round(made.gap, 1)) == (18.0, 17.9)
-    assert rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 100.4), doubt=0.0).recovered is None
+    assert rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 100.4), clock_skew=0.0).recovered is None
 
 
 def test_who_did_not_come_back() -> None:
-    found = witnesses(seen(healthy=("node1", "node3"), runner=""))
+    found = traces(seen(healthy=("node1", "node3"), service_node=""))
     assert rounds.missing(found) == ("node2",)
     assert rounds.stopped(found, ["web"]) == ("web",)
-    assert rounds.missing(witnesses(seen(quorate=False))) == NODES
+    assert rounds.missing(traces(seen(quorate=False))) == NODES
 
 
 def test_the_silence_of_a_service_that_nobody_asks() -> None:
-    stays = {
-        "node1": (Stay("web", "node1", 90.0, 100.0),),
-        "node2": (Stay("web", "node2", 118.0, 130.0),),
+    periods = {
+        "node1": (ActivePeriod("web", "node1", 90.0, 100.0),),
+        "node2": (ActivePeriod("web", "node2", 118.0, 130.0),),
     }
-    found = [Witness(node, 130.0, 130.0, stays.get(node, ())) for node in NODES]
-    assert rounds.silence_of(found, "web", 99.0, 130.0) == Gap(100.0, 118.0)
+    found = [NodeTrace(node, 130.0, 130.0, periods.get(node, ())) for node in NODES]
+    assert rounds.outage_of(found, "web", 99.0, 130.0) == Gap(100.0, 118.0)
 
 
 def test_the_silence_of_a_resource_without_a_trace() -> None:
     """LVM-activate has no process: what the nodes' own Pacemakers say counts, until they die."""
-    before, after = {"at": 95.0, "view": seen()}, {"at": 118.0, "view": seen(runner="node2")}
+    before, after = {"at": 95.0, "view": seen()}, {"at": 118.0, "view": seen(service_node="node2")}
     found = [
-        witness.parse("node1", record(100.0, before), HOSTS),
-        witness.parse("node2", record(130.0, before, after), HOSTS),
+        trace.parse("node1", record(100.0, before), HOSTS),
+        trace.parse("node2", record(130.0, before, after), HOSTS),
     ]
-    assert rounds.silence_of(found, "web", 99.0, 130.0) == Gap(100.0, 118.0)
+    assert rounds.outage_of(found, "web", 99.0, 130.0) == Gap(100.0, 118.0)
 
 
 # -- the verdict -----------------------------------------------------------------------
 
 GOOD = Round(
-    FAILOVER, 100.0, noticed=9.0, fencing=13.0, fenced=("node1",), gap=18.0, recovered=18.1, whole=30.0
+    FAILOVER,
+    100.0,
+    noticed=9.0,
+    fencing=13.0,
+    fenced=("node1",),
+    gap=18.0,
+    recovered=18.1,
+    healthy_after=30.0,
 )
-END = End("default", (GOOD,), answered=1000, kept=True)
+END = DrillOutcome("default", (GOOD,), answered=1000, kept=True)
 
 
-def failures(end: End) -> list[str]:
+def failures(end: DrillOutcome) -> list[str]:
     return [result.id for result in verdict(end) if result.failed]
 
 
@@ -221,27 +233,27 @@ def test_a_good_drill() -> None:
 @pytest.mark.parametrize(
     ("end", "check"),
     [
-        (replace(END, rounds=(replace(GOOD, trouble="podman was gone"),)), "drill.faults"),
+        (replace(END, rounds=(replace(GOOD, error="podman was gone"),)), "drill.faults"),
         (replace(END, lost=tuple(range(100))), "drill.writes"),
         (replace(END, interleaved=(Run("a", "node1", 1, 2),)), "drill.twice"),
         (
-            replace(END, rounds=(replace(GOOD, doubles=(Double("web", NODES[:2], 1.0, 2.0),) * 9),)),
+            replace(END, rounds=(replace(GOOD, overlaps=(Overlap("web", NODES[:2], 1.0, 2.0),) * 9),)),
             "drill.twice",
         ),
-        (replace(END, rounds=(replace(GOOD, whole=None, missing=("node2",)),)), "drill.members"),
-        (replace(END, rounds=(replace(GOOD, whole=None, stopped=("web",)),)), "drill.resources"),
-        (replace(END, rounds=(replace(GOOD, whole=None),)), "drill.members"),
-        (replace(END, asked=True, rounds=(replace(GOOD, silent=True),)), "drill.answers"),
+        (replace(END, rounds=(replace(GOOD, healthy_after=None, missing=("node2",)),)), "drill.members"),
+        (replace(END, rounds=(replace(GOOD, healthy_after=None, stopped=("web",)),)), "drill.resources"),
+        (replace(END, rounds=(replace(GOOD, healthy_after=None),)), "drill.members"),
+        (replace(END, asked=True, rounds=(replace(GOOD, unresponsive=True),)), "drill.answers"),
         (replace(END, left="podman was gone"), "drill.clear"),
     ],
 )
-def test_each_question_can_fail(end: End, check: str) -> None:
+def test_each_question_can_fail(end: DrillOutcome, check: str) -> None:
     assert failures(end) == [check]
 
 
 def test_a_drill_without_faults_proves_nothing() -> None:
-    assert failures(End("default")) == ["drill.faults"]
-    assert failures(End("default", interrupted=True)) == []
+    assert failures(DrillOutcome("default")) == ["drill.faults"]
+    assert failures(DrillOutcome("default", interrupted=True)) == []
 
 
 def test_a_node_that_the_drill_switched_on_is_named() -> None:
@@ -261,10 +273,10 @@ def test_only_a_node_that_stays_off_is_switched_on(pace, expected, monkeypatch, 
     """node1 stays off; node2 is fenced again and again, and comes back by itself."""
     now, on, helped = 0.0, [], []
     monkeypatch.setattr("time.monotonic", lambda: now)
-    monkeypatch.setattr(rescue, "switch", lambda paths, action, node: on.append((action, node)))
+    monkeypatch.setattr(power_restorer, "switch", lambda paths, action, node: on.append((action, node)))
     engine = SimpleNamespace(pace=pace)
     members = SimpleNamespace(engine=engine, off=lambda: ["node1", "node2"] if now % 60 else ["node1"])
-    look = rescue.Rescue(members, tmp_path, helped)
+    look = power_restorer.PowerRestorer(members, tmp_path, helped)
     for moment in range(0, 160, 10):
         now = float(moment)
         look()
@@ -285,7 +297,7 @@ def test_a_seed_gives_the_same_faults_again() -> None:
 
 @pytest.mark.parametrize("nodes", [NODES[:2], NODES])
 def test_every_fault_names_nodes_of_the_lab(nodes: tuple[str, ...]) -> None:
-    for step in islice(plan.anything(nodes, 1), 300):
+    for step in islice(plan.random_steps(nodes, 1), 300):
         assert set(step.nodes) <= set(nodes)
         assert step.nodes or step.test == "target-gone"
         if step.others:

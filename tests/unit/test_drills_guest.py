@@ -15,7 +15,7 @@ import pytest
 
 from labctl.drills import ledger
 from labctl.drills.ledger import Answer, Run
-from labctl.drills.witness import parse
+from labctl.drills.trace import parse
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.run import run, spawn
 from labctl.wait import wait_until
@@ -158,18 +158,18 @@ def test_a_witness_writes_down_its_last_moment(tmp_path) -> None:
     )
     argv = [sys.executable, "-IS", str(SCRIPTS / "drill_watch.py"), str(configuration), str(record)]
 
-    def looked() -> float:
-        return parse("node1", record.read_text(), {}).looked if record.exists() else 0.0
+    def updated() -> float:
+        return parse("node1", record.read_text(), {}).updated if record.exists() else 0.0
 
     for _ in range(2):  # a node that comes back goes on with the same record
-        before = looked()
+        before = updated()
         process = spawn(argv, log_file=tmp_path / "log")
-        wait_until("a look", lambda before=before: looked() > before + 1.5, timeout=60)
+        wait_until("a look", lambda before=before: updated() > before + 1.5, timeout=60)
         process.kill()
         process.wait(timeout=10)
     found = parse("node1", record.read_text(), {})
-    assert [stay.resource for stay in found.stays] == ["home", "home"]
-    assert found.stays[0].end < found.stays[1].begin
+    assert [period.resource for period in found.periods] == ["home", "home"]
+    assert found.periods[0].end < found.periods[1].begin
     assert run(["tail", "-c", "1", str(record)], timeout=10).stdout == "\n"
 
 
@@ -181,8 +181,8 @@ def test_a_witness_on_a_slow_node_is_not_taken_for_a_frozen_one(tmp_path, monkey
     monkeypatch.setattr(drill_watch, "running", slowly)
     record = tmp_path / "seen"
     drill_watch.watch({"until": time.time() + 5, "pace": 3.0, "evidence": {}}, str(record))
-    [stay] = parse("node1", record.read_text(), {}).stays
-    assert stay.end - stay.begin > 1.2
+    [period] = parse("node1", record.read_text(), {}).periods
+    assert period.end - period.begin > 1.2
 
 
 @pytest.mark.parametrize(

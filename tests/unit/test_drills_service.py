@@ -9,8 +9,8 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.description.load import load_lab
-from labctl.drills import leftovers, service, stage, watch
-from labctl.drills.leftovers import Record, Undo
+from labctl.drills import cleanup, service, testbed, trace_reader
+from labctl.drills.cleanup import CleanupRecord, Undo
 from labctl.drills.members import Members
 from labctl.engine.base import File
 from labctl.errors import UsageError
@@ -63,7 +63,7 @@ def test_a_cluster_forms_before_its_settings_are_undone(
 ) -> None:
     """All nodes were stopped in maintenance when somebody pressed Ctrl-C."""
     starts = tuple(Undo(node, ("systemctl", "start", "pacemaker")) for node in NODES)
-    Record(undo=(*starts, Undo("", ("crm_attribute", "--delete")))).save(paths)
+    CleanupRecord(undo=(*starts, Undo("", ("crm_attribute", "--delete")))).save(paths)
     forming, formed = CLUSTER.format("").replace('present="true"', 'present="false"'), CLUSTER.format("")
     views = [forming, forming, formed]
 
@@ -74,8 +74,8 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     engine.script(
         ["crm_attribute"], lambda *_: said("") if views == [formed] else Result(("x",), 1, "", "no DC")
     )
-    assert leftovers.end_fault(members, paths) == []
-    assert leftovers.load(paths) == Record()
+    assert cleanup.end_fault(members, paths) == []
+    assert cleanup.load(paths) == CleanupRecord()
 
 
 def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
@@ -87,7 +87,7 @@ def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, paths:
     ):
         with (
             pytest.raises(UsageError, match=words),
-            stage.prepared(members, paths, SimpleNamespace(), lambda _: None, own=name, probe=()),
+            testbed.prepared(members, paths, SimpleNamespace(), lambda _: None, resource_name=name, probe=()),
         ):
             pass
     assert not engine.called("put")
@@ -101,7 +101,9 @@ def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Memb
     engine.script(
         ["crm_mon"], said(CLUSTER.format('<resource id="web" role="Stopped" target_role="Stopped"/>'))
     )
-    prepared = stage.prepared(members, paths, SimpleNamespace(), lambda _: None, own="web", probe=())
+    prepared = testbed.prepared(
+        members, paths, SimpleNamespace(), lambda _: None, resource_name="web", probe=()
+    )
     with pytest.raises(UsageError) as caught, prepared:
         pass
     assert caught.value.fix == "labctl exec --lab x node1 -- pcs resource enable web"
@@ -111,7 +113,7 @@ def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Memb
 def test_witnesses_follow_the_pace_of_their_nodes(engine: FakeEngine, members: Members, monkeypatch) -> None:
     engine.pace = 10.0
     service.install(members, {})
-    told = json.loads(engine.node("node1").get(f"{service.FOLDER}/watch.json"))
+    told = json.loads(engine.node("node1").get(f"{service.DIRECTORY}/watch.json"))
     assert told["pace"] == 10.0
     assert told["until"] > time.time() + 5 * 24 * 3600
 
@@ -120,9 +122,9 @@ def test_witnesses_follow_the_pace_of_their_nodes(engine: FakeEngine, members: M
         return said(f"{time.time():31.3f}\n")
 
     engine.script(["cat"], slowly)
-    monkeypatch.setattr(watch, "ANSWER_SECONDS", 0.4)
-    seen = watch.Watch(members)
-    assert all(each.looked for each in seen.look())
+    monkeypatch.setattr(trace_reader, "ANSWER_SECONDS", 0.4)
+    seen = trace_reader.TraceReader(members)
+    assert all(each.updated for each in seen.look())
     seen.close()
 
 
@@ -141,9 +143,9 @@ def test_the_last_words_of_a_node_that_hangs_are_on_its_disk(
         return Result(("cat",), 124, "", "")
 
     engine.script(["cat"], hangs, node="node1")
-    engine.node("node1").put([File(service.SEEN, b"123.000\n")])
-    monkeypatch.setattr(watch, "ANSWER_SECONDS", 0.1)
-    seen = watch.Watch(members)
-    assert seen.look()[0].looked == 0
-    assert seen.look(at_dead=True)[0].looked == 123
+    engine.node("node1").put([File(service.TRACE_FILE, b"123.000\n")])
+    monkeypatch.setattr(trace_reader, "ANSWER_SECONDS", 0.1)
+    seen = trace_reader.TraceReader(members)
+    assert seen.look()[0].updated == 0
+    assert seen.look(from_disk=True)[0].updated == 123
     seen.close()

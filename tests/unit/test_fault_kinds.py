@@ -13,14 +13,15 @@ from labctl import faults
 from labctl.description.load import load_lab
 from labctl.engine.container import mac
 from labctl.errors import HOST_LACKS, USAGE, ActionFailed, LabError
-from labctl.faults import Active, Fault, Place, amount, nft
+from labctl.faults import amount, client, nft
+from labctl.faults.base import DaemonAccess, LabConnection
 from labctl.faults.disks import without
-from labctl.faults.keeper import Keeper
-from labctl.faults.kind import Inside
-from labctl.faults.kinds import ALL
-from labctl.faults.links import flows
-from labctl.faults.record import save
+from labctl.faults.network import flows
+from labctl.faults.record import ActiveFault, Fault, save
+from labctl.faults.registry import ALL
+from labctl.faults.server import FaultServer
 from labctl.paths import LabPaths
+from labctl.places import lab_places
 from labctl.run import Result
 from labctl.storage import saveconfig
 from labctl.wait import wait_until
@@ -42,26 +43,26 @@ def power() -> Power:
 
 
 @pytest.fixture
-def place(paths: LabPaths, engine: FakeEngine) -> Place:
+def connection(paths: LabPaths, engine: FakeEngine) -> LabConnection:
     paths.conf.mkdir()
     lab = load_lab("x", nodes=3, environment={})
-    return Place(paths, lab.model_copy(update={"family": "debian"}), engine)
+    return LabConnection(paths, lab.model_copy(update={"family": "debian"}), engine)
 
 
 @pytest.fixture
-def keeper(place: Place, engine: FakeEngine, power: Power) -> Iterator[Keeper]:
+def server(connection: LabConnection, engine: FakeEngine, power: Power) -> Iterator[FaultServer]:
     """The daemon's part, at work."""
-    with fault_daemon.at_work(place.paths, engine, power) as found:
+    with fault_daemon.at_work(connection.paths, engine, power) as found:
         yield found
 
 
-def refused(place: Place, fault: Fault, code: int = USAGE) -> LabError:
+def refused(connection: LabConnection, fault: Fault, code: int = USAGE) -> LabError:
     """It is refused with a way out, and nothing is left of it."""
     with pytest.raises(LabError) as caught:
-        faults.inject(place, fault)
+        client.inject(connection, fault)
     assert caught.value.exit_code == code, caught.value
     assert caught.value.fix
-    assert faults.active(place.paths) == ()
+    assert faults.active(connection.paths) == ()
     return caught.value
 
 
@@ -89,41 +90,41 @@ def refused(place: Place, fault: Fault, code: int = USAGE) -> LabError:
     ],
     ids=str,
 )  # fmt: skip
-def test_what_makes_no_sense(place: Place, engine: FakeEngine, fault: Fault) -> None:
-    refused(place, fault)
+def test_what_makes_no_sense(connection: LabConnection, engine: FakeEngine, fault: Fault) -> None:
+    refused(connection, fault)
     assert not engine.called("freeze", "power_off", "put")
 
 
-def test_a_node_that_is_off_has_no_faults(place: Place, engine: FakeEngine) -> None:
+def test_a_node_that_is_off_has_no_faults(connection: LabConnection, engine: FakeEngine) -> None:
     engine.power_off("node2")
-    assert "labctl up --lab x" in refused(place, Fault("freeze", ("node1", "node2"))).fix
-    refused(place, Fault("cut", between="node1/node2"))
+    assert "labctl up --lab x" in refused(connection, Fault("freeze", ("node1", "node2"))).fix
+    refused(connection, Fault("cut", between="node1/node2"))
 
 
-def test_containers_refer_to_machines(place: Place, engine: FakeEngine) -> None:
-    assert "--mode vm" in refused(place, Fault("clock", ("node1",)), HOST_LACKS).fix
+def test_containers_refer_to_machines(connection: LabConnection, engine: FakeEngine) -> None:
+    assert "--mode vm" in refused(connection, Fault("clock", ("node1",)), HOST_LACKS).fix
     engine.script(["sh"], Result(("tc",), 2, "", "Error: Specified qdisc kind is unknown."))
-    assert "--mode vm" in refused(place, Fault("delay", ("node1",)), HOST_LACKS).fix
+    assert "--mode vm" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
     engine.script(["sh"], Result(("tc",), 127, "", ""))
-    assert "iproute-tc" in refused(place, Fault("delay", ("node1",)), HOST_LACKS).fix
+    assert "iproute-tc" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
 
 
-def test_a_network_without_the_node(place: Place) -> None:
+def test_a_network_without_the_node(connection: LabConnection) -> None:
     """No card at all would stand for everybody's."""
-    own = [node.model_copy(update={"interfaces": node.interfaces[:1]}) for node in place.lab.nodes]
-    less = replace(place, lab=place.lab.model_copy(update={"nodes": tuple(own)}))
+    own = [node.model_copy(update={"interfaces": node.interfaces[:1]}) for node in connection.lab.nodes]
+    less = replace(connection, lab=connection.lab.model_copy(update={"nodes": tuple(own)}))
     refused(less, Fault("cut", ("node1",), networks=("storage",)))
     refused(less, Fault("cut", between="node1/node2", networks=("storage",)))
 
 
-def test_a_daemon_that_does_not_run(place: Place, engine: FakeEngine) -> None:
+def test_a_daemon_that_does_not_run(connection: LabConnection, engine: FakeEngine) -> None:
     engine.script(["python3"], Result(("python3",), 1, "", ""))
-    refused(place, Fault("kill-daemon", ("node1",), daemon="corosync"))
+    refused(connection, Fault("kill-daemon", ("node1",), daemon="corosync"))
 
 
-def test_a_lab_whose_daemon_is_older(place: Place) -> None:
+def test_a_lab_whose_daemon_is_older(connection: LabConnection) -> None:
     with pytest.raises(ActionFailed) as caught:
-        faults.inject(place, Fault("freeze", ("node1",)))
+        client.inject(connection, Fault("freeze", ("node1",)))
     assert "labctl down --keep --lab x && labctl up --lab x" in caught.value.fix
 
 
@@ -133,7 +134,7 @@ def test_a_lab_whose_daemon_is_older(place: Place) -> None:
         (amount.seconds, ["", "0", "0s", "-3s", "3 s", "3d", "s", "1e9", "9" * 30]),
         (amount.shift, ["", "5m", "+", "+0s", "++5m"]),
         (amount.percent, ["", "0", "101%", "-1%", "x"]),
-        (amount.bytes_a_second, ["", "0mbit", "1", "mbit", "1mb"]),
+        (amount.bytes_per_second, ["", "0mbit", "1", "mbit", "1mb"]),
     ],
 )
 def test_amounts_that_are_none(read, words) -> None:
@@ -146,43 +147,50 @@ def test_amounts() -> None:
     assert [amount.seconds(word) for word in ("200ms", "30s", "30", "1.5m", "1h")] == [0.2, 30, 30, 90, 3600]
     assert (amount.shift("+5m"), amount.shift("-1h")) == (300, -3600)
     assert amount.percent("0.5%") == 0.5
-    assert amount.bytes_a_second("1Mbit") == 125000
+    assert amount.bytes_per_second("1Mbit") == 125000
 
 
 # -- the daemon's part ---------------------------------------------------------------------------
 
 
-def test_a_fault_begins_is_there_and_ends(place: Place, engine: FakeEngine, keeper: Keeper) -> None:
-    begun = faults.inject(place, Fault("freeze", ("node2.example.com",)))
+def test_a_fault_begins_is_there_and_ends(
+    connection: LabConnection, engine: FakeEngine, server: FaultServer
+) -> None:
+    begun = client.inject(connection, Fault("freeze", ("node2.example.com",)))
     assert (begun.fault.nodes, begun.left) == (("node2",), None)
-    assert [one.id for one in faults.active(place.paths)] == [begun.id]
+    assert [one.id for one in faults.active(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "frozen"
     with pytest.raises(LabError) as caught:
-        faults.heal(place.paths, ["freeze-99"])
+        faults.heal(connection.paths, ["freeze-99"])
     assert caught.value.exit_code == USAGE
-    assert [one.id for one in faults.heal(place.paths)] == [begun.id]
+    assert [one.id for one in faults.heal(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "on"
-    assert faults.active(place.paths) == faults.heal(place.paths) == ()
+    assert faults.active(connection.paths) == faults.heal(connection.paths) == ()
 
 
-def test_it_ends_by_itself(place: Place, engine: FakeEngine, keeper: Keeper) -> None:
-    faults.inject(place, Fault("freeze", ("node2",), seconds=0.4))
+def test_it_ends_by_itself(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
+    client.inject(connection, Fault("freeze", ("node2",), seconds=0.4))
     assert engine.observe()["node2"].state == "frozen"
-    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
+    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
     assert engine.observe()["node2"].state == "on"
 
 
-def test_the_same_again_is_refused(place: Place, keeper: Keeper) -> None:
-    save(place.paths, Active("cut-7", Fault("cut", ("node1",)), time.time(), None, {}, "", stage="active"))
-    save(place.paths, Active("bmc-gone-8", Fault("bmc-gone", ("node1", "node2")), time.time(), None))
+def test_the_same_again_is_refused(connection: LabConnection, server: FaultServer) -> None:
+    save(
+        connection.paths,
+        ActiveFault("cut-7", Fault("cut", ("node1",)), time.time(), None, {}, "", stage="active"),
+    )
+    save(
+        connection.paths, ActiveFault("bmc-gone-8", Fault("bmc-gone", ("node1", "node2")), time.time(), None)
+    )
     for fault, other in ((Fault("cut", ("node1",)), "cut-7"), (Fault("bmc-gone", ("node2",)), "bmc-gone-8")):
         with pytest.raises(LabError) as caught:
-            faults.inject(place, fault)
+            client.inject(connection, fault)
         assert f"labctl fault heal {other} --lab x" in caught.value.fix
 
 
 def test_what_fails_on_its_way_is_undone(
-    place: Place, engine: FakeEngine, keeper: Keeper, monkeypatch: pytest.MonkeyPatch
+    connection: LabConnection, engine: FakeEngine, server: FaultServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     freeze = engine.freeze
 
@@ -193,14 +201,18 @@ def test_what_fails_on_its_way_is_undone(
 
     monkeypatch.setattr(engine, "freeze", only_the_first)
     with pytest.raises(ActionFailed):
-        faults.inject(place, Fault("freeze", ("node1", "node2")))
-    assert faults.active(place.paths) == ()
+        client.inject(connection, Fault("freeze", ("node1", "node2")))
+    assert faults.active(connection.paths) == ()
     assert engine.called("thaw") == [("thaw", "node1")]
     assert {machine.state for machine in engine.observe().values()} == {"on"}
 
 
 def test_what_cannot_be_ended_is_told_once(
-    place: Place, engine: FakeEngine, keeper: Keeper, monkeypatch, caplog: pytest.LogCaptureFixture
+    connection: LabConnection,
+    engine: FakeEngine,
+    server: FaultServer,
+    monkeypatch,
+    caplog: pytest.LogCaptureFixture,
 ) -> None:
     """And tried until it can: a log of days would fill the host's disk."""
     caplog.set_level("INFO", logger="labctl.faults")
@@ -212,44 +224,52 @@ def test_what_cannot_be_ended_is_told_once(
 
     with monkeypatch.context() as broken:
         broken.setattr(engine, "thaw", refuses)
-        faults.inject(place, Fault("freeze", ("node1",), seconds=0.1))
+        client.inject(connection, Fault("freeze", ("node1",), seconds=0.1))
         wait_until("several attempts", lambda: len(tried) > 2, timeout=20)
-        assert [one.trouble for one in faults.active(place.paths)] == ["no"]
-    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
+        assert [one.trouble for one in faults.active(connection.paths)] == ["no"]
+    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
     assert len([line for line in caplog.messages if "cannot be ended" in line]) == 1
 
 
-def test_a_power_failure_lasts(place: Place, power: Power, keeper: Keeper) -> None:
-    faults.inject(place, Fault("power-off", ("node1",)))
+def test_a_power_failure_lasts(connection: LabConnection, power: Power, server: FaultServer) -> None:
+    client.inject(connection, Fault("power-off", ("node1",)))
     assert power.asked == ["hold node1", "power_off node1"]
-    faults.heal(place.paths)
+    faults.heal(connection.paths)
     assert power.asked[2:] == ["release node1", "power_on node1"]
 
 
-def left_by_a_former_daemon(place: Place, engine: FakeEngine, power: Power, **about) -> None:
+def left_by_a_former_daemon(
+    connection: LabConnection, engine: FakeEngine, power: Power, **description
+) -> None:
     """A record, and a daemon that starts."""
-    own = Keeper(place.paths, Inside(engine, power))
-    one = Active("power-off-1", Fault("power-off", ("node1",)), time.time(), None, boot=own._boot)
-    save(place.paths, replace(one, **about))
+    own = FaultServer(connection.paths, DaemonAccess(engine, power))
+    one = ActiveFault("power-off-1", Fault("power-off", ("node1",)), time.time(), None, boot=own._boot)
+    save(connection.paths, replace(one, **description))
     stop = threading.Event()
     threading.Thread(target=own.watch, args=(stop,), daemon=True).start()
-    wait_until("the daemon to look", lambda: power.asked or not faults.active(place.paths), timeout=20)
+    wait_until("the daemon to look", lambda: power.asked or not faults.active(connection.paths), timeout=20)
     stop.set()
 
 
-def test_a_daemon_that_starts_again_carries_on(place: Place, engine: FakeEngine, power: Power) -> None:
-    left_by_a_former_daemon(place, engine, power, stage="active")
+def test_a_daemon_that_starts_again_carries_on(
+    connection: LabConnection, engine: FakeEngine, power: Power
+) -> None:
+    left_by_a_former_daemon(connection, engine, power, stage="active")
     assert power.asked == ["hold node1"]
 
 
-def test_a_daemon_undoes_what_was_half_done(place: Place, engine: FakeEngine, power: Power) -> None:
-    left_by_a_former_daemon(place, engine, power, stage="beginning")
-    wait_until("its end", lambda: not faults.active(place.paths), timeout=20)
+def test_a_daemon_undoes_what_was_half_done(
+    connection: LabConnection, engine: FakeEngine, power: Power
+) -> None:
+    left_by_a_former_daemon(connection, engine, power, stage="beginning")
+    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
     assert power.asked == ["release node1", "power_on node1"]
 
 
-def test_faults_are_over_when_the_lab_was_off(place: Place, engine: FakeEngine, power: Power) -> None:
-    left_by_a_former_daemon(place, engine, power, stage="active", boot="another")
+def test_faults_are_over_when_the_lab_was_off(
+    connection: LabConnection, engine: FakeEngine, power: Power
+) -> None:
+    left_by_a_former_daemon(connection, engine, power, stage="active", boot="another")
     assert power.asked == []
 
 
@@ -260,15 +280,15 @@ def test_every_kind_says_what_it_is() -> None:
     assert len({kind.name for kind in ALL}) == len(ALL)
     for kind in ALL:
         assert kind.example.split()[0] == kind.name
-        assert kind.about.endswith(".")
+        assert kind.description.endswith(".")
 
 
-def test_a_link_between_groups(place: Place) -> None:
-    both = flows(place, Fault("cut", between="node1/node2,node3", networks=("internal",)))
+def test_a_link_between_groups(connection: LabConnection) -> None:
+    both = flows(connection, Fault("cut", between="node1/node2,node3", networks=("internal",)))
     one, others = (mac("node1", "eth1"),), (mac("node2", "eth1"), mac("node3", "eth1"))
     assert [(flow.senders, flow.receivers) for flow in both] == [(one, others), (others, one)]
-    [there] = flows(place, Fault("cut", between="node1/node2", one_way=True, networks=("internal",)))
-    assert there.senders == one
+    [current] = flows(connection, Fault("cut", between="node1/node2", one_way=True, networks=("internal",)))
+    assert current.senders == one
 
 
 def test_rules_are_a_table_of_the_faults_own() -> None:
@@ -277,8 +297,8 @@ def test_rules_are_a_table_of_the_faults_own() -> None:
     assert "ether saddr { 52:54:00:00:00:01 } ether daddr { 52:54:00:00:00:02 } jump flow0" in text
 
 
-def test_a_target_without_a_disk(place: Place) -> None:
-    whole = saveconfig.document(place.lab)
+def test_a_target_without_a_disk(connection: LabConnection) -> None:
+    whole = saveconfig.document(connection.lab)
     less = without(whole, "sdb")
     tpg = less["targets"][0]["tpgs"][0]
     assert [lun["storage_object"] for lun in tpg["luns"]] == [
@@ -286,5 +306,17 @@ def test_a_target_without_a_disk(place: Place) -> None:
         "/backstores/fileio/sdd",
     ]
     assert all(len(acl["mapped_luns"]) == 2 for acl in tpg["node_acls"])
-    assert whole == saveconfig.document(place.lab)
+    assert whole == saveconfig.document(connection.lab)
     assert less["targets"][1] == whole["targets"][1]
+
+
+def test_the_released_names_and_keywords_work(connection, engine, server) -> None:
+    places = lab_places("x")
+    place = faults.Place(places=places, lab=connection.lab, engine=engine)
+    with faults.turn(places=place.places, pace=engine.pace):
+        frozen = faults.inject(place=place, fault=faults.Fault("freeze", ("node2",), seconds=300))
+    assert isinstance(frozen, faults.Active)
+    assert (frozen.fault.words, frozen.trouble, frozen.left > 0) == ("freeze node2", "", True)
+    assert faults.names_of(faults=faults.active(places=places)) == "freeze-1 (freeze node2)"
+    assert [one.id for one in faults.heal(places=places, ids=[frozen.id], pace=1.0)] == [frozen.id]
+    assert engine.observe()["node2"].state == "on"

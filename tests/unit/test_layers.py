@@ -71,6 +71,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("lab", "faults", "bubble", "storage", "checks", "cluster", "facts", "guest", "engine",
          "engine.base", "description", *GROUND),
     ),
+    "agents": (
+        ("labctl.agents",),
+        ("bubble", "checks", "cluster", "facts", "guest", "engine.base", "description", *GROUND),
+    ),
     "acceptance": (
         ("labctl.acceptance",),
         ("lab", "exercises", "image", "storage", "checks", "facts", "bubble", "engine", "engine.base",
@@ -79,11 +83,13 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "api": (
         ("labctl.api",),
         ("exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
-         "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile", *GROUND),
+         "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
+         "agents", *GROUND),
     ),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
-        ("api", "console", "exercises", "drills", "lab", "description", "engine", "engine.base", "storage",
+        ("api", "console", "exercises", "agents", "drills", "lab",
+         "description", "engine", "engine.base", "storage",
          "cluster", "bubble", "image", "facts", "faults", "guest", "checks", "host", "acceptance", *GROUND),
     ),
 }  # fmt: skip

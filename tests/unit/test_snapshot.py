@@ -146,15 +146,17 @@ def test_an_end_state_is_labelled_once_and_never_fails_up(
     lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     known = resolved.known(paths)
-    made = capture.label_end_state(paths, known, say=quiet)
+    made = capture.snapshot_initial_state(paths, known, say=quiet)
     assert made is not None
     assert (made.name, made.quorate) == ("fresh", True)
-    assert capture.label_end_state(paths, known, say=quiet) is None
+    assert capture.snapshot_initial_state(paths, known, say=quiet) is None
     said: list[str] = []
     monkeypatch.setattr(os, "statvfs", lambda _: SimpleNamespace(f_bavail=1, f_frsize=4096))
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     assert (
-        capture.label_end_state(paths, known.model_copy(update={"until": Until.NODES}), say=said.append)
+        capture.snapshot_initial_state(
+            paths, known.model_copy(update={"until": Until.NODES}), say=said.append
+        )
         is None
     )
     assert "no room" in said[0]
@@ -346,7 +348,7 @@ def test_without_room_for_both_the_old_content_gives_way(
 ) -> None:
     room(monkeypatch, copying.MARGIN)
     said: list[str] = []
-    restore.restore(paths, "one", Progress(say=said.append), give_way=True)
+    restore.restore(paths, "one", Progress(say=said.append), discard_first=True)
     assert state_of(paths) == spoilt
     assert any("goes first" in line for line in said)
     assert (paths.logs / "podman.log").exists()
@@ -360,7 +362,7 @@ def test_what_the_lab_holds_is_not_lost_for_nothing(
     """Another's file fills the disk: even without the old content there would be no room."""
     room(monkeypatch, 0)
     with pytest.raises(HostLacks, match="no room"):
-        restore.restore(paths, "one", Progress(say=quiet), give_way=True)
+        restore.restore(paths, "one", Progress(say=quiet), discard_first=True)
     assert state_of(paths) != spoilt
     assert (paths.storage / "diff" / "filler").exists()
 
@@ -372,7 +374,7 @@ def test_a_swap_without_room_that_is_killed_anywhere_is_finished(
     """The kill comes before the step-th change of the folder. Until the marker is written nothing is lost."""
     names = ["disks", "lab.json", "storage"]
     before = state_of(paths)
-    killed_at(step, CHANGES_AND_COPIES, lambda: swap.commit_without_room(paths, names, "one"))
+    killed_at(step, CHANGES_AND_COPIES, lambda: swap.commit_in_place(paths, names, "one"))
     marked = (paths.root / ".restore" / "marker").exists()
     if step <= 2:
         assert not marked
@@ -398,7 +400,7 @@ def test_a_disk_that_is_too_full_for_the_marker(
         mark(*words, **more)
 
     monkeypatch.setattr(swap, "_mark", marked)
-    swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
+    swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     assert state_of(paths) == spoilt
 
 
@@ -411,7 +413,7 @@ def test_a_copy_that_finds_no_room_is_finished_later(
     with monkeypatch.context() as patched:
         patched.setattr(copying, "copy_all", full)
         with pytest.raises(HostLacks, match="no room left to bring lab unit back") as told:
-            swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
+            swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     assert "labctl up" in told.value.fix
     assert swap.source(paths) == "one"
     with pytest.raises(UsageError, match="not finished"):
@@ -426,7 +428,7 @@ def test_a_snapshot_that_was_taken_away_meanwhile(
 ) -> None:
     with monkeypatch.context() as patched:
         patched.setattr(swap, "finish_interrupted", lambda _: None)
-        swap.commit_without_room(paths, ["disks", "lab.json", "storage"], "one")
+        swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     copying.remove_tree(snapshot.folder(paths, "one"))
     with pytest.raises(ActionFailed, match="not there any more") as told:
         swap.finish_interrupted(paths)
@@ -630,7 +632,7 @@ def test_bringing_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> 
     changed(top)
     found = copying.changes(top, ["a", "b"], copy, since=None)
     assert found
-    copying.bring(top, ["a", "b"], copy, found, moving=False)
+    copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
     assert not copying.changes(top, ["a", "b"], copy, since=None)
     assert (copy / "a" / "other").read_text() == "longer than before"
     assert (copy / "a" / "file").samefile(copy / "a" / "other")
@@ -655,7 +657,7 @@ def test_what_an_overlay_is_made_of_survives(trees: tuple[Path, Path]) -> None:
     os.removexattr(top / "a" / "deep", "trusted.overlay.opaque")
     os.chown(top / "a" / "file", 1, 2)
     found = copying.changes(top, ["a", "b"], copy, since=0.0)
-    copying.bring(top, ["a", "b"], copy, found, moving=False)
+    copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
     assert not copying.changes(top, ["a", "b"], copy, since=None)
     for name in ("a/whiteout", "b"):
         about = (copy / name).lstat()
@@ -678,7 +680,7 @@ def test_a_name_of_many_stays_with_the_others(tmp_path: Path, monkeypatch: pytes
         (top / str(number)).hardlink_to(top / "0")
         (top / f"single{number}").write_text(str(number))
     names = [path.name for path in top.iterdir()]
-    copying.bring(top, names, copy, copying.changes(top, names, copy, since=None), moving=False)
+    copying.apply_changes(top, names, copy, copying.changes(top, names, copy, since=None), moving=False)
     assert (copy / "0").stat().st_nlink == 5
     assert not copying.changes(top, names, copy, since=None)
 

@@ -33,18 +33,18 @@ from labctl.lab.snapshots.snapshot import (
     META,
     TREE,
     Snapshot,
-    clear_leftovers,
     folder,
     names,
     new_name,
+    remove_incomplete,
 )
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import ProgressCallback, Text
 
 # The states that `up` reaches from nothing, by how far it went.
-LABELS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}
+INITIAL_SNAPSHOTS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}
 # So much is copied while the lab stands still, without much ado: a tenth of a second or two.
-AT_ONCE = 64 * 1024**2
+FROZEN_COPY_BYTES = 64 * 1024**2
 ROUNDS = 3
 FLUSH_SECONDS = 20.0
 # The kernel's coarse clock, which files get their times from, is a tick behind.
@@ -62,7 +62,7 @@ PARTIAL = ".partial"
 
 
 @dataclass(frozen=True)
-class _Seen:
+class _Observed:
     """A lab while it was copied: its machines, whether it had quorum, the seconds it stood still."""
 
     machines: Mapping[str, Machine] = field(default_factory=dict)
@@ -80,8 +80,8 @@ def create(
     what = f"labctl snapshot create --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
         name = new_name(paths, wanted)
-        clear_leftovers(paths)
-        let_go_on(paths, say)
+        remove_incomplete(paths)
+        resume_if_frozen(paths, say)
         swap.finish_interrupted(paths)
         known = resolved.load(paths)
         if known is None:
@@ -97,25 +97,25 @@ def create(
         return _take(known, paths, name, note, say, fast=False)
 
 
-def let_go_on(paths: LabPaths, say: ProgressCallback) -> None:
+def resume_if_frozen(paths: LabPaths, say: ProgressCallback) -> None:
     """Let a lab continue that a killed create() left standing still. The caller must hold the lab's lock."""
     if freeze.thaw_if_left(paths):
         say(Text("the lab was left frozen by a snapshot that was killed; it continues"))
-    if bubble.find(paths) and memory.go_on_if_left(paths):
+    if bubble.find(paths) and memory.resume_if_paused(paths):
         say(Text("the machines were held still by a snapshot that was killed; they continue"))
 
 
-def label_end_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallback) -> Snapshot | None:
+def snapshot_initial_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallback) -> Snapshot | None:
     """Label the state that `up` has reached from nothing, so that it is a restore away.
 
     The caller must hold the lab's lock and have made every machine of it just now. None when there is such a
     label already, or when it cannot be made: a lab without it is as good.
     """
-    name = LABELS.get(known.until)
+    name = INITIAL_SNAPSHOTS.get(known.until)
     if name is None or name in names(paths):
         return None
     try:
-        clear_leftovers(paths)
+        remove_incomplete(paths)
         return _take(known, paths, name, BY_UP, say, fast=True)
     except (LabError, OSError) as error:
         say(
@@ -128,9 +128,6 @@ def label_end_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallbac
         return None
 
 
-# -- taking one ----------------------------------------------------------------------------
-
-
 def _take(
     known: ResolvedLab, paths: LabPaths, name: str, note: str, say: ProgressCallback, *, fast: bool
 ) -> Snapshot:
@@ -138,11 +135,11 @@ def _take(
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
     fix = Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab)
-    copying.require_room(paths.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
+    copying.require_space(paths.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
     partial = paths.snapshots / f".{name}{PARTIAL}"
-    with copying.full_disk_is(
+    with copying.on_disk_full(
         Text("There was no room left for snapshot {name}; nothing of it was kept.", name=name),
-        Text("The lab takes {size}.", size=copying.text(used.disk)),
+        Text("The lab takes {size}.", size=copying.format_size(used.disk)),
         fix,
     ):
         try:
@@ -152,7 +149,7 @@ def _take(
                 seen = _copy(engine, known.lab, paths, partial / TREE, say, used=used, fast=fast)
             if fast:
                 seen = replace(seen, quorate=known.until != Until.NODES)  # `up` has just waited for it
-            made = _described(known, partial, seen, note)
+            made = _metadata(known, partial, seen, note)
             (partial / META).write_text(json.dumps(asdict(made), indent=1) + "\n")
             if not fast:
                 say(Text("writing it to disk"))
@@ -176,22 +173,22 @@ def _copy(
     *,
     used: copying.Usage,
     fast: bool,
-) -> _Seen:
+) -> _Observed:
     """Copy the lab's content, and see what it is."""
     if bubble.find(paths) is None:
-        say(Text("copying {amount}", amount=copying.text(used.disk)))
+        say(Text("copying {amount}", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
-        return _Seen()
+        return _Observed()
     longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
     with freeze.Freezer(paths, longest=longest) as freezer:
-        machines, quorate = _look(engine, paths, say, fast=fast)
+        machines, quorate = _observe(engine, paths, say, fast=fast)
         if virtual := machines_of_lab.names(lab):
-            _write_out(engine, virtual, say)
+            _sync_vms(engine, virtual, say)
             used = copying.usage(paths.root, swap.content(paths))
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("the lab stands still for a moment"))
         began = time.monotonic()
-        with memory.kept(engine, paths, tree.parent / memory.MEMORY, say):
+        with memory.saved(engine, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
                 _copy_rest(paths, tree, since)
@@ -207,10 +204,10 @@ def _copy(
             fix=Text("end what writes so much in the nodes and call again"),
         )
     say(Text("the lab continues; it stood still for {seconds:.2f} s", seconds=frozen))
-    return _Seen(machines, quorate, frozen)
+    return _Observed(machines, quorate, frozen)
 
 
-def _write_out(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
+def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
     """Have virtual machines write to their disks what they hold in memory: only disks are copied."""
     say(Text("the machines write out what they hold in memory"))
 
@@ -229,16 +226,16 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCa
     left, since = used.disk, None
     found: copying.Changes | None = None
     for _ in range(ROUNDS):
-        if left <= AT_ONCE:
+        if left <= FROZEN_COPY_BYTES:
             break
-        say(Text("copying {amount} while the lab runs", amount=copying.text(left)))
+        say(Text("copying {amount} while the lab runs", amount=copying.format_size(left)))
         since = time.time() - TICK
         copying.flush(paths.root)
         content = swap.content(paths)
         if found is None:
             copying.copy_all(paths.root, content, tree, moving=True)
         else:
-            copying.bring(paths.root, content, tree, found, moving=True)
+            copying.apply_changes(paths.root, content, tree, found, moving=True)
         found = copying.changes(paths.root, content, tree, since=since)
         left = found.disk
     return since
@@ -250,13 +247,13 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
         copying.copy_all(paths.root, content, tree)
     else:
         left = copying.changes(paths.root, content, tree, since=since)
-        copying.bring(paths.root, content, tree, left, moving=False)
+        copying.apply_changes(paths.root, content, tree, left, moving=False)
     # A kernel target still writes what had reached it; then the images stand still, too.
     for _ in range(ROUNDS):
         left = copying.changes(paths.root, content, tree, since=None)
         if not left:
             return
-        copying.bring(paths.root, content, tree, left, moving=False)
+        copying.apply_changes(paths.root, content, tree, left, moving=False)
     left = copying.changes(paths.root, content, tree, since=None)
     if left:
         raise ActionFailed(
@@ -266,7 +263,7 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
         )
 
 
-def _look(
+def _observe(
     engine: Engine, paths: LabPaths, say: ProgressCallback, *, fast: bool
 ) -> tuple[Mapping[str, Machine], bool]:
     """The machines, and whether one of them sees a quorate cluster; flushes the shared disks.
@@ -295,7 +292,7 @@ def _look(
     return machines, any(member.view and member.view.quorate for member in memory.together(one, on))
 
 
-def _described(known: ResolvedLab, partial: Path, seen: _Seen, note: str) -> Snapshot:
+def _metadata(known: ResolvedLab, partial: Path, seen: _Observed, note: str) -> Snapshot:
     lab, tree = known.lab, partial / TREE
     kept = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, kept)

@@ -29,7 +29,7 @@ FICLONE = 0x40049409  # ioctl_ficlone(2)
 MARGIN = 64 * 1024**2  # what must stay free next to the copy
 # Ended by the kernel with whoever started it: an orphan must not write on into a folder being removed.
 # The signal is not sent for a parent that was dead already (prctl(2)), so that is looked at afterwards.
-WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "sh", "-c", '[ "$PPID" = "$0" ] && exec "$@"')
+DIE_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "sh", "-c", '[ "$PPID" = "$0" ] && exec "$@"')
 CP = ("cp", "-a", "--reflink=auto", "--sparse=auto")
 REMOVE_SECONDS = 10.0
 FULL = "No space left on device"
@@ -64,33 +64,33 @@ def usage(top: Path, names: Collection[str]) -> Usage:
     """What these entries of the folder take; what vanishes meanwhile does not count."""
     disk = size = entries = 0
     seen: set[int] = set()
-    for _, about in _walk(top, names):
+    for _, info in _walk(top, names):
         entries += 1
-        if about.st_ino in seen:
+        if info.st_ino in seen:
             continue
-        if about.st_nlink > 1 and not stat.S_ISDIR(about.st_mode):
-            seen.add(about.st_ino)
-        disk += about.st_blocks * 512
-        size += about.st_size if stat.S_ISREG(about.st_mode) else 0
+        if info.st_nlink > 1 and not stat.S_ISDIR(info.st_mode):
+            seen.add(info.st_ino)
+        disk += info.st_blocks * 512
+        size += info.st_size if stat.S_ISREG(info.st_mode) else 0
     return Usage(disk, size, entries)
 
 
-def require_room(folder: Path, needed: int, what: str, fix: str, *, freed: int = 0) -> None:
+def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int = 0) -> None:
     """Raises HostLacks, with the figures, unless so many bytes can be written below the folder.
 
     freed: bytes that go before that.
     """
     if can_clone(folder):
         needed = 0
-    about = os.statvfs(folder)
-    free = about.f_bavail * about.f_frsize + freed
+    info = os.statvfs(folder)
+    free = info.f_bavail * info.f_frsize + freed
     if free < needed + MARGIN:
         raise HostLacks(
             Text("There is no room for {what}.", what=what),
             details=Text(
                 "It needs {needed}, and {free} are free for {folder}.",
-                needed=text(needed + MARGIN),
-                free=text(free),
+                needed=format_size(needed + MARGIN),
+                free=format_size(free),
                 folder=folder,
             ),
             fix=fix,
@@ -98,7 +98,7 @@ def require_room(folder: Path, needed: int, what: str, fix: str, *, freed: int =
 
 
 @contextlib.contextmanager
-def full_disk_is(message: str, details: str, fix: str) -> Iterator[None]:
+def on_disk_full(message: str, details: str, fix: str) -> Iterator[None]:
     """Raises HostLacks with these words when the disk runs full in the block."""
     try:
         yield
@@ -146,23 +146,23 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
     """
     folders, files, disk = [], [], 0
     wanted = set()
-    for path, about in _walk(top, names):
+    for path, info in _walk(top, names):
         wanted.add(path)
-        if stat.S_ISDIR(about.st_mode):
-            if _differs(about, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns")):
+        if stat.S_ISDIR(info.st_mode):
+            if _differs(info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns")):
                 folders.append(path)
         elif _differs(
-            about, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns", "st_size", "st_rdev")
+            info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns", "st_size", "st_rdev")
         ):
-            files.append((about.st_ino, path))
-            disk += about.st_blocks * 512
+            files.append((info.st_ino, path))
+            disk += info.st_blocks * 512
     there = {path for path, _ in _walk(copy, [path.name for path in copy.iterdir()])}
     gone = sorted(there - wanted, key=len, reverse=True)
     # Names of one file stand side by side, so that they go into one cp and stay one file.
     return Changes(tuple(sorted(folders)), tuple(path for _, path in sorted(files)), tuple(gone), disk)
 
 
-def bring(top: Path, names: Collection[str], copy: Path, found: Changes, *, moving: bool) -> None:
+def apply_changes(top: Path, names: Collection[str], copy: Path, found: Changes, *, moving: bool) -> None:
     """Make the copy equal in what differs. moving: the tree may change meanwhile.
 
     Raises OSError (ENOSPC), ActionFailed.
@@ -170,20 +170,20 @@ def bring(top: Path, names: Collection[str], copy: Path, found: Changes, *, movi
     for path in found.gone:
         remove(copy / path)
     for path in found.folders:
-        if not _is_folder(copy / path):
+        if not _is_directory(copy / path):
             remove(copy / path)
             (copy / path).mkdir(mode=0o700)
     for path in found.files:
-        if _is_folder(copy / path):
+        if _is_directory(copy / path):
             remove(copy / path)  # a folder made way for a file, or for an overlay's whiteout
     for batch in _batches(top, found.files):
         _cp(["--parents", "--remove-destination", "-t", copy, "--", *batch], top, copy, moving=moving)
     # Last and from the bottom up: every entry made in a folder changes the folder's time.
-    for path, about in sorted(_walk(top, names), reverse=True):
-        if stat.S_ISDIR(about.st_mode):
+    for path, info in sorted(_walk(top, names), reverse=True):
+        if stat.S_ISDIR(info.st_mode):
             with contextlib.suppress(FileNotFoundError):
-                if path in found.folders or (copy / path).lstat().st_mtime_ns != about.st_mtime_ns:
-                    _like(top / path, about, copy / path)
+                if path in found.folders or (copy / path).lstat().st_mtime_ns != info.st_mtime_ns:
+                    _copy_attributes(top / path, info, copy / path)
 
 
 def remove_tree(top: Path) -> None:
@@ -191,7 +191,7 @@ def remove_tree(top: Path) -> None:
 
     def removed() -> bool:
         try:
-            raze(top)
+            force_remove(top)
         except FileNotFoundError:
             return not top.exists()
         except OSError as error:
@@ -203,7 +203,7 @@ def remove_tree(top: Path) -> None:
     wait_until(f"{top} to be removed", removed, timeout=REMOVE_SECONDS, every=0.05)
 
 
-def raze(top: Path) -> None:
+def force_remove(top: Path) -> None:
     """Remove a folder, also with files that somebody in a node made immutable (chattr(1)). Raises OSError."""
     try:
         shutil.rmtree(top)
@@ -212,7 +212,7 @@ def raze(top: Path) -> None:
         shutil.rmtree(top)
 
 
-def text(amount: int) -> str:
+def format_size(amount: int) -> str:
     """A number of bytes for people."""
     if amount < 1024**3:
         return f"{amount / 1024**2:.0f} MiB"
@@ -223,9 +223,9 @@ def _walk(top: Path, names: Iterable[str]) -> Iterator[tuple[str, os.stat_result
     """Every entry below, folders before what they hold; paths relative to top."""
     for name in sorted(names):
         with contextlib.suppress(FileNotFoundError):
-            about = (top / name).lstat()
-            yield name, about
-            if stat.S_ISDIR(about.st_mode):
+            info = (top / name).lstat()
+            yield name, info
+            if stat.S_ISDIR(info.st_mode):
                 yield from _below(f"{top}/{name}", name)
 
 
@@ -237,22 +237,22 @@ def _below(folder: str, name: str) -> Iterator[tuple[str, os.stat_result]]:
     with entries:
         for entry in entries:
             try:
-                about = entry.stat(follow_symlinks=False)
+                info = entry.stat(follow_symlinks=False)
             except FileNotFoundError:
                 continue
-            yield f"{name}/{entry.name}", about
-            if stat.S_ISDIR(about.st_mode):
+            yield f"{name}/{entry.name}", info
+            if stat.S_ISDIR(info.st_mode):
                 yield from _below(entry.path, f"{name}/{entry.name}")
 
 
-def _differs(about: os.stat_result, copy: Path, since: float | None, fields: Sequence[str]) -> bool:
-    if since is not None and about.st_ctime >= since:
+def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequence[str]) -> bool:
+    if since is not None and info.st_ctime >= since:
         return True
     try:
         other = copy.lstat()
     except (FileNotFoundError, NotADirectoryError):
         return True
-    return any(getattr(about, field) != getattr(other, field) for field in fields)
+    return any(getattr(info, field) != getattr(other, field) for field in fields)
 
 
 def _batches(top: Path, files: Sequence[str]) -> Iterator[list[str]]:
@@ -276,35 +276,35 @@ def _inode(path: Path) -> int:
         return -1
 
 
-def _is_folder(path: Path) -> bool:
+def _is_directory(path: Path) -> bool:
     return path.is_dir() and not path.is_symlink()
 
 
 def remove(path: Path) -> None:
     """Remove an entry of whatever kind; no error when there is none."""
     with contextlib.suppress(FileNotFoundError, NotADirectoryError):
-        if _is_folder(path):
-            raze(path)
+        if _is_directory(path):
+            force_remove(path)
         else:
             path.unlink()
 
 
-def _like(source: Path, about: os.stat_result, copy: Path) -> None:
+def _copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
     """Give a folder the owner, mode, extended attributes and times of another."""
-    os.chown(copy, about.st_uid, about.st_gid)
-    copy.chmod(stat.S_IMODE(about.st_mode))
+    os.chown(copy, info.st_uid, info.st_gid)
+    copy.chmod(stat.S_IMODE(info.st_mode))
     wanted = {name: os.getxattr(source, name) for name in os.listxattr(source)}
     for name in os.listxattr(copy):
         if name not in wanted:
             os.removexattr(copy, name)
     for name, value in wanted.items():
         os.setxattr(copy, name, value)
-    os.utime(copy, ns=(about.st_atime_ns, about.st_mtime_ns))
+    os.utime(copy, ns=(info.st_atime_ns, info.st_mtime_ns))
 
 
 def _cp(words: Sequence[str | Path], folder: Path, copy: Path, *, moving: bool) -> None:
     """Only for the main thread: the kernel ends cp with the thread that started it (prctl(2))."""
-    whole = [*WITH_PARENT, str(os.getpid()), *CP, *words]
+    whole = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *words]
     result = run(whole, timeout=COPY_SECONDS, cwd=folder, check=False)
     if FULL in result.stderr:
         raise OSError(errno.ENOSPC, FULL, str(copy))

@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 
 @contextlib.contextmanager
-def kept(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -> Iterator[None]:
+def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -> Iterator[None]:
     """Hold the machines still, and write what is in their memory to the folder; they continue afterwards.
 
     Their clocks stand still, too, so that no cluster notices. Where the memory cannot be written the
@@ -49,12 +49,13 @@ def kept(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -
         folder.mkdir(mode=0o700)
         try:
             needed = sum(engine.held_in_memory(name) for name in there)
-            copying.require_room(
+            copying.require_space(
                 folder, needed, Text("what the machines of {lab} hold in memory", lab=paths.lab), ""
             )
             say(
                 Text(
-                    "keeping what the machines hold in memory, {amount} at most", amount=copying.text(needed)
+                    "keeping what the machines hold in memory, {amount} at most",
+                    amount=copying.format_size(needed),
                 )
             )
             together(lambda name: engine.keep_memory(name, folder / name), there)
@@ -63,10 +64,10 @@ def kept(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -
             say(Text("their memory is not kept, so a restore boots them: {refused}", refused=error.text))
         yield
     finally:
-        _go_on(engine, paths)
+        _resume(engine, paths)
 
 
-def go_on_if_left(paths: LabPaths) -> bool:
+def resume_if_paused(paths: LabPaths) -> bool:
     """Let machines continue that a killed labctl left standing still. True when there were some.
 
     The caller must hold the lab's lock, and its libvirt must be running.
@@ -74,7 +75,7 @@ def go_on_if_left(paths: LabPaths) -> bool:
     if not _marker(paths).exists():
         return False
     with contextlib.closing(engine_of(paths)) as engine:
-        _go_on(engine, paths)
+        _resume(engine, paths)
     return True
 
 
@@ -119,7 +120,7 @@ def together(act: Callable[[str], T], names: Sequence[str]) -> list[T]:
         return list(pool.map(act, names))
 
 
-def _go_on(engine: Engine, paths: LabPaths) -> None:
+def _resume(engine: Engine, paths: LabPaths) -> None:
     states = {**engine.observe(), **engine.appliances()}
     names = [name for name in json.loads(_marker(paths).read_text() or "[]") if name in states]
     together(engine.thaw, [name for name in names if states[name].state is State.FROZEN])

@@ -61,14 +61,14 @@ def restore(
     progress: Progress,
     *,
     for_start: bool = False,
-    give_way: bool = False,
+    discard_first: bool = False,
     fencing: bool = True,
     lock_timeout: float = 0.0,
 ) -> Restored:
     """Make the lab what it was when the snapshot was taken, and start it. The state of today is lost.
 
     for_start: the lab's description stays that of today, which must ask for the same machines.
-    give_way: where there is no room for the copy alongside the state of today, that goes first.
+    discard_first: where there is no room for the copy alongside the state of today, that goes first.
     fencing: wait until the fence devices run, too.
     Whatever state the lab is in, and whether it runs. Raises UsageError, BadFile, HostLacks, Busy, and
     then the lab is untouched; and what bring_up() raises.
@@ -78,14 +78,14 @@ def restore(
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         with progress.during(Text("restore")):
             chosen = snapshot.load(paths, name)
-            snapshot.clear_leftovers(paths)
+            snapshot.remove_incomplete(paths)
             swap.finish_interrupted(paths)
             known = verify(paths, chosen)
             if for_start and (now := resolved.load(paths)):
                 require_same_machines(paths, chosen, now.lab)
                 today = {"options": now.options, "described": now.described, "lab": now.lab}
                 known = known.model_copy(update=today)
-            put = _copied(paths, chosen, progress, give_way=give_way)
+            put = _copied(paths, chosen, progress, discard_first=discard_first)
             progress.say(Text("ending the lab and putting the snapshot in its place"))
             freeze.thaw_if_left(paths)
             ran = bubble.find(paths) is not None
@@ -210,36 +210,38 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
 Put = Callable[[LabPaths, Sequence[str], str], None]
 
 
-def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, give_way: bool) -> Put:
-    """Copy the snapshot aside; what puts it in place. give_way: see restore()."""
+def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Put:
+    """Copy the snapshot aside; what puts it in place. discard_first: see restore()."""
     needed = chosen.size - chosen.memory  # memory is read in place
     what = Text("restoring snapshot {name} alongside what the lab holds now", name=chosen.name)
     lab = paths.lab
     fix = Text("remove what fills the nodes' disks, or: labctl snapshot delete … --lab {lab}", lab=lab)
     full = Text("There was no room left to restore snapshot {name}; the lab is as it was.", name=chosen.name)
     try:
-        copying.require_room(paths.root, needed, what, fix)
-        progress.say(Text("copying {amount}", amount=copying.text(needed)))
-        with copying.full_disk_is(full, Text("Its disks take {size}.", size=copying.text(needed)), fix):
+        copying.require_space(paths.root, needed, what, fix)
+        progress.say(Text("copying {amount}", amount=copying.format_size(needed)))
+        with copying.on_disk_full(
+            full, Text("Its disks take {size}.", size=copying.format_size(needed)), fix
+        ):
             try:
                 tree = swap.prepare(paths)
                 copying.copy_all(snapshot.folder(paths, chosen.name) / TREE, chosen.names, tree)
             except BaseException:
-                swap.give_up(paths)
+                swap.abort(paths)
                 raise
         return swap.commit
     except HostLacks:
-        if not give_way:
+        if not discard_first:
             raise
     old = copying.usage(paths.root, swap.content(paths)).disk
-    copying.require_room(paths.root, needed, what, fix, freed=old)
+    copying.require_space(paths.root, needed, what, fix, freed=old)
     progress.say(
         Text(
             "there is no room for both, so what the lab holds now goes first ({amount})",
-            amount=copying.text(old),
+            amount=copying.format_size(old),
         )
     )
-    return swap.commit_without_room
+    return swap.commit_in_place
 
 
 def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:

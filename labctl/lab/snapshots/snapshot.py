@@ -155,11 +155,11 @@ def new_name(paths: LabPaths, wanted: str | None) -> str:
     return name
 
 
-def delete(paths: LabPaths, doomed: list[str], *, say: ProgressCallback, lock_timeout: float = 0.0) -> None:
+def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_timeout: float = 0.0) -> None:
     """Remove snapshots: all of them, or none when one is unknown. Raises UsageError, Busy."""
     what = f"labctl snapshot delete --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
-        for name in doomed:
+        for name in selected:
             require(paths, name)
             if swap.source(paths) == name:
                 raise UsageError(
@@ -168,13 +168,13 @@ def delete(paths: LabPaths, doomed: list[str], *, say: ProgressCallback, lock_ti
                     ),
                     fix=f"labctl up --lab {paths.lab}",
                 )
-        for name in dict.fromkeys(doomed):
+        for name in dict.fromkeys(selected):
             say(Text("removing snapshot {name}", name=name))
             folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
-        clear_leftovers(paths)
+        remove_incomplete(paths)
 
 
-def clear_leftovers(paths: LabPaths) -> None:
+def remove_incomplete(paths: LabPaths) -> None:
     """Remove what killed calls left. The caller must hold the lab's lock."""
     if paths.snapshots.is_dir():
         for path in paths.snapshots.iterdir():

@@ -14,7 +14,7 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.lab.snapshots import copying, snapshot, swap
-from labctl.lab.snapshots.capture import LABELS
+from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up_held
 from labctl.paths import LabPaths
@@ -23,14 +23,14 @@ from labctl.text import Text
 STARTS = {"nodes": Until.NODES, "cluster": Until.CLUSTER, "fresh": Until.ALL}
 
 
-def label(start: str) -> str:
+def snapshot_name(start: str) -> str:
     """The snapshot's name of a start. Raises UsageError for an unknown one."""
     if start not in STARTS:
         raise UsageError(
             Text("There is no start {name!r}.", name=start),
             details=Text("There are: {names}", names=", ".join(STARTS)),
         )
-    return LABELS[STARTS[start]]
+    return INITIAL_SNAPSHOTS[STARTS[start]]
 
 
 def go_to(
@@ -41,12 +41,12 @@ def go_to(
     True when it was made from scratch. Without `fencing`, the fence devices may still be starting.
     Raises UsageError, BadFile, HostLacks, Busy, and what bring_up() raises.
     """
-    name = label(start)
+    name = snapshot_name(start)
     if name in snapshot.names(paths):
         try:
             restore(
                 paths, name, progress,
-                for_start=True, give_way=True, fencing=fencing, lock_timeout=lock_timeout,
+                for_start=True, discard_first=True, fencing=fencing, lock_timeout=lock_timeout,
             )  # fmt: skip
             return False
         except (BadFile, UsageError) as error:  # damaged, or the lab's description has changed since
@@ -71,11 +71,11 @@ def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
         raise UsageError(Text("Lab {lab} never came up.", lab=paths.lab), fix=f"labctl up --lab {paths.lab}")
     machines.require_disk(paths.lab, known.machines)
     freeze.thaw_if_left(paths)
-    snapshot.clear_leftovers(paths)
+    snapshot.remove_incomplete(paths)
     swap.finish_interrupted(paths)
     ran = bubble.find(paths) is not None
-    swap.clear(paths, [paths.secrets.name, *swap.SAYS_WHAT_IT_IS])
-    with copying.full_disk_is(
+    swap.clear(paths, [paths.secrets.name, *swap.IDENTITY_FILES])
+    with copying.on_disk_full(
         Text("There was no room left to make lab {lab} from scratch.", lab=paths.lab),
         Text("Its snapshots and the record of your progress are still there."),
         Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab),

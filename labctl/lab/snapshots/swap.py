@@ -21,19 +21,19 @@ from labctl.paths import LabPaths
 from labctl.text import Text
 
 # What belongs to the running lab, to its past, or to this module: in no snapshot, and never replaced.
-KEPT = frozenset(
+EXCLUDED = frozenset(
     {"log", "podman.sock", "libvirt-sock", "libvirt-sock-ro", "libvirt-admin-sock", "virtqemud-sock",
      "virtqemud-sock-ro", "virtqemud-admin-sock", "ready.json", "snapshots", "held.json",
      "restored.json", ".restore", "libvirt-uri", "wires", "remote", "faults",
      "faults.sock"}
 )  # fmt: skip
 # Of the old content: what tells every command which lab this is. It stays until the new one is there.
-SAYS_WHAT_IT_IS = frozenset({"lab.json", "machines.json"})
+IDENTITY_FILES = frozenset({"lab.json", "machines.json"})
 
 
 def content(paths: LabPaths) -> list[str]:
     """The entries of the lab's folder that make up the lab, sorted."""
-    return sorted(path.name for path in paths.root.iterdir() if path.name not in KEPT)
+    return sorted(path.name for path in paths.root.iterdir() if path.name not in EXCLUDED)
 
 
 def prepare(paths: LabPaths) -> Path:
@@ -45,7 +45,7 @@ def prepare(paths: LabPaths) -> Path:
     return tree
 
 
-def give_up(paths: LabPaths) -> None:
+def abort(paths: LabPaths) -> None:
     """Throw the new content away; the lab is as it was."""
     if not _marker(paths).exists():
         remove_tree(_folder(paths))
@@ -60,7 +60,7 @@ def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "") -> None:
     finish_interrupted(paths)
 
 
-def commit_without_room(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
+def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
     """End the lab's processes, remove its content, and copy the snapshot's in its place.
 
     Raises HostLacks when there is still no room; then a later call finishes it.
@@ -134,9 +134,9 @@ def finish_interrupted(paths: LabPaths) -> bool:
     old.mkdir(exist_ok=True)
     for name in [*content(paths), *sorted(names)]:
         here = paths.root / name
-        if name in names and not _there(tree / name):
+        if name in names and not _exists(tree / name):
             continue  # the new one is in its place, or it was to stay
-        if _there(here):
+        if _exists(here):
             here.rename(old / name)
         if name in names:
             (tree / name).rename(here)
@@ -167,7 +167,7 @@ def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
     _empty(paths)
     remove_tree(tree)
     tree.mkdir(mode=0o700)
-    with copying.full_disk_is(
+    with copying.on_disk_full(
         Text(
             "There was no room left to bring lab {lab} back to snapshot {name}; it is off.",
             lab=lab,
@@ -185,7 +185,7 @@ def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
 
 def _empty(paths: LabPaths, kept: Collection[str] = ()) -> None:
     for name in content(paths):
-        if name not in SAYS_WHAT_IT_IS and name not in kept:
+        if name not in IDENTITY_FILES and name not in kept:
             copying.remove(paths.root / name)
 
 
@@ -201,5 +201,5 @@ def _marker(paths: LabPaths) -> Path:
     return _folder(paths) / "marker"
 
 
-def _there(path: Path) -> bool:
+def _exists(path: Path) -> bool:
     return path.exists() or path.is_symlink()

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from labctl.engine.base import Engine, State
-from labctl.faults.record import Active, Fault
+from labctl.faults.record import ActiveFault, Fault
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Place:
+class LabConnection:
     """The lab that a fault is for. engine: a connection to its machines."""
 
     paths: LabPaths
@@ -28,13 +28,13 @@ class Place:
         """`labctl fault` with these words, for this lab."""
         return f"labctl fault {words}{lab_flag(self.paths.lab)}"
 
-    def only_machines(self, reason: str) -> Lack:
+    def needs_vm(self, reason: str) -> Unsupported:
         """Containers cannot have the fault; virtual machines can."""
-        return Lack(reason, f"labctl up --lab {self.paths.lab}-vm --mode vm")
+        return Unsupported(reason, f"labctl up --lab {self.paths.lab}-vm --mode vm")
 
 
 @dataclass(frozen=True)
-class Lack:
+class Unsupported:
     """Why a kind is not possible here, and what makes it possible."""
 
     reason: str
@@ -67,7 +67,7 @@ class Sessions(Protocol):
 
 
 @dataclass(frozen=True)
-class Inside:
+class DaemonAccess:
     """What the lab's daemon can do, in the lab's own namespaces."""
 
     engine: Engine
@@ -89,42 +89,42 @@ class Kind(ABC):
     """
 
     name: ClassVar[str]
-    about: ClassVar[Text]
+    description: ClassVar[Text]
     example: ClassVar[str]
-    takes: ClassVar[frozenset[str]] = frozenset({"nodes"})
+    options: ClassVar[frozenset[str]] = frozenset({"nodes"})
     needs_running: ClassVar[bool] = True
     lasts: ClassVar[bool] = True
 
-    def lacks(self, place: Place, nodes: Sequence[NodeSpec]) -> Lack | None:  # noqa: ARG002 (mostly nothing)
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:  # noqa: ARG002 (mostly nothing)
         """Why it is not possible with these nodes, which are on. Changes nothing."""
         return None
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (often nothing)
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (often nothing)
         """What inject() and heal() need to know of the lab, as JSON has it. Raises UsageError."""
         return {}
 
-    def clashes(self, fault: Fault, other: Fault) -> bool:
+    def conflicts(self, fault: Fault, other: Fault) -> bool:
         """Whether there is no room for the fault next to another one of this kind."""
         return set(fault.nodes) == set(other.nodes) or bool(set(fault.nodes) & set(other.nodes))
 
     @abstractmethod
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Set it up. Raises LabError; heal() is called then, too."""
 
     @abstractmethod
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Undo it, or what there is of it: can be repeated. Raises LabError when that is not possible yet."""
 
-    def ends_with_boot(self, fault: Active) -> bool:  # noqa: ARG002 (the same for most)
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002 (the same for most)
         """Whether nothing is left of it in a node that was switched on since."""
         return False
 
-    def outlives_lab(self, fault: Active) -> bool:  # noqa: ARG002 (only what is on a disk does)
+    def survives_lab_restart(self, fault: ActiveFault) -> bool:  # noqa: ARG002 (only what is on a disk does)
         """Whether something is left of it when all of the lab has been off."""
         return False
 
-    def resume(self, fault: Active, lab: Inside) -> None:  # noqa: B027 (mostly nothing)
+    def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (mostly nothing)
         """The lab's daemon was started again while the fault is active."""
 
-    def maintain(self, fault: Active, lab: Inside) -> None:  # noqa: B027 (mostly nothing)
+    def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (mostly nothing)
         """Called every second while the fault is active. Raises LabError."""

@@ -12,10 +12,10 @@ from labctl.paths import LabPaths
 
 # At pace 1; the power supply starts a fenced node after 75 at the latest, and asks the others before.
 OFF_SECONDS = 80.0
-LOOK_SECONDS = 5.0
+POLL_SECONDS = 5.0
 
 
-class Rescue:
+class PowerRestorer:
     """For one wait, which calls it at every look.  switched_on: gets the names of those that it has helped.
 
     A fence agent that tells its abilities too late is believed to be unable to reboot, so that Pacemaker only
@@ -29,7 +29,7 @@ class Rescue:
 
     def __call__(self) -> None:
         now = time.monotonic()
-        if now - self._looked < LOOK_SECONDS:
+        if now - self._looked < POLL_SECONDS:
             return
         self._looked = now
         with contextlib.suppress(LabError):  # then the node is missing in the end, and told as such

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from labctl.errors import unknown
+from labctl.faults.base import Kind
 from labctl.faults.daemons import HangDaemon, KillDaemon
 from labctl.faults.disks import DiskGone, TargetGone
-from labctl.faults.kind import Kind
-from labctl.faults.links import Cut, Delay, Loss, Rate
 from labctl.faults.machines import BmcGone, Crash, Freeze, PowerOff
-from labctl.faults.systems import Clock, FullDisk
+from labctl.faults.network import Cut, Delay, Loss, Rate
+from labctl.faults.operating_system import Clock, FullDisk
 from labctl.text import Text
 
 ALL: tuple[Kind, ...] = (

@@ -9,15 +9,15 @@ from labctl.paths import for_lab, lab_flag
 from labctl.probe.facts import ClusterView
 from labctl.text import Text
 
-LEAST = 2  # nodes: the resource is moved
+MIN_NODES = 2  # nodes: the resource is moved
 
 
-def able(view: ClusterView) -> frozenset[str]:
+def eligible_nodes(view: ClusterView) -> frozenset[str]:
     """The members that may run resources."""
     return view.healthy - {node.name for node in view.nodes if node.standby or node.maintenance}
 
 
-def require_fit(view: ClusterView | None, lab: Lab) -> ClusterView:
+def require_usable(view: ClusterView | None, lab: Lab) -> ClusterView:
     """The same view. Raises ActionFailed, with the command that makes the cluster fit."""
     flag = lab_flag(lab.name)
     if view is None:
@@ -29,9 +29,9 @@ def require_fit(view: ClusterView | None, lab: Lab) -> ClusterView:
                 Text("The cluster starts nothing: its property {name} is set.", name=name),
                 fix=for_lab(lab.name, off),
             )
-    if len(able(view)) < LEAST:
+    if len(eligible_nodes(view)) < MIN_NODES:
         raise ActionFailed(
-            Text("The test needs {count} nodes that may run resources.", count=LEAST),
+            Text("The test needs {count} nodes that may run resources.", count=MIN_NODES),
             fix=f"labctl validate{flag}",
         )
     return view

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from labctl import faults
-from labctl.drills import leftovers
+from labctl.drills import cleanup
 from labctl.drills.members import Members
 from labctl.errors import ActionFailed
+from labctl.faults.client import fault_lock
+from labctl.faults.record import active
 from labctl.lab.examine import examine
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
@@ -13,7 +14,7 @@ from labctl.paths import LabPaths, lab_flag
 from labctl.text import Joined, ProgressCallback, Text
 
 # What is off, not broken: the drill shows what it costs.
-MAY_BE_WRONG = frozenset({"fencing.enabled"})
+TOLERATED_FAILURES = frozenset({"fencing.enabled"})
 
 
 def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
@@ -21,12 +22,12 @@ def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCa
 
     `labctl fault inject` waits while the lab is examined, and refuses once the drill's record is there.
     """
-    with faults.turn(paths, members.engine.pace):
-        _require_whole(members, paths, known, say)
-        leftovers.Record().save(paths)
+    with fault_lock(paths, members.engine.pace):
+        _require_healthy(members, paths, known, say)
+        cleanup.CleanupRecord().save(paths)
 
 
-def _require_whole(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
+def _require_healthy(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
     """Clear what a killed drill has left, then look."""
     flag = lab_flag(paths.lab)
     if known.until is Until.NODES:
@@ -34,9 +35,9 @@ def _require_whole(members: Members, paths: LabPaths, known: ResolvedLab, say: P
             Text("Lab {lab} has no cluster: it is up to its nodes only.", lab=paths.lab),
             fix=f"labctl up{flag}",
         )
-    if leftovers.finish_killed(members, paths):
+    if cleanup.clean_up_interrupted_locked(members, paths):
         say(Text("removed what a drill had left that was killed"))
-    if there := faults.active(paths):
+    if there := active(paths):
         raise ActionFailed(
             Text(
                 "Lab {lab} has a fault already: {faults}.",
@@ -46,7 +47,9 @@ def _require_whole(members: Members, paths: LabPaths, known: ResolvedLab, say: P
             fix=f"labctl fault heal{flag}",
         )
     say(Text("looking whether the lab is whole"))
-    wrong = [one for one in examine(members.engine, known, try_it=False).wrong if one.id not in MAY_BE_WRONG]
+    wrong = [
+        one for one in examine(members.engine, known, try_it=False).wrong if one.id not in TOLERATED_FAILURES
+    ]
     if wrong:
         raise ActionFailed(
             Text("Lab {lab} is not whole, so a drill would prove nothing.", lab=paths.lab),

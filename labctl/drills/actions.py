@@ -6,23 +6,24 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from labctl import faults
-from labctl.drills.leftovers import Undo, undone_within
+from labctl.drills.cleanup import Undo, undo_on_failure
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.drills.plan import FAULTS
-from labctl.drills.rescue import Rescue
-from labctl.drills.watch import Watch
-from labctl.drills.witness import Witness, quorate, recovered
+from labctl.drills.power_restorer import PowerRestorer
+from labctl.drills.trace import NodeTrace, quorate, recovered
+from labctl.drills.trace_reader import TraceReader
 from labctl.errors import ActionFailed, TimedOut, UsageError
-from labctl.faults import Fault
-from labctl.faults.kinds import KINDS
+from labctl.faults import client
+from labctl.faults.base import LabConnection
+from labctl.faults.record import Fault, active
+from labctl.faults.registry import KINDS
 from labctl.paths import LabPaths
 from labctl.storage.base import NONE
 from labctl.text import Text
 from labctl.wait import wait_until
 
-BACK_SECONDS = 240.0  # a node's boot after it was fenced
-LONGEST_SECONDS = 300.0  # of a fault
+REJOIN_SECONDS = 240.0  # a node's boot after it was fenced
+MAX_SECONDS = 300.0  # of a fault
 BEGIN_SECONDS = 3.0  # until the lab's daemon has written down a fault that it was asked for
 # As `pcs cluster start`: systemd stops corosync-qdevice with corosync, and does not start it again.
 QDEVICE = "systemctl --quiet is-enabled corosync-qdevice && systemctl start corosync-qdevice"
@@ -32,7 +33,7 @@ MAINTENANCE = ("crm_attribute", "--type", "crm_config", "--name", "maintenance-m
 
 
 @dataclass
-class Field:
+class ClusterActions:
     """service: the resource that the drill is about.  runner: who ran it when the fault began, at `began`.
 
     switched_on: nodes that fencing had left off.
@@ -40,9 +41,9 @@ class Field:
 
     members: Members
     paths: LabPaths
-    watch: Watch
+    reader: TraceReader
     service: str
-    runner: str = ""
+    service_node: str = ""
     began: float = 0.0
     switched_on: list[str] = field(default_factory=list)
 
@@ -50,21 +51,21 @@ class Field:
     def nodes(self) -> tuple[str, ...]:
         return self.members.names
 
-    def find_runner(self) -> str:
+    def find_service_node(self) -> str:
         """The node that runs the service, as a node with quorum sees it; the first one for nobody."""
-        where = [node for view in quorate(self.watch.look()) for node in view.started.get(self.service, ())]
+        where = [node for view in quorate(self.reader.look()) for node in view.started.get(self.service, ())]
         return where[0] if where else self.nodes[0]
 
     # -- faults of the lab ------------------------------------------------------------------
 
     @property
-    def _place(self) -> faults.Place:
-        return faults.Place(self.paths, self.members.lab, self.members.engine)
+    def _connection(self) -> LabConnection:
+        return LabConnection(self.paths, self.members.lab, self.members.engine)
 
     def possible(self) -> list[str]:
         """Of the faults that a drill has a use for, those that this lab and its kernel can have."""
         nodes = self.members.lab.nodes
-        able = [name for name in FAULTS if KINDS[name].lacks(self._place, nodes) is None]
+        able = [name for name in FAULTS if KINDS[name].unsupported(self._connection, nodes) is None]
         without = {"target-gone"} if self.members.lab.storage.driver == NONE else set()
         return [name for name in able if name not in without]
 
@@ -72,9 +73,9 @@ class Field:
     def fault(self, fault: Fault) -> Iterator[None]:
         """The lab has this fault while the block runs; it ends by itself if we are killed."""
         if KINDS[fault.kind].lasts:
-            fault = replace(fault, seconds=LONGEST_SECONDS * self.members.engine.pace)
+            fault = replace(fault, seconds=MAX_SECONDS * self.members.engine.pace)
         try:
-            self.began = faults.inject(self._place, fault).since  # what went before takes its time, too
+            self.began = client.inject(self._connection, fault).since  # what went before takes its time, too
             yield
         except KeyboardInterrupt:
             # The lab's daemon brings the fault, whether anybody waits for the answer or not.
@@ -86,38 +87,38 @@ class Field:
 
     def _end(self, fault: Fault) -> None:
         """Raises TimedOut when the lab cannot undo it, not even on a node that was fenced and boots again."""
-        rescue, pace = self.rescue(), self.members.engine.pace
+        power_restorer, pace = self.power_restorer(), self.members.engine.pace
 
         def is_over() -> bool:
-            rescue()
+            power_restorer()
             return not self._ids_of(fault)
 
         if ids := self._ids_of(fault):
             # It has just ended by itself, or cannot be ended yet, and the lab keeps trying.
             with contextlib.suppress(UsageError, ActionFailed):
-                faults.heal(self.paths, ids, pace=pace)
-            wait_until(Text("the fault to end"), is_over, timeout=BACK_SECONDS * pace, every=0.5)
+                client.heal(self.paths, ids, pace=pace)
+            wait_until(Text("the fault to end"), is_over, timeout=REJOIN_SECONDS * pace, every=0.5)
 
     def _ids_of(self, fault: Fault) -> list[str]:
-        return [one.id for one in faults.active(self.paths) if one.fault == fault]
+        return [one.id for one in active(self.paths) if one.fault == fault]
 
     def await_recovery(self, *, timeout: float) -> None:
         """Wait until the cluster has got on without a node; at most for so many seconds: it may miss none."""
-        self.watch.await_(
+        self.reader.await_(
             Text("the cluster to recover"),
-            lambda witnesses: recovered(witnesses, self.service, self.began),
+            lambda traces: recovered(traces, self.service, self.began),
             timeout=timeout,
         )
 
     def await_leaving(self, node: str, *, timeout: float) -> None:
         """Wait until the service runs, and not on this node; at most for so many seconds."""
 
-        def elsewhere(witnesses: Sequence[Witness]) -> bool:
+        def elsewhere(traces: Sequence[NodeTrace]) -> bool:
             return any(
-                view.started.get(self.service, (node,)) not in ((), (node,)) for view in quorate(witnesses)
+                view.started.get(self.service, (node,)) not in ((), (node,)) for view in quorate(traces)
             )
 
-        self.watch.await_(Text("the service to run elsewhere"), elsewhere, timeout=timeout)
+        self.reader.await_(Text("the service to run elsewhere"), elsewhere, timeout=timeout)
 
     # -- what an administrator does -----------------------------------------------------------
 
@@ -129,20 +130,20 @@ class Field:
     def start(self, *nodes: str) -> None:
         """Start them, all together. A node that the others fence meanwhile starts them when it boots."""
         what = Text("the cluster's daemons to start on {nodes}", nodes=", ".join(nodes))
-        self.members.until_done(what, nodes, START, timeout=BACK_SECONDS, meanwhile=self.rescue())
+        self.members.until_done(what, nodes, START, timeout=REJOIN_SECONDS, on_poll=self.power_restorer())
 
-    def rescue(self) -> Rescue:
+    def power_restorer(self) -> PowerRestorer:
         """To be called during a wait for all nodes."""
-        return Rescue(self.members, self.paths, self.switched_on)
+        return PowerRestorer(self.members, self.paths, self.switched_on)
 
     def stopping(self, *nodes: str) -> contextlib.AbstractContextManager[None]:
         """For a block that stops the cluster's daemons on these nodes and starts them again."""
-        return undone_within(self.paths, *(Undo(node, START) for node in nodes))
+        return undo_on_failure(self.paths, *(Undo(node, START) for node in nodes))
 
     @contextlib.contextmanager
     def setting(self, change: Sequence[str], undo: Sequence[str]) -> Iterator[None]:
         """The cluster has this setting while the block runs."""
-        with undone_within(self.paths, Undo("", tuple(undo))):
+        with undo_on_failure(self.paths, Undo("", tuple(undo))):
             self.members.run(*change)
             yield
             self.members.run(*undo)

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.errors import ActionFailed
 from labctl.faults import amount
-from labctl.faults.kind import Inside, Kind, Lack, Place
-from labctl.faults.record import Active, Fault
+from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
 from labctl.text import Text
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from labctl.description.model import NodeSpec
 
 SECONDS = 60.0
-FOLDERS = ("/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var")
+DIRECTORIES = ("/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var")
 FILE = "/var/labctl-full"
 # Unwritten blocks: the host's disk stays as empty as it is (fallocate(1)).
 FILL = """\
@@ -31,27 +31,27 @@ done
 
 class FullDisk(Kind):
     name = "full-disk"
-    about = Text("The node's own disk has no space left.")
+    description = Text("The node's own disk has no space left.")
     example = "full-disk node2"
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:
-        return {"machines": [name for name in fault.nodes if place.lab.node(name).mode == "vm"]}
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        return {"machines": [name for name in fault.nodes if connection.lab.node(name).mode == "vm"]}
 
-    def ends_with_boot(self, fault: Active) -> bool:
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:
         return not fault.plan["machines"]
 
-    def outlives_lab(self, fault: Active) -> bool:
+    def survives_lab_restart(self, fault: ActiveFault) -> bool:
         return bool(fault.plan["machines"])
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:
             if name in fault.plan["machines"]:
                 program, given = FILL, [FILE]
             else:
-                program, given = scripts.source("fill_disk.sh"), list(FOLDERS)
+                program, given = scripts.source("fill_disk.sh"), list(DIRECTORIES)
             lab.engine.node(name).run(["sh", "-s", "--", *given], stdin=program, timeout=SECONDS)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:
             machine, is_on = name in fault.plan["machines"], lab.is_running(name)
             if is_on:
@@ -63,29 +63,29 @@ class FullDisk(Kind):
 
 class Clock(Kind):
     name = "clock"
-    about = Text("The node's clock is wrong.")
+    description = Text("The node's clock is wrong.")
     example = "clock node2 --amount +5m"
-    takes = frozenset({"nodes", "amount"})
+    options = frozenset({"nodes", "amount"})
 
-    def lacks(self, place: Place, nodes: Sequence[NodeSpec]) -> Lack | None:
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
         if all(node.mode == "vm" for node in nodes):
             return None
-        return place.only_machines(Text("containers have the host's clock"))
+        return connection.needs_vm(Text("containers have the host's clock"))
 
-    def plan(self, place: Place, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (it is the same in all labs)
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (it is the same in all labs)
         return {"step": amount.shift(fault.amount or "+5m")}
 
-    def ends_with_boot(self, fault: Active) -> bool:  # noqa: ARG002
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True
 
-    def inject(self, fault: Active, lab: Inside) -> None:
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Without chrony, which would bring it back."""
         for name in fault.fault.nodes:
             node = lab.engine.node(name)
             node.run(["systemctl", "stop", "chronyd.service"], timeout=SECONDS)
             node.run(["date", "--set", f"@{time.time() + fault.plan['step']:.3f}"], timeout=SECONDS)
 
-    def heal(self, fault: Active, lab: Inside) -> None:
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:
             if lab.is_running(name):  # else it takes the host's time when it boots
                 node = lab.engine.node(name)

@@ -14,16 +14,16 @@ import pytest
 from labctl import faults
 from labctl.cli import fault
 from labctl.description.load import load_lab
-from labctl.drills import drill, field, plan, steps
-from labctl.drills.field import Field
-from labctl.drills.judge import End, verdict
+from labctl.drills import actions, drill, plan, steps
+from labctl.drills.actions import ClusterActions
+from labctl.drills.cleanup import CleanupRecord
 from labctl.drills.ledger import Gap
-from labctl.drills.leftovers import Record
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
+from labctl.drills.verdict import DrillOutcome, verdict
 from labctl.errors import ActionFailed, Busy
-from labctl.faults import Active, Fault, ask
-from labctl.faults.record import forget, save
+from labctl.faults import client
+from labctl.faults.record import ActiveFault, Fault, remove_record, save
 from labctl.lab import lock
 from labctl.paths import LabPaths
 from labctl.run import run
@@ -40,41 +40,43 @@ def engine() -> FakeEngine:
 
 
 @pytest.fixture
-def made(paths: LabPaths, engine: FakeEngine) -> Field:
+def made(paths: LabPaths, engine: FakeEngine) -> ClusterActions:
     paths.conf.mkdir()
     members = Members(engine, load_lab("x", nodes=2, environment={}))
-    watch = SimpleNamespace(await_=lambda *_, **__: None)
-    return Field(members, paths, watch, "web", runner="node1")
+    reader = SimpleNamespace(await_=lambda *_, **__: None)
+    return ClusterActions(members, paths, reader, "web", service_node="node1")
 
 
 @pytest.fixture
-def daemon(made: Field, engine: FakeEngine) -> Iterator[None]:
+def daemon(made: ClusterActions, engine: FakeEngine) -> Iterator[None]:
     with fault_daemon.at_work(made.paths, engine, Power()):
         yield
 
 
 @pytest.mark.parametrize("name", ["crash", "freeze", "power-off", "hang-daemon"])
-def test_a_drill_can_bring_every_fault(name: str, made: Field, daemon: None) -> None:
+def test_a_drill_can_bring_every_fault(name: str, made: ClusterActions, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
     steps.any_fault(made, Step(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
     assert faults.active(made.paths) == ()
 
 
-def test_times_count_from_the_fault_itself(made: Field, daemon: None, monkeypatch) -> None:
+def test_times_count_from_the_fault_itself(made: ClusterActions, daemon: None, monkeypatch) -> None:
     """A slow node takes long to say what there is to break."""
-    inject = faults.inject
+    inject = client.inject
 
-    def slowly(*given: object) -> Active:
+    def slowly(*given: object) -> ActiveFault:
         time.sleep(0.3)
         return inject(*given)
 
-    monkeypatch.setattr(faults, "inject", slowly)
+    monkeypatch.setattr(client, "inject", slowly)
     made.began = begun = time.time()
     with made.fault(Fault("freeze", ("node1",))):
         assert made.began >= begun + 0.3
 
 
-def test_a_fault_that_ends_while_it_is_ended_is_no_trouble(made: Field, daemon: None, monkeypatch) -> None:
+def test_a_fault_that_ends_while_it_is_ended_is_no_trouble(
+    made: ClusterActions, daemon: None, monkeypatch
+) -> None:
     """A frozen node that is fenced is over with its next boot."""
     with made.fault(Fault("freeze", ("node1",))):
         ids = [["freeze-99"], []]
@@ -82,7 +84,7 @@ def test_a_fault_that_ends_while_it_is_ended_is_no_trouble(made: Field, daemon: 
 
 
 def test_a_fault_that_cannot_end_yet_is_waited_for(
-    made: Field, daemon: None, engine: FakeEngine, monkeypatch
+    made: ClusterActions, daemon: None, engine: FakeEngine, monkeypatch
 ) -> None:
     """The node was fenced in this moment, and boots."""
     thaw, tried = engine.thaw, []
@@ -99,28 +101,28 @@ def test_a_fault_that_cannot_end_yet_is_waited_for(
     assert faults.active(made.paths) == ()
 
 
-def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made: Field, monkeypatch) -> None:
+def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made: ClusterActions, monkeypatch) -> None:
     """It cuts a node's power all the same, which takes seconds."""
     healed: list[str] = []
 
-    def interrupted(_: object, fault: Fault) -> Active:
-        save(made.paths, Active("power-off-1", fault, time.time(), None))
+    def interrupted(_: object, fault: Fault) -> ActiveFault:
+        save(made.paths, ActiveFault("power-off-1", fault, time.time(), None))
         raise KeyboardInterrupt
 
     def heal(_: LabPaths, ids: list[str], **__: object) -> None:
         healed.extend(ids)
         for one in faults.active(made.paths):
-            forget(made.paths, one)
+            remove_record(made.paths, one)
 
-    monkeypatch.setattr(faults, "inject", interrupted)
-    monkeypatch.setattr(faults, "heal", heal)
+    monkeypatch.setattr(client, "inject", interrupted)
+    monkeypatch.setattr(client, "heal", heal)
     with pytest.raises(KeyboardInterrupt), made.fault(Fault("power-off", ("node1",))):
         pass
     assert healed == ["power-off-1"]
 
 
 def test_waits_for_the_daemon_follow_the_pace(
-    made: Field, daemon: None, engine: FakeEngine, monkeypatch
+    made: ClusterActions, daemon: None, engine: FakeEngine, monkeypatch
 ) -> None:
     """A slow node takes long to start what was killed."""
     thaw = engine.thaw
@@ -130,7 +132,7 @@ def test_waits_for_the_daemon_follow_the_pace(
         thaw(node)
 
     monkeypatch.setattr(engine, "thaw", slowly)
-    monkeypatch.setattr(ask, "ANSWER_SECONDS", 0.3)
+    monkeypatch.setattr(client, "ANSWER_SECONDS", 0.3)
     engine.pace = 20.0
     with made.fault(Fault("freeze", ("node1",))):
         pass
@@ -138,7 +140,7 @@ def test_waits_for_the_daemon_follow_the_pace(
 
 
 def test_commands_that_have_a_time_out_of_their_own_follow_it_too(
-    made: Field, engine: FakeEngine, monkeypatch
+    made: ClusterActions, engine: FakeEngine, monkeypatch
 ) -> None:
     engine.pace = 10.0
     asked: list[tuple[str, ...]] = []
@@ -156,14 +158,14 @@ def test_a_node_gets_its_quorum_device_back(enabled: bool, tmp_path) -> None:
         f'#!/bin/sh\necho "$*" >>{said}\n[ "$2" != is-enabled ] || exit {int(not enabled)}\n'
     )
     systemctl.chmod(0o755)
-    run(field.START, timeout=60, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    run(actions.START, timeout=60, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
     started = [line for line in said.read_text().splitlines() if line.startswith("start")]
     assert started == ["start corosync pacemaker", *(["start corosync-qdevice"] if enabled else [])]
 
 
 def test_faults_of_others_would_count_as_the_drills_own(paths: LabPaths) -> None:
     fault.require_no_drill(paths)
-    Record("x").save(paths)
+    CleanupRecord("x").save(paths)
     fault.require_no_drill(paths)  # that drill was killed
     with lock.held(paths.lab, "labctl drill failover"), pytest.raises(Busy, match="labctl drill failover"):
         fault.require_no_drill(paths)
@@ -172,35 +174,37 @@ def test_faults_of_others_would_count_as_the_drills_own(paths: LabPaths) -> None
 # -- one fault after the other -------------------------------------------------------------
 
 
-def drilled(made: Field, monkeypatch, *, faults_brought: int, answers: bool = True, **watch: object) -> End:
+def drilled(
+    made: ClusterActions, monkeypatch, *, faults_brought: int, answers: bool = True, **reader: object
+) -> DrillOutcome:
     """The end of a drill whose service, client and witnesses are these."""
-    made.watch = SimpleNamespace(
+    made.reader = SimpleNamespace(
         **{
             "begin": lambda timeout: None,
             "look": lambda **_: (),
             "await_": lambda *_, **__: None,
-            "await_whole": lambda *_, **__: time.time(),
-            **watch,
+            "await_healthy": lambda *_, **__: time.time(),
+            **reader,
         }
     )
-    stage = SimpleNamespace(
-        field=made,
+    testbed = SimpleNamespace(
+        actions=made,
         running=("web",),
         is_answered=lambda: answers,
-        silence=Gap,
+        outage=Gap,
         compare=lambda end: replace(end, asked=True),
     )
-    monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(stage))
+    monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(testbed))
     monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)
     one = drill.Drill(made.members, made.paths, None, lambda _: None)
     return one.run(lambda _: [Step(number, "failover") for number in range(1, faults_brought + 1)])
 
 
-def failures(end: End) -> set[str]:
+def failures(end: DrillOutcome) -> set[str]:
     return {result.id for result in verdict(end) if result.failed}
 
 
-def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: Field, monkeypatch) -> None:
+def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: ClusterActions, monkeypatch) -> None:
     calls: list[float] = []
 
     def begin(timeout: float) -> None:
@@ -209,15 +213,15 @@ def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: Field, monke
             raise ActionFailed("The machine node2 is off.")
 
     end = drilled(made, monkeypatch, faults_brought=3, begin=begin)
-    assert [(each.whole is None, each.trouble) for each in end.rounds] == [
+    assert [(each.healthy_after is None, each.error) for each in end.rounds] == [
         (False, ""),
         (True, "The machine node2 is off."),
     ]
     assert "drill.faults" in failures(end)
 
 
-def test_a_service_that_runs_and_serves_nobody_has_not_survived(made: Field, monkeypatch) -> None:
+def test_a_service_that_runs_and_serves_nobody_has_not_survived(made: ClusterActions, monkeypatch) -> None:
     assert failures(drilled(made, monkeypatch, faults_brought=2)) == set()
-    silent = drilled(made, monkeypatch, faults_brought=2, answers=False)
-    assert len(silent.rounds) == 1
-    assert failures(silent) == {"drill.answers"}
+    unresponsive = drilled(made, monkeypatch, faults_brought=2, answers=False)
+    assert len(unresponsive.rounds) == 1
+    assert failures(unresponsive) == {"drill.answers"}

@@ -15,7 +15,7 @@ SHOWN = 5  # of a list that may have thousands
 
 
 @dataclass(frozen=True)
-class End:
+class DrillOutcome:
     """What is known when a drill is over.
 
     asked: whether a client asked the service.
@@ -35,121 +35,127 @@ class End:
     lost: tuple[int, ...] = ()
     interleaved: tuple[Run, ...] = ()
     interrupted: bool = False
-    unread: str = ""
+    read_error: str = ""
     left: str = ""
 
 
-def verdict(end: End) -> list[CheckResult]:
+def verdict(outcome: DrillOutcome) -> list[CheckResult]:
     """Every question that a drill answers, in a fixed order."""
-    after_faults = [_faults(end), _twice(end), _members(end), _resources(end), _answers(end)]
-    if not end.rounds:
+    after_faults = [
+        _faults(outcome),
+        _twice(outcome),
+        _members(outcome),
+        _resources(outcome),
+        _answers(outcome),
+    ]
+    if not outcome.rounds:
         none = Text("no fault was brought")
         after_faults = [skipped(result.id, None, none) for result in after_faults]
-        if not end.interrupted:  # it proves nothing
+        if not outcome.interrupted:  # it proves nothing
             after_faults[0] = failed("drill.faults", None, none, "labctl drill --help")
-    return [*after_faults, _writes(end), _left(end)]
+    return [*after_faults, _writes(outcome), _left(outcome)]
 
 
-def _faults(end: End) -> CheckResult:
+def _faults(outcome: DrillOutcome) -> CheckResult:
     """Whether what was to be tried was tried."""
-    troubles = [
-        Text("{number} {test}: {trouble}", **_which(each), trouble=each.trouble)
-        for each in end.rounds
-        if each.trouble
+    errors = [
+        Text("{number} {test}: {error}", **_which(each), error=each.error)
+        for each in outcome.rounds
+        if each.error
     ]
-    good = Text("{count} brought, and undone", count=len(end.rounds))
-    return judged("drill.faults", None, troubles, good=good, hint=f"labctl logs{lab_flag(end.lab)}")
+    good = Text("{count} brought, and undone", count=len(outcome.rounds))
+    return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
 
 
-def _writes(end: End) -> CheckResult:
-    if end.unread:
-        return failed("drill.writes", None, end.unread, f"labctl validate{lab_flag(end.lab)}")
-    if not end.kept:
+def _writes(outcome: DrillOutcome) -> CheckResult:
+    if outcome.read_error:
+        return failed("drill.writes", None, outcome.read_error, f"labctl validate{lab_flag(outcome.lab)}")
+    if not outcome.kept:
         return skipped("drill.writes", None, Text("there is no log on a shared disk to compare with"))
-    if end.lost:
+    if outcome.lost:
         message = Text(
             "{count} of {answered} acknowledged writes are not on the disk: {numbers}",
-            count=len(end.lost),
-            answered=end.answered,
-            numbers=_some([str(number) for number in end.lost]),
+            count=len(outcome.lost),
+            answered=outcome.answered,
+            numbers=_some([str(number) for number in outcome.lost]),
         )
-        return failed("drill.writes", None, message, f"labctl logs target{lab_flag(end.lab)}")
-    if not end.answered:
+        return failed("drill.writes", None, message, f"labctl logs target{lab_flag(outcome.lab)}")
+    if not outcome.answered:
         return skipped("drill.writes", None, Text("no write was acknowledged"))
     return passed(
         "drill.writes",
         None,
-        Text("all {answered} acknowledged writes are on the disk", answered=end.answered),
+        Text("all {answered} acknowledged writes are on the disk", answered=outcome.answered),
     )
 
 
-def _twice(end: End) -> CheckResult:
+def _twice(outcome: DrillOutcome) -> CheckResult:
     problems: list[str] = [
         Text(
             "{resource} ran on {nodes} together for {seconds:.1f} s ({number} {test})",
-            resource=double.resource,
-            nodes=_some(double.nodes),
-            seconds=double.seconds,
+            resource=overlap.resource,
+            nodes=_some(overlap.nodes),
+            seconds=overlap.seconds,
             **_which(each),
         )
-        for each in end.rounds
-        for double in each.doubles
+        for each in outcome.rounds
+        for overlap in each.overlaps
     ]
     problems += [
-        Text("{node} wrote to the disk while another node did", node=run.node) for run in end.interleaved
+        Text("{node} wrote to the disk while another node did", node=run.node) for run in outcome.interleaved
     ]
     good = Text("no resource was active on two nodes at a time")
     return judged(
-        "drill.twice", None, _first(problems), good=good, hint=f"labctl why NODE{lab_flag(end.lab)}"
+        "drill.twice", None, _first(problems), good=good, hint=f"labctl why NODE{lab_flag(outcome.lab)}"
     )
 
 
-def _members(end: End) -> CheckResult:
-    gone = {node: each for each in end.rounds for node in each.missing}
+def _members(outcome: DrillOutcome) -> CheckResult:
+    gone = {node: each for each in outcome.rounds for node in each.missing}
     problems = [
         Text("{node} did not come back ({number} {test})", node=node, **_which(each))
         for node, each in gone.items()
     ]
     problems += [
         Text("the cluster did not become whole again ({number} {test})", **_which(each))
-        for each in end.rounds
-        if each.whole is None and not (each.missing or each.stopped)
+        for each in outcome.rounds
+        if each.healthy_after is None and not (each.missing or each.stopped)
     ]
     good = Text("every node is a member again")
-    if helped := sorted({node for each in end.rounds for node in each.switched_on}):
+    if helped := sorted({node for each in outcome.rounds for node in each.switched_on}):
         good = Text(
             "every node is a member again; the drill switched on {nodes}, which fencing had left off",
             nodes=_some(helped),
         )
-    return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(end.lab)}")
+    return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(outcome.lab)}")
 
 
-def _resources(end: End) -> CheckResult:
-    gone = {name: each for each in end.rounds for name in each.stopped}
+def _resources(outcome: DrillOutcome) -> CheckResult:
+    gone = {name: each for each in outcome.rounds for name in each.stopped}
     problems = [
         Text("{resource} does not run as before ({number} {test})", resource=name, **_which(each))
         for name, each in gone.items()
     ]
-    hint = f"labctl why {next(iter(gone), '')}{lab_flag(end.lab)}"
+    hint = f"labctl why {next(iter(gone), '')}{lab_flag(outcome.lab)}"
     return judged("drill.resources", None, problems, good=Text("all resources run as before"), hint=hint)
 
 
-def _answers(end: End) -> CheckResult:
+def _answers(outcome: DrillOutcome) -> CheckResult:
     """Past what the cluster believes: a resource that runs may be of no use to anybody."""
-    if not end.asked:
+    if not outcome.asked:
         return skipped("drill.answers", None, Text("the service was not asked: there was no --probe"))
     problems = [
         Text("the service runs and does not answer ({number} {test})", **_which(each))
-        for each in end.rounds
-        if each.silent
+        for each in outcome.rounds
+        if each.unresponsive
     ]
     good = Text("the service answered again after every fault")
-    return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(end.lab)}")
+    return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
 
 
-def _left(end: End) -> CheckResult:
-    problems = [end.left] if end.left else []
-    hint = f"labctl up{lab_flag(end.lab)}"
+def _left(outcome: DrillOutcome) -> CheckResult:
+    problems = [outcome.left] if outcome.left else []
+    hint = f"labctl up{lab_flag(outcome.lab)}"
     return judged("drill.clear", None, problems, good=Text("nothing is left of the drill"), hint=hint)
 
 

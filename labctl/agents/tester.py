@@ -7,6 +7,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
+from labctl.agents import standalone
+from labctl.agents.preflight import eligible_nodes, require_usable
+from labctl.agents.standalone import DIRECTORY, ID, NOT_RUNNING, PROMOTED, RUNNER, SUCCESS, Agent
 from labctl.bubble.switch import switch
 from labctl.checks.result import CheckResult, failed, passed, skipped
 from labctl.cluster import state
@@ -15,9 +18,6 @@ from labctl.description.model import Lab
 from labctl.engine.base import Engine, Node
 from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
-from labctl.lab import agent_alone
-from labctl.lab.agent_alone import FOLDER, ID, NOT_RUNNING, PROMOTED, RUNNER, SUCCESS, Agent
-from labctl.lab.agent_ground import able, require_fit
 from labctl.paths import LabPaths, lab_flag
 from labctl.probe.facts import ClusterView, Resource
 from labctl.run import Result
@@ -62,7 +62,7 @@ class AgentTest:
             "agent.promote": self.promote,
             "agent.fencing": self.fencing,
         }
-        self.members = require_fit(self._view(), self.lab).healthy
+        self.members = require_usable(self._view(), self.lab).healthy
         self.clear()  # what a killed test has left
         try:
             for node in self.lab.nodes:
@@ -93,13 +93,13 @@ class AgentTest:
     # -- alone, on the first node ---------------------------------------------------------
 
     def file(self) -> tuple[str | None, str]:
-        return self._alone(agent_alone.check_file)
+        return self._standalone(standalone.check_file)
 
     def meta_data(self) -> tuple[str | None, str]:
-        return self._alone(agent_alone.read_meta_data)
+        return self._standalone(standalone.read_meta_data)
 
     def actions(self) -> tuple[str | None, str]:
-        return self._alone(agent_alone.try_actions)
+        return self._standalone(standalone.try_actions)
 
     def ocf_tester(self) -> CheckResult | tuple[str | None, str]:
         node = self.lab.nodes[0].name
@@ -109,9 +109,9 @@ class AgentTest:
                 node,
                 Text("ocf-tester or its xmllint is not in the nodes of this lab; new labs have both"),
             )
-        return self._alone(agent_alone.ocf_tester)
+        return self._standalone(standalone.ocf_tester)
 
-    def _alone(self, check: Callable[[Agent, Node], str]) -> tuple[str | None, str]:
+    def _standalone(self, check: Callable[[Agent, Node], str]) -> tuple[str | None, str]:
         node = self.lab.nodes[0].name
         return node, check(self.agent, self.engine.node(node))
 
@@ -158,8 +158,8 @@ class AgentTest:
 
     def move(self) -> tuple[str | None, str]:
         node = self._await_running()
-        fit = able(require_fit(self._view(), self.lab))
-        other = next(each for each in self.lab.nodes if each.name != node and each.hostname in fit)
+        eligible = eligible_nodes(require_usable(self._view(), self.lab))
+        other = next(each for each in self.lab.nodes if each.name != node and each.hostname in eligible)
         self._cluster("crm_resource", "--move", "--resource", ID, "--node", other.hostname)
         self._await_running(other.name)
         self._require_monitors(running=other.name)
@@ -168,14 +168,15 @@ class AgentTest:
 
     def promote(self) -> CheckResult | tuple[str | None, str]:
         """As a promotable clone; it stays one, so that the next step looks at the promoted instance."""
-        if not self.agent.about.is_promotable:
+        if not self.agent.metadata.is_promotable:
             return skipped("agent.promote", None, Text("its meta-data name no promote and demote"))
         self._cluster("pcs", "resource", "promotable", ID)
         node = self._await_running()
         self._await(
             Text("the other instances to start"),
             lambda view, _: (
-                able(view) <= {host for one in self._all(view) if one.is_settled for host in one.nodes}
+                eligible_nodes(view)
+                <= {host for one in self._all(view) if one.is_settled for host in one.nodes}
             ),
         )
         self._require_monitors(running=node, codes=(PROMOTED, SUCCESS))
@@ -215,7 +216,7 @@ class AgentTest:
                 tolerates=ANY,
             )
         for node in self.lab.nodes:
-            self._on(node.name, "rm", "-rf", FOLDER, RUNNER)
+            self._on(node.name, "rm", "-rf", DIRECTORY, RUNNER)
             self._on(node.name, *KILL)
         return None, Text("nothing is left of the test")
 
@@ -295,8 +296,8 @@ class AgentTest:
         """Ask the agent itself on every node. codes: there, and elsewhere.  Raises ActionFailed."""
         for node in self.lab.nodes:
             wanted = codes[node.name != running]
-            said = self.agent.call(self.engine.node(node.name), "monitor")
-            if said.rc != wanted:
-                words = {"node": node.name, "code": said.rc, "wanted": wanted}
+            result = self.agent.call(self.engine.node(node.name), "monitor")
+            if result.rc != wanted:
+                words = {"node": node.name, "code": result.rc, "wanted": wanted}
                 text = Text("monitor on {node} ends with {code}, not with {wanted}", **words)
-                raise ActionFailed(text, details=said.stdout)
+                raise ActionFailed(text, details=result.stdout)

@@ -9,29 +9,29 @@ from concurrent.futures import Future
 from dataclasses import replace
 
 from labctl.drills.members import Members
-from labctl.drills.service import SEEN, UNIT
-from labctl.drills.witness import Witness, is_whole, parse
+from labctl.drills.service import TRACE_FILE, UNIT
+from labctl.drills.trace import NodeTrace, is_healthy, parse
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.text import Text
 from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
-LOOK_SECONDS = 0.5
+POLL_SECONDS = 0.5
 ANSWER_SECONDS = 5.0  # at pace 1; a node that hangs must not hold up the others
 READ_SECONDS = 15.0  # then it is given up, so that its disk can be read, and labctl can end
 DISK_SECONDS = 60.0
 STEADY_SECONDS = 3.0  # what is so for that long is no moment between two events
 
 
-class Watch:
+class TraceReader:
     """What all nodes have written down since the last begin()."""
 
     def __init__(self, members: Members) -> None:
         self._members = members
         self._names = {node.hostname: node.name for node in members.lab.nodes}
-        self._seen = {name: Witness(name) for name in members.names}
+        self._seen = {name: NodeTrace(name) for name in members.names}
         self._layers = {name: members.engine.writable_layer(name) for name in members.names}
-        self._asked: dict[str, Future[Witness]] = {}
+        self._asked: dict[str, Future[NodeTrace]] = {}
         self._pool = ThreadPool(len(members.names))
 
     def begin(self, *, timeout: float) -> None:
@@ -44,23 +44,23 @@ class Watch:
         since = time.time()
         seen = self.await_(
             Text("every node to see the whole cluster"),
-            lambda witnesses: is_whole(witnesses, since=since),
+            lambda traces: is_healthy(traces, since=since),
             timeout=timeout,
         )
         if seen is None:
             raise ActionFailed(Text("The cluster was not whole before the fault."))
 
-    def look(self, *, at_dead: bool = False) -> Sequence[Witness]:
+    def look(self, *, from_disk: bool = False) -> Sequence[NodeTrace]:
         """The records as they are; of a node that does not answer, the last one.
 
         at_dead: also read what is on the disk of such a node, which takes seconds.
         """
-        read = self._read_disk if at_dead else self._read
+        read = self._read_disk if from_disk else self._read
         for name in self._seen:
             # Of a node that hangs one answer is waited for, and that is enough.
-            if at_dead or name not in self._asked or self._asked[name].done():
+            if from_disk or name not in self._asked or self._asked[name].done():
                 self._asked[name] = self._pool.submit(read, name)
-        longest = (DISK_SECONDS if at_dead else ANSWER_SECONDS) * self._members.engine.pace
+        longest = (DISK_SECONDS if from_disk else ANSWER_SECONDS) * self._members.engine.pace
         until = time.monotonic() + longest
         for name, answer in self._asked.items():
             try:
@@ -69,7 +69,7 @@ class Watch:
                 self._seen[name] = replace(self._seen[name], asked=time.time())
         return tuple(self._seen.values())
 
-    def _read(self, node: str) -> Witness:
+    def _read(self, node: str) -> NodeTrace:
         """From the host where possible: for each command podman keeps a process for five minutes.
 
         That is exit_command_delay of containers.conf(5); a drill would have thousands.
@@ -77,24 +77,24 @@ class Watch:
         now = time.time()
         if layer := self._layers[node]:
             with contextlib.suppress(OSError):  # the record may be on a volume
-                return self._parsed(node, (layer / SEEN.lstrip("/")).read_text(), now)
-        return self._parsed(node, self._members.on(node, "cat", SEEN, timeout=READ_SECONDS).stdout, now)
+                return self._parsed(node, (layer / TRACE_FILE.lstrip("/")).read_text(), now)
+        return self._parsed(node, self._members.on(node, "cat", TRACE_FILE, timeout=READ_SECONDS).stdout, now)
 
-    def _read_disk(self, node: str) -> Witness:
+    def _read_disk(self, node: str) -> NodeTrace:
         try:
             return self._read(node)
         except LabError:
             now = time.time()
-            return self._parsed(node, self._members.engine.node(node).get(SEEN).decode(), now)
+            return self._parsed(node, self._members.engine.node(node).get(TRACE_FILE).decode(), now)
 
-    def _parsed(self, node: str, text: str, asked: float) -> Witness:
+    def _parsed(self, node: str, text: str, asked: float) -> NodeTrace:
         return parse(node, text, self._names, asked=asked, pace=self._members.engine.pace)
 
     def await_(
-        self, what: str, condition: Callable[[Sequence[Witness]], bool], *, timeout: float
-    ) -> Sequence[Witness] | None:
+        self, what: str, condition: Callable[[Sequence[NodeTrace]], bool], *, timeout: float
+    ) -> Sequence[NodeTrace] | None:
         """The records once they meet the condition; None when they do not in this time."""
-        last: Sequence[Witness] = ()
+        last: Sequence[NodeTrace] = ()
 
         def met() -> bool:
             nonlocal last
@@ -102,29 +102,29 @@ class Watch:
             return condition(last)
 
         try:
-            wait_until(what, met, timeout=timeout * self._members.engine.pace, every=LOOK_SECONDS)
+            wait_until(what, met, timeout=timeout * self._members.engine.pace, every=POLL_SECONDS)
         except TimedOut:
             return None
         return last
 
-    def await_whole(
-        self, running: Sequence[str], *, timeout: float, meanwhile: Callable[[], None] = lambda: None
+    def await_healthy(
+        self, running: Sequence[str], *, timeout: float, on_poll: Callable[[], None] = lambda: None
     ) -> float | None:
         """When the cluster became whole, and stayed so; None when it does not in this time.
 
         meanwhile: called at every look.
         """
         since = time.time()
-        whole_since: float | None = None
+        healthy_since: float | None = None
 
-        def steady(witnesses: Sequence[Witness]) -> bool:
-            nonlocal whole_since
-            meanwhile()
-            if not is_whole(witnesses, running, since=since):
-                whole_since = None
+        def steady(traces: Sequence[NodeTrace]) -> bool:
+            nonlocal healthy_since
+            on_poll()
+            if not is_healthy(traces, running, since=since):
+                healthy_since = None
                 return False
-            whole_since = whole_since or time.time()
-            return time.time() - whole_since >= STEADY_SECONDS * self._members.engine.pace
+            healthy_since = healthy_since or time.time()
+            return time.time() - healthy_since >= STEADY_SECONDS * self._members.engine.pace
 
         found = self.await_(Text("the cluster to be whole"), steady, timeout=timeout)
         if found is None:

@@ -13,7 +13,7 @@ FRESH_SECONDS = 3.0  # at pace 1; a node that has not looked for so long is off,
 
 
 @dataclass(frozen=True)
-class Stay:
+class ActivePeriod:
     """A time in which a node ran a resource: from the first look that found it to the last."""
 
     resource: str
@@ -43,39 +43,39 @@ class View:
 
 
 @dataclass(frozen=True)
-class Witness:
+class NodeTrace:
     """One node's record.
 
     looked: when it last wrote something.  asked: when we read it.  pace: see labctl.engine.base.Engine.
     """
 
     node: str
-    looked: float = 0.0
+    updated: float = 0.0
     asked: float = 0.0
-    stays: tuple[Stay, ...] = ()
+    periods: tuple[ActivePeriod, ...] = ()
     views: tuple[View, ...] = ()
     pace: float = 1.0
 
     @property
     def view(self) -> View | None:
         """How it saw the cluster when we asked; None for a node that did not look."""
-        is_fresh = self.asked - self.looked < FRESH_SECONDS * self.pace
+        is_fresh = self.asked - self.updated < FRESH_SECONDS * self.pace
         return self.views[-1] if self.views and is_fresh else None
 
 
-def quorate(witnesses: Iterable[Witness]) -> list[View]:
+def quorate(traces: Iterable[NodeTrace]) -> list[View]:
     """What the nodes with quorum see."""
-    return [each.view for each in witnesses if each.view and each.view.quorate]
+    return [each.view for each in traces if each.view and each.view.quorate]
 
 
 def parse(
     node: str, text: str, names: Mapping[str, str], *, asked: float = 0.0, pace: float = 1.0
-) -> Witness:
+) -> NodeTrace:
     """names: from Pacemaker's names of nodes to the lab's. A line that is still being written is left out."""
     head, *lines = text.split("\n")
-    looked = float(head or 0)
+    updated = float(head or 0)
     since: dict[str, float] = {}
-    stays: list[Stay] = []
+    periods: list[ActivePeriod] = []
     views: list[View] = []
     for line in lines[:-1]:
         told = json.loads(line)
@@ -83,11 +83,13 @@ def parse(
             views.append(_view(node, told, names))
             continue
         ended = set(since) - set(told["runs"])
-        stays += [Stay(resource, node, since.pop(resource), told["before"]) for resource in sorted(ended)]
+        periods += [
+            ActivePeriod(resource, node, since.pop(resource), told["before"]) for resource in sorted(ended)
+        ]
         for resource in told["runs"]:
             since.setdefault(resource, told["at"])
-    stays += [Stay(resource, node, begin, looked) for resource, begin in since.items()]
-    return Witness(node, looked, asked, tuple(stays), tuple(views), pace)
+    periods += [ActivePeriod(resource, node, begin, updated) for resource, begin in since.items()]
+    return NodeTrace(node, updated, asked, tuple(periods), tuple(views), pace)
 
 
 def _view(node: str, told: Mapping[str, Any], names: Mapping[str, str]) -> View:
@@ -113,7 +115,7 @@ def _view(node: str, told: Mapping[str, Any], names: Mapping[str, str]) -> View:
 
 
 @dataclass(frozen=True)
-class Double:
+class Overlap:
     """A resource that two nodes ran at the same time, for so many seconds at least."""
 
     resource: str
@@ -122,35 +124,35 @@ class Double:
     seconds: float
 
 
-def doubles(stays: Iterable[Stay], *, doubt: float = 0.0) -> list[Double]:
+def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> list[Overlap]:
     """Every time in which a resource was active twice.
 
     doubt: by how many seconds the nodes' clocks may differ; containers share one.
     """
     found = []
-    by_resource: dict[str, list[Stay]] = {}
-    for stay in stays:
-        by_resource.setdefault(stay.resource, []).append(stay)
+    by_resource: dict[str, list[ActivePeriod]] = {}
+    for period in periods:
+        by_resource.setdefault(period.resource, []).append(period)
     for resource, own in by_resource.items():
-        for one, other in combinations(sorted(own, key=lambda stay: stay.begin), 2):
+        for one, other in combinations(sorted(own, key=lambda period: period.begin), 2):
             both = min(one.end, other.end) - max(one.begin, other.begin)
-            if one.node != other.node and both > doubt:
-                found.append(Double(resource, (one.node, other.node), other.begin, both))
-    return sorted(found, key=lambda double: double.at)
+            if one.node != other.node and both > clock_skew:
+                found.append(Overlap(resource, (one.node, other.node), other.begin, both))
+    return sorted(found, key=lambda overlap: overlap.at)
 
 
-def is_whole(witnesses: Sequence[Witness], running: Iterable[str] = (), *, since: float = 0.0) -> bool:
+def is_healthy(traces: Sequence[NodeTrace], running: Iterable[str] = (), *, since: float = 0.0) -> bool:
     """Whether every node sees every node as a member of one cluster with quorum, and these resources run.
 
     running: a name for each node that is to run it, so that of a clone there are several.
     since: every node must have looked later than that.
     """
-    everyone = frozenset(witness.node for witness in witnesses)
+    everyone = frozenset(trace.node for trace in traces)
     wanted = Counter(running)
     coordinators = set()
-    for witness in witnesses:
-        view = witness.view
-        if view is None or witness.looked < since:
+    for trace in traces:
+        view = trace.view
+        if view is None or trace.updated < since:
             return False
         if not (view.quorate and view.dc) or view.healthy != everyone:
             return False
@@ -160,14 +162,14 @@ def is_whole(witnesses: Sequence[Witness], running: Iterable[str] = (), *, since
     return len(coordinators) == 1
 
 
-def recovered(witnesses: Sequence[Witness], service: str, since: float) -> bool:
+def recovered(traces: Sequence[NodeTrace], service: str, since: float) -> bool:
     """Whether the cluster has got on without a node since then: none is to be fenced, the service runs."""
-    everyone = frozenset(witness.node for witness in witnesses)
+    everyone = frozenset(trace.node for trace in traces)
     return any(
         view.healthy != everyone
         and not view.unclean
         and bool(view.healthy.intersection(view.started.get(service, ())))
-        for witness in witnesses
-        for view in witness.views
+        for trace in traces
+        for view in trace.views
         if view.at >= since and view.quorate
     )

@@ -23,18 +23,18 @@ CLIENT = "labctl.drills.client"
 END_SECONDS = 10.0  # at pace 1
 
 
-class Load:
+class Workload:
     """words: what the client is to do, after its ledger and the pace (labctl.drills.client)."""
 
-    def __init__(self, paths: LabPaths, bubble: Bubble, pace: float, action: str, *words: str) -> None:
+    def __init__(self, paths: LabPaths, bubble: Bubble, pace: float, action: str, *arguments: str) -> None:
         self._pace = pace
         self._ledger, self._log = paths.logs / "drill.ledger", paths.logs / "drill.log"
-        for former in (self._ledger, self._log):
-            former.unlink(missing_ok=True)
+        for old in (self._ledger, self._log):
+            old.unlink(missing_ok=True)
         reader, self._writer = os.pipe()
         # In the lab's network, as a machine next to the nodes; its programs are the host's.
         python = [*bubble.enter("--net"), sys.executable, "-m", CLIENT]
-        argv = [*python, action, str(self._ledger), str(pace), *words]
+        argv = [*python, action, str(self._ledger), str(pace), *arguments]
         package = str(Path(labctl.__file__).resolve().parent.parent)
         try:
             self._client = spawn(argv, log_file=self._log, env={"PYTHONPATH": package}, stdin=reader)
@@ -48,9 +48,9 @@ class Load:
         with contextlib.suppress(FileNotFoundError), self._ledger.open("rb") as file:
             file.seek(self._read)
             text = file.read()
-            whole = text[: text.rfind(b"\n") + 1]
-            self._read += len(whole)
-            self._answers += ledger.parse(whole.decode())
+            complete = text[: text.rfind(b"\n") + 1]
+            self._read += len(complete)
+            self._answers += ledger.parse(complete.decode())
         return self._answers
 
     def is_answered(self, *, timeout: float) -> bool:
@@ -65,7 +65,7 @@ class Load:
             wait_until(awaited, lambda: came() or self._client.poll() is not None, timeout=timeout)
         return came()
 
-    def said(self) -> str:
+    def output(self) -> str:
         """What went wrong with the client."""
         return self._log.read_text(errors="replace")[-2000:]
 
@@ -81,7 +81,7 @@ class Load:
         self._ledger.unlink(missing_ok=True)
 
 
-def as_called(command: Sequence[str]) -> list[str]:
+def in_caller_environment(command: Sequence[str]) -> list[str]:
     """A command of the user's in the folder that labctl was called in, without what our client needs."""
     path = os.environ.get("PYTHONPATH")
     own = ["--unset=PYTHONPATH"] if path is None else [f"PYTHONPATH={path}"]

@@ -24,11 +24,11 @@ from labctl.text import Joined, Text
 
 ID: Final = "labctl-agent-test"  # the resource's
 ROOT: Final = "/usr/lib/ocf"
-FOLDER: Final = f"{ROOT}/resource.d/labctl"  # a provider of its own
+DIRECTORY: Final = f"{ROOT}/resource.d/labctl"  # a provider of its own
 RUNNER: Final = "/run/labctl-agent-test"
 SUCCESS, UNIMPLEMENTED, NOT_RUNNING, PROMOTED = 0, 3, 7, 8
-NEEDED: Final = ("start", "stop", "monitor")
-LIMIT: Final = 20.0  # s; Pacemaker's own for an action
+REQUIRED_ACTIONS: Final = ("start", "stop", "monitor")
+DEFAULT_TIMEOUT: Final = 20.0  # s; Pacemaker's own for an action
 GRACE: Final = 15.0  # s; what a call takes besides the action
 TESTER_SECONDS: Final = 600.0  # it calls each action several times
 # Reads a script without running it: how its interpreter is called.
@@ -57,7 +57,7 @@ class Agent:
 
     path: Path
     options: Mapping[str, str]
-    about: MetaData = MetaData()
+    metadata: MetaData = MetaData()
 
     @property
     def name(self) -> str:
@@ -67,7 +67,7 @@ class Agent:
     @property
     def file(self) -> str:
         """Where the nodes have it."""
-        return f"{FOLDER}/{self.name}"
+        return f"{DIRECTORY}/{self.name}"
 
     def files(self) -> list[File]:
         """What a node needs for the test."""
@@ -76,7 +76,7 @@ class Agent:
 
     def command(self, *words: str) -> list[str]:
         """A command with the environment that Pacemaker gives to the agent."""
-        limits = " ".join(f"{action}={seconds:.0f}" for action, seconds in self.about.actions.items())
+        limits = " ".join(f"{action}={seconds:.0f}" for action, seconds in self.metadata.actions.items())
         given = {"OCF_ROOT": ROOT, "OCF_RESOURCE_INSTANCE": ID, "OCF_RESOURCE_TYPE": self.name}
         given |= {"OCF_RESOURCE_PROVIDER": "labctl", "OCF_RA_VERSION_MAJOR": "1", "OCF_RA_VERSION_MINOR": "0"}
         given |= {f"OCF_RESKEY_{name}": value for name, value in self.options.items()}
@@ -85,14 +85,15 @@ class Agent:
 
     def call(self, node: Node, action: str) -> Result:
         """What an action of the agent answers. Raises ActionFailed when it does not end in its time."""
-        limit = self.about.actions.get(action, LIMIT)
-        said = node.run(self.command(RUNNER, action), timeout=limit + GRACE, check=False)
-        if said.rc in TIMEOUT_CODES:
+        limit = self.metadata.actions.get(action, DEFAULT_TIMEOUT)
+        result = node.run(self.command(RUNNER, action), timeout=limit + GRACE, check=False)
+        if result.rc in TIMEOUT_CODES:
             words = {"action": action, "node": node.name, "seconds": limit}
             raise ActionFailed(
-                Text("{action} on {node} did not end within {seconds:.0f} s", **words), details=_output(said)
+                Text("{action} on {node} did not end within {seconds:.0f} s", **words),
+                details=_output(result),
             )
-        return said
+        return result
 
 
 # -- the steps: each gives what to say when all is well, and raises ActionFailed -------------------------
@@ -134,28 +135,28 @@ def check_file(agent: Agent, node: Node) -> str:
 
 def read_meta_data(agent: Agent, node: Node) -> str:
     """That it describes itself, and has what it requires; fills agent.about."""
-    said = agent.call(node, "meta-data")
-    if not said.ok:
-        raise ActionFailed(_ends("meta-data", said, SUCCESS), details=_output(said))
+    result = agent.call(node, "meta-data")
+    if not result.ok:
+        raise ActionFailed(_wrong_exit_code("meta-data", result, SUCCESS), details=_output(result))
     try:
-        agent.about = parse_meta_data(said.stdout)
+        agent.metadata = parse_meta_data(result.stdout)
     except ET.ParseError as error:
-        if not said.stdout.strip():
+        if not result.stdout.strip():
             raise ActionFailed(Text("meta-data prints nothing")) from error
         raise ActionFailed(Text("meta-data prints no XML: {reason}", reason=str(error))) from error
-    if missing := [action for action in NEEDED if action not in agent.about.actions]:
+    if missing := [action for action in REQUIRED_ACTIONS if action not in agent.metadata.actions]:
         raise ActionFailed(Text("its meta-data do not name the action {names}", names=", ".join(missing)))
-    if missing := sorted(agent.about.required - agent.options.keys()):
+    if missing := sorted(agent.metadata.required - agent.options.keys()):
         raise ActionFailed(
             Text("it requires the parameter {names}", names=", ".join(missing)),
             fix=shlex.join(["labctl", "agent", "test", str(agent.path), "-o", f"{missing[0]}=VALUE"]),
         )
-    if unknown := sorted(agent.options.keys() - agent.about.parameters):
+    if unknown := sorted(agent.options.keys() - agent.metadata.parameters):
         raise ActionFailed(
             Text("its meta-data do not name the parameter {names}", names=", ".join(unknown)),
-            details=Text("There are: {names}", names=", ".join(sorted(agent.about.parameters))),
+            details=Text("There are: {names}", names=", ".join(sorted(agent.metadata.parameters))),
         )
-    return Text("they name {count} actions", count=len(agent.about.actions))
+    return Text("they name {count} actions", count=len(agent.metadata.actions))
 
 
 def parse_meta_data(xml: str) -> MetaData:
@@ -177,14 +178,14 @@ def seconds(text: str) -> float:
     """A time as agents write it: 20, 20s, 20000ms, 2m; Pacemaker's own where it is none."""
     found = re.fullmatch(r"(\d+)\s*(ms|msec|s|sec|m|min|h|hr)?", text.strip())
     units = {"ms": 0.001, "msec": 0.001, "m": 60, "min": 60, "h": 3600, "hr": 3600}
-    return max(1.0, int(found[1]) * units.get(found[2] or "", 1)) if found else LIMIT
+    return max(1.0, int(found[1]) * units.get(found[2] or "", 1)) if found else DEFAULT_TIMEOUT
 
 
 def try_actions(agent: Agent, node: Node) -> str:
     """One life: start, monitor and stop end with the codes by which Pacemaker judges."""
     valid = agent.call(node, "validate-all")
     if valid.rc not in (SUCCESS, UNIMPLEMENTED):
-        raise ActionFailed(_ends("validate-all", valid, SUCCESS), details=_output(valid))
+        raise ActionFailed(_wrong_exit_code("validate-all", valid, SUCCESS), details=_output(valid))
     before = agent.call(node, "monitor")
     if before.rc in (SUCCESS, PROMOTED):  # perhaps its service was running on the node already
         agent.call(node, "stop")
@@ -213,27 +214,29 @@ def ocf_tester(agent: Agent, node: Node) -> str:
     """What else the standard wants."""
     # Not by its -o: that breaks a value at its spaces.
     tested = node.run(agent.command("ocf-tester", "-n", ID, RUNNER), timeout=TESTER_SECONDS, check=False)
-    wrong: list[str] = list(dict.fromkeys(re.findall(r"^\* (rc=\d+: .*)$", tested.stdout, re.MULTILINE)))
+    problems: list[str] = list(dict.fromkeys(re.findall(r"^\* (rc=\d+: .*)$", tested.stdout, re.MULTILINE)))
     if not tested.ok:
         agent.call(node, "stop")  # it may have given up half-way
-        wrong = wrong or [tested.describe()]
+        problems = problems or [tested.describe()]
     if (unknown := agent.call(node, "no-such-action")).rc != UNIMPLEMENTED:
-        wrong.append(Text("an unknown action ends with {code}, not with 3 (unimplemented)", code=unknown.rc))
-    if wrong:
-        raise ActionFailed(Joined("\n", wrong))
+        problems.append(
+            Text("an unknown action ends with {code}, not with 3 (unimplemented)", code=unknown.rc)
+        )
+    if problems:
+        raise ActionFailed(Joined("\n", problems))
     return Text("passed all tests")
 
 
-def _require(said: Result, action: str) -> None:
-    if not said.ok:
-        raise ActionFailed(_ends(action, said, SUCCESS), details=_output(said))
+def _require(result: Result, action: str) -> None:
+    if not result.ok:
+        raise ActionFailed(_wrong_exit_code(action, result, SUCCESS), details=_output(result))
 
 
-def _ends(action: str, said: Result, wanted: int) -> Text:
-    return Text("{action} ends with {code}, not with {wanted}", action=action, code=said.rc, wanted=wanted)
+def _wrong_exit_code(action: str, result: Result, wanted: int) -> Text:
+    return Text("{action} ends with {code}, not with {wanted}", action=action, code=result.rc, wanted=wanted)
 
 
-def _output(said: Result) -> str:
+def _output(result: Result) -> str:
     """The end of what the agent said."""
-    lines: Sequence[str] = (said.stderr + said.stdout).strip().splitlines()
+    lines: Sequence[str] = (result.stderr + result.stdout).strip().splitlines()
     return "\n".join(lines[-10:])

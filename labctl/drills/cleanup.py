@@ -33,7 +33,7 @@ class Undo:
 
 
 @dataclass(frozen=True)
-class Record:
+class CleanupRecord:
     """drill: marks its records on the disk.  disk: "" for none.  undo: what to run, in order."""
 
     drill: str = ""
@@ -44,22 +44,22 @@ class Record:
         files.write(paths.drill, json.dumps({"format": FORMAT, **asdict(self)}), mode=0o600)
 
 
-def load(paths: LabPaths) -> Record | None:
+def load(paths: LabPaths) -> CleanupRecord | None:
     """None where no drill has left anything."""
     try:
         raw = json.loads(paths.drill.read_text())
         undo = tuple(Undo(each["node"], tuple(each["argv"])) for each in raw["undo"])
-        return Record(raw["drill"], raw["disk"], undo)
+        return CleanupRecord(raw["drill"], raw["disk"], undo)
     except FileNotFoundError:
         return None
     except (OSError, ValueError, KeyError, TypeError):  # another version's: what it made has the same names
-        return Record()
+        return CleanupRecord()
 
 
 @contextlib.contextmanager
-def undone_within(paths: LabPaths, *undo: Undo) -> Iterator[None]:
+def undo_on_failure(paths: LabPaths, *undo: Undo) -> Iterator[None]:
     """The block changes something and undoes it; if it does not come to its end, these commands do."""
-    record = load(paths) or Record()
+    record = load(paths) or CleanupRecord()
     replace(record, undo=(*undo, *record.undo)).save(paths)
     yield
     record.save(paths)
@@ -75,18 +75,18 @@ def end_fault(members: Members, paths: LabPaths) -> list[str]:
     if steps:
         steps.append(members.await_cluster)
     steps += [partial(members.run, *each.argv) for each in undos if not each.node]
-    troubles: list[str] = []
+    errors: list[str] = []
     for step in steps:
         try:
             step()
         except LabError as error:
-            troubles.append(error.text)
-    if record and not troubles:
+            errors.append(error.text)
+    if record and not errors:
         replace(record, undo=()).save(paths)
-    return troubles
+    return errors
 
 
-def clear_killed(lab: str) -> bool:
+def clean_up_interrupted(lab: str) -> bool:
     """clear() after a drill that was killed; one that is under way holds the lab's lock, and is left alone.
 
     Raises ActionFailed.
@@ -97,11 +97,11 @@ def clear_killed(lab: str) -> bool:
     with contextlib.suppress(Busy), lock.held(lab, Text("labctl, clearing away after a drill")):
         known = resolved.known(paths)
         with contextlib.closing(engine_of(paths, known)) as engine:
-            return finish_killed(Members(engine, known.lab), paths)
+            return clean_up_interrupted_locked(Members(engine, known.lab), paths)
     return False
 
 
-def finish_killed(members: Members, paths: LabPaths) -> bool:
+def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
     """The same; the caller must hold the lab's lock."""
     if not paths.drill.exists():
         return False
@@ -122,16 +122,16 @@ def clear(members: Members, paths: LabPaths) -> bool:
         lambda: service.wipe(members, record.drill, record.disk),
         lambda: service.uninstall(members),
     ]
-    troubles = end_fault(members, paths)
+    errors = end_fault(members, paths)
     for step in steps:
         try:
             step()
         except LabError as error:
-            troubles.append(error.text)
-    if troubles:
+            errors.append(error.text)
+    if errors:
         raise ActionFailed(
             Text("Not everything of a drill could be removed from lab {lab}.", lab=paths.lab),
-            details=Joined("\n", troubles),
+            details=Joined("\n", errors),
             fix=f"labctl up{lab_flag(paths.lab)}",
         )
     paths.drill.unlink(missing_ok=True)

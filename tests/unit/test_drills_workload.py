@@ -12,20 +12,20 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.cli import drill
-from labctl.drills.load import Load, as_called
+from labctl.drills.workload import Workload, in_caller_environment
 from labctl.errors import UsageError
 from labctl.guest.scripts import drill_log
 from labctl.paths import LabPaths
 from labctl.run import spawn
 
 HERE = SimpleNamespace(enter=lambda *_: [])
-PATIENCE = 60.0
+TIMEOUT = 60.0
 
 
 @contextlib.contextmanager
-def asked(paths: LabPaths, *command: str) -> Iterator[Load]:
+def asked(paths: LabPaths, *command: str) -> Iterator[Workload]:
     paths.logs.mkdir(exist_ok=True)
-    load = Load(paths, HERE, 1.0, "probe", *as_called(command))
+    load = Workload(paths, HERE, 1.0, "probe", *in_caller_environment(command))
     try:
         yield load
     finally:
@@ -40,10 +40,10 @@ def test_a_probe_runs_as_the_user_would_run_it(paths: LabPaths, tmp_path: Path, 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PYTHONPATH", "/own")
     with asked(paths, "./probe.sh") as load:
-        assert load.is_answered(timeout=PATIENCE), load.said()
+        assert load.is_answered(timeout=TIMEOUT), load.output()
     monkeypatch.delenv("PYTHONPATH")
     with asked(paths, "sh", "-c", '[ -z "$PYTHONPATH" ]') as load:
-        assert load.is_answered(timeout=PATIENCE), load.said()
+        assert load.is_answered(timeout=TIMEOUT), load.output()
 
 
 def test_a_service_acknowledges_what_the_client_sends(paths: LabPaths, tmp_path: Path) -> None:
@@ -54,11 +54,11 @@ def test_a_service_acknowledges_what_the_client_sends(paths: LabPaths, tmp_path:
     argv = [sys.executable, "-IS", drill_log.__file__, "serve", str(pidfile), "127.0.0.1", port, "drill"]
     service = spawn(argv, log_file=tmp_path / "log")
     paths.logs.mkdir()
-    load = Load(paths, HERE, 1.0, "ask", "127.0.0.1", port)
+    load = Workload(paths, HERE, 1.0, "ask", "127.0.0.1", port)
     try:
-        assert load.is_answered(timeout=PATIENCE), load.said()
+        assert load.is_answered(timeout=TIMEOUT), load.output()
         service.kill()
-        service.wait(timeout=PATIENCE)
+        service.wait(timeout=TIMEOUT)
         assert not load.is_answered(timeout=1)
     finally:
         load.end()
@@ -73,20 +73,20 @@ def test_why_a_probe_fails_is_told(paths: LabPaths) -> None:
     ):
         with asked(paths, *words) as load:
             assert not load.is_answered(timeout=2)
-            assert said in load.said()
-    assert "refused" not in load.said()
+            assert said in load.output()
+    assert "refused" not in load.output()
 
 
 def test_a_probe_may_say_more_than_memory_holds(paths: LabPaths) -> None:
     with asked(paths, "sh", "-c", "head -c 300000000 /dev/zero") as load:
-        assert load.is_answered(timeout=PATIENCE), load.said()
+        assert load.is_answered(timeout=TIMEOUT), load.output()
         [peak] = [
             int(line.split()[1])
             for line in Path(f"/proc/{load._client.pid}/status").read_text().splitlines()
             if line.startswith("VmHWM")
         ]
     assert peak < 100_000  # KiB
-    assert len(load.said()) < 2000
+    assert len(load.output()) < 2000
 
 
 @pytest.mark.parametrize(

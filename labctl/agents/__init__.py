@@ -1,0 +1,1 @@
+"""Tests of OCF resource agents, for `labctl agent test`."""

@@ -1,0 +1,192 @@
+"""Faults of links: cut, loss, rate, delay.
+
+All but the last work outside of the nodes, whose own firewalls stay as they are.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, replace
+from typing import TYPE_CHECKING, Any
+
+from labctl.engine.container import mac
+from labctl.errors import UsageError
+from labctl.faults import amount, nft
+from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.faults.nft import Flow
+from labctl.faults.record import ActiveFault, Fault
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.description.model import Interface, NodeSpec
+
+SECONDS = 15.0
+# In a network of its own, so that nothing is delayed by the attempt, which also loads the module.
+TRY_NETEM = """\
+command -v tc >/dev/null || exit 127
+ip netns add labctl-try || exit
+ip netns exec labctl-try tc qdisc add dev lo root netem delay 1ms
+tried=$?
+ip netns delete labctl-try
+exit $tried
+"""
+NO_NETEM = Text("the kernel cannot delay packets (netem)")
+LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
+
+
+class Cut(Kind):
+    name = "cut"
+    description = Text("Nothing gets through, to and from a node or between two groups.")
+    example = "cut --between node1,node2/node3"
+    options = LINK_OPTIONS
+
+    def __init__(self) -> None:
+        self._interfaces: dict[str, list[tuple[int, str]]] = {}  # when each fault's rules were installed
+
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        return {
+            "flows": [asdict(flow) for flow in flows(connection, fault)],
+            "action": self.action(fault),
+        }
+
+    def action(self, fault: Fault) -> str:
+        """What happens to the frames, in nft's words.
+
+        One way only, addresses are still resolved: without ARP (RFC 826) the other way fails within a minute.
+        """
+        return f"ether type arp return\n{nft.DROP}" if fault.one_way else nft.DROP
+
+    def conflicts(self, fault: Fault, other: Fault) -> bool:
+        """Links may be broken in several ways together, though not twice in the same."""
+        return replace(other, seconds=fault.seconds) == fault
+
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
+        broken = [Flow(tuple(flow["senders"]), tuple(flow["receivers"])) for flow in fault.plan["flows"]]
+        interfaces = socket.if_nameindex()
+        nft.break_links(fault.id, broken, fault.plan["action"])
+        self._interfaces[fault.id] = interfaces
+
+    def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        """Rules of the netdev family are bound to ports, and a node gets new ones when it starts."""
+        on_ports = "flows" in fault.plan and nft.link_family() == "netdev"
+        if on_ports and self._interfaces.get(fault.id) != socket.if_nameindex():
+            self.inject(fault, lab)
+
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
+        nft.remove(nft.link_family(), fault.id)
+        self._interfaces.pop(fault.id, None)
+
+
+class Loss(Cut):
+    name = "loss"
+    description = Text("Packets get lost.")
+    example = "loss node2 --amount 20%"
+    options = LINK_OPTIONS | {"amount"}
+
+    def action(self, fault: Fault) -> str:
+        percent = amount.percent(fault.amount or "20%")
+        return f"numgen random mod 10000 < {max(1, round(percent * 100))} drop"
+
+
+class Rate(Cut):
+    name = "rate"
+    description = Text("The link is slow; what is too much for it gets lost.")
+    example = "rate node2 --amount 1mbit"
+    options = LINK_OPTIONS | {"amount"}
+
+    def action(self, fault: Fault) -> str:
+        size = amount.bytes_per_second(fault.amount or "1mbit")
+        # Between containers a frame can have 64 KiB, which the kernel cuts later (segmentation-offloads.rst).
+        return f"limit rate over {size} bytes/second burst {max(size // 10, 2**17)} bytes drop"
+
+
+class Delay(Kind):
+    name = "delay"
+    description = Text("What the node sends arrives late.")
+    example = "delay node2 --amount 100ms"
+    options = frozenset({"nodes", "networks", "amount"})
+
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
+        """CentOS has tc and the module in packages of their own, iproute-tc and kernel-modules-extra."""
+        for node in nodes:
+            done = connection.engine.node(node.name).run(
+                ["sh", "-c", TRY_NETEM], timeout=SECONDS, check=False
+            )
+            install = f"labctl exec {node.name} --lab {connection.paths.lab} -- dnf install -y"
+            if done.rc == 127:
+                return Unsupported(
+                    Text("{node} lacks the program tc", node=node.name), f"{install} iproute-tc"
+                )
+            if not done.ok and node.mode == "vm":
+                return Unsupported(NO_NETEM, f"{install} kernel-modules-extra")
+            if not done.ok:
+                return connection.needs_vm(NO_NETEM)
+        return None
+
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        delay = amount.seconds(fault.amount or "100ms")
+        interfaces = {
+            node: [interface.name for interface in _interfaces(connection, fault, node)]
+            for node in fault.nodes
+        }
+        return {"legs": interfaces, "milliseconds": max(1, round(delay * 1000))}
+
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
+        return True
+
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        delay = ["netem", "delay", f"{fault.plan['milliseconds']}ms"]
+        for node, interfaces in fault.plan["legs"].items():
+            for interface in interfaces:
+                argv = ["tc", "qdisc", "replace", "dev", interface, "root", *delay]
+                lab.engine.node(node).run(argv, timeout=SECONDS)
+
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        for node, interfaces in fault.plan["legs"].items():
+            for interface in interfaces if lab.is_running(node) else ():
+                argv = ["tc", "qdisc", "delete", "dev", interface, "root"]
+                lab.engine.node(node).run(argv, timeout=SECONDS, check=False)  # there may be none
+
+
+def flows(connection: LabConnection, fault: Fault) -> list[Flow]:
+    """What the fault concerns. Raises UsageError."""
+    if fault.between:
+        left, right = (_mac_addresses(connection, fault, side) for side in sides(connection, fault))
+        current = Flow(left, right)
+        return [current] if fault.one_way else [current, Flow(right, left)]
+    own = _mac_addresses(connection, fault, fault.nodes)
+    return [Flow(own, ())] if fault.one_way else [Flow(own, ()), Flow((), own)]
+
+
+def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
+    """The two groups of nodes of `between`, none without it. Raises UsageError."""
+    if not fault.between:
+        return []
+    found = [
+        [connection.lab.node(name.strip()).name for name in side.split(",") if name.strip()]
+        for side in fault.between.split("/")
+    ]
+    if len(found) != 2 or not all(found) or set(found[0]) & set(found[1]):
+        raise UsageError(
+            Text("{between!r} does not name two groups of nodes.", between=fault.between),
+            fix=connection.command(f"inject {fault.kind} --between node1,node2/node3"),
+        )
+    return found
+
+
+def _mac_addresses(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tuple[str, ...]:
+    """The hardware addresses of these nodes in the fault's networks. Raises UsageError."""
+    return tuple(
+        mac(node, interface.name) for node in nodes for interface in _interfaces(connection, fault, node)
+    )
+
+
+def _interfaces(connection: LabConnection, fault: Fault, node: str) -> list[Interface]:
+    """A node's interfaces in the fault's networks. Raises UsageError when it has none there."""
+    own = connection.lab.node(node)
+    for name in fault.networks:
+        own.address(connection.lab.network(name).name)
+    return [
+        interface for interface in own.interfaces if not fault.networks or interface.network in fault.networks
+    ]

@@ -1,0 +1,162 @@
+"""Sets faults up and ends them: a part of the lab's daemon, so that no fault outlives its time.
+
+A fault has its record before it has its effect, and loses it after the last of its effect is gone. So a
+daemon that starts again finds all there is to undo.
+
+A request is a line of JSON on a unix socket (labctl.faults.client), and so is the answer: {"faults": […]} or
+{"error": "…", "lacks": whether it is the host that cannot do it}.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import logging
+import threading
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Any
+
+from labctl import daemon_socket
+from labctl.errors import ActionFailed, HostLacks, LabError
+from labctl.faults.base import DaemonAccess
+from labctl.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
+from labctl.faults.registry import KINDS
+from labctl.paths import LabPaths
+
+log = logging.getLogger("labctl.faults")
+
+POLL_SECONDS = 1.0
+
+
+class FaultServer:
+    """The faults of one lab. One request at a time."""
+
+    def __init__(self, paths: LabPaths, access: DaemonAccess) -> None:
+        self._paths = paths
+        self._access = access
+        self._lock = threading.Lock()
+        self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]  # starttime, proc(5)
+
+    def serve(self) -> None:
+        """Answer for as long as the process lives."""
+        daemon_socket.serve(self._paths.fault_socket, self._answer)
+
+    def _answer(self, line: str) -> str:
+        try:
+            found = self.handle(json.loads(line))
+            answer: Mapping[str, Any] = {"faults": [asdict(record) for record in found]}
+        except Exception as error:  # noqa: BLE001 (the caller is to hear it, whatever it is)
+            log.info("%s", error)
+            answer = {"error": str(error) or repr(error), "lacks": isinstance(error, HostLacks)}
+        return json.dumps(answer)
+
+    def watch(self, stop: threading.Event) -> None:
+        """Take over what a former daemon left, and end every fault at its time, until stop is set."""
+        with self._lock:
+            for record in active(self._paths):
+                self._recover(record)
+        while not stop.wait(self._poll_interval()):
+            with self._lock:
+                for record in active(self._paths):
+                    if self._is_cleared(record):
+                        remove_record(self._paths, record)
+                    elif record.left == 0 or record.stage == "ending":
+                        self._try_heal(record)
+                    else:
+                        self._maintain(record, KINDS[record.fault.kind].maintain)
+
+    def _maintain(self, record: ActiveFault, action: Callable[[ActiveFault, DaemonAccess], None]) -> None:
+        try:
+            action(record, self._access)
+        except (LabError, OSError) as error:
+            log.info("%s may have lost its effect: %s", record.id, error)
+
+    def _recover(self, record: ActiveFault) -> None:
+        kind, here = KINDS.get(record.fault.kind), record.boot == self._boot
+        if kind is None or not (here or kind.survives_lab_restart(record)):
+            remove_record(self._paths, record)
+        elif here and record.stage == "active":
+            self._maintain(record, kind.resume)
+        else:
+            self._try_heal(record)
+
+    def _poll_interval(self) -> float:
+        """Until the next fault ends, and never long."""
+        ending = [
+            record.left
+            for record in active(self._paths)
+            if record.stage == "active" and record.left is not None
+        ]
+        return max(0.05, min([POLL_SECONDS, *ending]))
+
+    def _is_cleared(self, record: ActiveFault) -> bool:
+        """Whether all its nodes were switched on since, and nothing is left of it."""
+        if not record.machines or not KINDS[record.fault.kind].cleared_by_reboot(record):
+            return False
+        try:
+            return not set(self._start_times(record.fault).items()) & set(record.machines.items())
+        except LabError:  # podman is being started again
+            return False
+
+    def _start_times(self, fault: Fault) -> dict[str, str]:
+        machines = self._access.engine.observe()
+        return {name: machines[name].started for name in fault.nodes if name in machines}
+
+    def handle(self, request: Mapping[str, Any]) -> tuple[ActiveFault, ...]:
+        """What a request is about. Raises LabError."""
+        with self._lock:
+            if request["do"] == "inject":
+                return (self._inject(fault_of(request["fault"]), request["plan"]),)
+            ended = [record for record in active(self._paths) if record.id in request["ids"]]
+            errors = [trouble for record in ended if (trouble := self._try_heal(record))]
+        if errors:
+            raise ActionFailed(errors[0], details="\n".join(errors[1:]))
+        return tuple(ended)
+
+    def _inject(self, fault: Fault, plan: Mapping[str, Any]) -> ActiveFault:
+        """Set it up, or leave nothing of it. Raises LabError."""
+        kind = KINDS[fault.kind]
+        record = ActiveFault(
+            f"{fault.kind}-{next_number(self._paths)}",
+            fault,
+            time.time(),
+            None,
+            plan,
+            self._boot,
+            self._start_times(fault) if fault.nodes else {},
+        )
+        save(self._paths, record)
+        log.info("%s begins", record.id)
+        try:
+            kind.inject(record, self._access)
+        except Exception:
+            self._try_heal(record)
+            raise
+        if not kind.lasts:
+            remove_record(self._paths, record)
+            return record
+        ends = None if fault.seconds is None else time.monotonic() + fault.seconds
+        record = replace(record, stage="active", ends=ends)
+        save(self._paths, record)
+        return record
+
+    def _try_heal(self, record: ActiveFault) -> str:
+        """Undo a fault; why that is not possible yet, "" when it is done."""
+        if record.stage != "ending":
+            with contextlib.suppress(OSError):  # the host's disk is full: it has a record already
+                save(self._paths, replace(record, stage="ending"))
+        try:
+            KINDS[record.fault.kind].heal(record, self._access)
+        except Exception as error:  # noqa: BLE001 (whatever it is, this thread has other faults to end)
+            trouble = str(error) or repr(error)
+            if trouble != record.trouble:  # it is tried every second, perhaps for days
+                log.info("%s cannot be ended yet: %s", record.id, error)
+                with contextlib.suppress(OSError):
+                    save(self._paths, replace(record, stage="ending", trouble=trouble))
+            return trouble
+        remove_record(self._paths, record)
+        log.info("%s has ended", record.id)
+        return ""

@@ -2,6 +2,7 @@
 """Measures labctl against the plain sequence of commands. docs/performance.md explains the figures.
 
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
+    ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--no-plain] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py storage [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
@@ -11,7 +12,8 @@
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
 
 Needs root and, except for `image`, the node image (`labctl build`).
-Its labs are called bench-… and are always taken down.
+Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
+/var/tmp/labctl-bench and keeps it for the next run.
 """
 
 from __future__ import annotations
@@ -32,6 +34,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
+import bench_compare  # noqa: E402
 import bench_course  # noqa: E402
 import bench_failover  # noqa: E402
 import bench_image  # noqa: E402
@@ -50,17 +53,18 @@ from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-PCSD = ("systemctl", "is-active", "pcsd")
-BENCHES = ("up", "start", "storage", "snapshot", "course", "vm", "failover", "image")
+BENCHES = ("up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "image")
 PLAIN, UP = "bench-plain", "bench-up"
 
 
 def main() -> int:
     arguments = _arguments()
+    os.environ["LABCTL_ACCEPTANCE"] = "skip"  # it runs once per host, and is no part of a start
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         document = {
             "up": _bench_up,
+            "compare": _bench_compare,
             "start": _bench_start,
             "storage": _bench_storage,
             "snapshot": _bench_snapshot,
@@ -90,7 +94,14 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--scale-rounds", type=int, default=1, help="how often each size (default: 1)")
     parser.add_argument("--no-plain", action="store_true", help="leave the plain sequence out")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
+    parser.add_argument("--commit", help="for compare: the commit to measure against")
+    parser.add_argument(
+        "--idle", type=float, default=bench_compare.IDLE_SECONDS, metavar="SECONDS",
+        help="for compare: how long to watch the idle lab (default: %(default).0f)",
+    )  # fmt: skip
     arguments = parser.parse_args()
+    if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
+        parser.error("compare needs --commit, and --idle above 0")
     arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
     return arguments
 
@@ -140,19 +151,10 @@ def _plain(nodes: int, family: str) -> dict[str, Any]:
 
 
 def _labctl(nodes: int, family: str) -> dict[str, Any]:
-    """up, up again, validate, down: each a whole process, its own start included.
-
-    pcsd: what the first command that needs it waits after `up`, its own start included.
-    """
+    """up until pcsd answers, up again, validate, down: each a whole process, its own start included."""
     bench_plain.clear(UP)
     try:
-        before = bench_table.work()
-        seconds, told = _timed("up", "--lab", UP, "--nodes", str(nodes), "--family", family, "--json")
-        work = bench_table.work() - before
-        stages = {stage["name"]: stage["seconds"] for stage in told["stages"]}
-        began = time.monotonic()
-        run(_words("exec", "node1", "--lab", UP, "--", *PCSD), timeout=COMMAND_SECONDS, env=_env())
-        pcsd = time.monotonic() - began
+        start = bench_compare.Checkout(UP).start(nodes, family)
         again, told = _timed("up", "--lab", UP, "--json")
         if told["changed"]:
             _note(f"up on the healthy lab had something to do: {told['actions']}")
@@ -161,7 +163,7 @@ def _labctl(nodes: int, family: str) -> dict[str, Any]:
     finally:
         bench_plain.clear(UP)
     return {
-        "up": seconds, "pcsd": pcsd, "work": work, "stages": stages,
+        "up": start["wall"], "work": start["cpu"], "stages": start["stages"],
         "up again": again, "validate": validate, "down": down,
     }  # fmt: skip
 
@@ -185,6 +187,31 @@ def _brief(figures: dict[str, Any]) -> str:
     words += [f"{name} {figures[name]:.2f} s" for name in bench_table.GOALS if figures.get(name) is not None]
     words += [f"{figures['work']:.1f} processor seconds"]
     return ", ".join(words)
+
+
+# -- this checkout against another commit ---------------------------------------------------
+
+
+def _bench_compare(arguments: argparse.Namespace) -> dict[str, Any]:
+    this, nodes = bench_compare.Checkout(UP), arguments.nodes
+    this.prepare(arguments.family)
+    image = find_image(arguments.family, store=ImageStore(image_store()))
+    family = image.family if image else arguments.family
+    rounds: list[dict[str, Any]] = []
+    with bench_compare.checked_out(arguments.commit) as other:
+        _note(f"preparing {arguments.commit}; the first time, its node image takes minutes")
+        other.prepare(family)
+        for number in range(arguments.rounds):
+            figures: dict[str, Any] = {"load": bench_table.busy()}
+            sides = [("other", other), ("this", this)]
+            for side, checkout in sides if number % 2 == 0 else reversed(sides):
+                figures[side] = bench_compare.measure(checkout, nodes, family, arguments.idle)
+                _note(f"round {number + 1} of {arguments.rounds}, {side}: {figures[side]}")
+            rounds.append(figures if arguments.no_plain else figures | _plain(nodes, family))
+    host = {**_host(), "family": family, "nodes": nodes, "loads": [one["load"] for one in rounds]}
+    print(bench_table.caption(host, len(rounds)), end="\n\n")
+    print(bench_compare.table(rounds, arguments.commit))
+    return {"host": host, "other": arguments.commit, "rounds": rounds}
 
 
 # -- the tool's own start -------------------------------------------------------------------

@@ -71,9 +71,8 @@ def against_plain(rounds: Sequence[Mapping[str, Any]]) -> str:
     for name, goal in GOALS.items():
         values = [one[name] for one in rounds if one.get(name) is not None]
         met = "n/a" if not values else "yes" if median(values) <= goal else "**no**"
-        rows.append([f"labctl {name}", spread(values), f"≤ {goal:.0f} s", met])
-    waited = [one["pcsd"] for one in rounds if one.get("pcsd")]
-    rows.append(["until pcsd answers, after up", spread(waited, digits=1), "", ""])
+        title = "labctl up, until pcsd answers" if name == "up" else f"labctl {name}"
+        rows.append([title, spread(values), f"≤ {goal:.0f} s", met])
     ratios = [one["up"] / one["plain"]["total"] for one in rounds if one.get("plain") and one.get("up")]
     met = "n/a" if not ratios else "yes" if median(ratios) <= RATIO_GOAL else "**no**"
     rows.append(["up / plain, pair by pair", spread(ratios, digits=3), f"≤ {RATIO_GOAL}", met])

@@ -1,14 +1,21 @@
-"""The TCP connections of a process, read from /proc (proc(5))."""
+"""The TCP connections of another process."""
 
 from __future__ import annotations
 
 import contextlib
+import ctypes
+import errno
+import fcntl
+import os
 import socket
 import sys
+import termios
 from pathlib import Path
 from typing import NamedTuple
 
 _ESTABLISHED, _LISTENING = "01", "0A"
+_PIDFD_GETFD = 438  # the same number on every architecture
+_LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 class Peer(NamedTuple):
@@ -22,7 +29,7 @@ class Peer(NamedTuple):
 
 
 def peers(pid: int) -> list[Peer]:
-    """Every TCP connection of a process, including those that are being opened or closed."""
+    """Every TCP connection of a process, including those that are being opened or closed (proc(5))."""
     descriptors = {}
     for entry in Path(f"/proc/{pid}/fd").glob("*"):
         with contextlib.suppress(OSError):
@@ -39,6 +46,49 @@ def peers(pid: int) -> list[Peer]:
                     unsent = int(queues.partition(":")[0], 16)
                     found.append(Peer(fd, address_of(address), int(port, 16), state == _ESTABLISHED, unsent))
     return found
+
+
+def connected_peers(pid: int) -> list[Peer]:
+    """The same, without connections that are still being opened, and cheap enough to poll.
+
+    For /proc/net/tcp the kernel walks the host's whole connection table, which takes milliseconds.
+    """
+    found = []
+    for entry in Path(f"/proc/{pid}/fd").glob("*"):
+        try:
+            if not str(entry.readlink()).startswith("socket:"):
+                continue
+            with duplicate(pid, int(entry.name)) as own:
+                if own.family in (socket.AF_INET, socket.AF_INET6) and own.type == socket.SOCK_STREAM:
+                    found.append(_peer_of(own, int(entry.name)))
+        except OSError as error:
+            if error.errno in (errno.ENOSYS, errno.EPERM):
+                return peers(pid)
+    return found
+
+
+def duplicate(pid: int, fd: int) -> socket.socket:
+    """A socket of another process, through pidfd_getfd(2). Raises OSError."""
+    handle = os.pidfd_open(pid)
+    try:
+        number = _LIBC.syscall(_PIDFD_GETFD, handle, fd, 0)
+    finally:
+        os.close(handle)
+    if number < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    try:
+        return socket.socket(fileno=number)
+    except OSError:  # the process has reused the number for a file
+        os.close(number)
+        raise
+
+
+def _peer_of(connection: socket.socket, fd: int) -> Peer:
+    """tcp(7): TCP_INFO begins with the state, and SIOCOUTQ is TIOCOUTQ. Raises OSError without a peer."""
+    address, port = connection.getpeername()[:2]
+    established = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] == int(_ESTABLISHED, 16)
+    unsent = int.from_bytes(fcntl.ioctl(connection, termios.TIOCOUTQ, bytes(4)), sys.byteorder)
+    return Peer(fd, address.removeprefix("::ffff:"), port, established, unsent)
 
 
 def address_of(digits: str) -> str:

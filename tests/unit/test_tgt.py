@@ -70,3 +70,29 @@ def test_a_socket_of_another_process_is_found_and_shut() -> None:
             assert disconnect.shut(os.getpid(), theirs.fileno())
             assert ours.recv(1) == b""
             assert theirs.recv(1) == b""
+
+
+@pytest.mark.parametrize(
+    ("family", "bound"), [(socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::ffff:127.0.0.1")]
+)
+def test_polling_sees_the_same_connections_as_proc(family: socket.AddressFamily, bound: str) -> None:
+    with socket.create_server(
+        (bound, 0), family=family, dualstack_ipv6=family == socket.AF_INET6
+    ) as listener:
+        reader = socket.create_connection(("127.0.0.1", listener.getsockname()[1]))
+        writer, _ = listener.accept()
+        own = {listener.fileno(), reader.fileno(), writer.fileno()}
+
+        def seen(read) -> dict[int, tuple[str, int, bool, bool]]:
+            found = [peer for peer in read(os.getpid()) if peer.fd in own]
+            return {peer.fd: (peer.address, peer.port, peer.established, peer.unsent > 0) for peer in found}
+
+        with reader, writer:
+            writer.setblocking(False)
+            writer.send(bytes(64 * 2**20))  # more than the reader's window
+            port = reader.getsockname()[1]
+            assert seen(sockets.connected_peers)[writer.fileno()] == ("127.0.0.1", port, True, True)
+            assert seen(sockets.connected_peers) == seen(sockets.peers)
+            assert not os.get_blocking(writer.fileno())
+            writer.shutdown(socket.SHUT_WR)
+            assert not seen(sockets.connected_peers)[writer.fileno()][2]

@@ -22,7 +22,7 @@ from labctl.guest.initiator.qemu import QemuError, release
 from labctl.guest.initiator.records import Record
 from labctl.guest.initiator.session_disks import SessionDisks
 from labctl.guest.output import complain, notify
-from labctl.guest.sockets import peers
+from labctl.guest.sockets import connected_peers
 
 RETRY = 1.0  # s between attempts to reach a target
 LOOK = 5.0  # s between checks of the session's connections
@@ -167,7 +167,7 @@ class Keeper:
             return
         now = (
             "LOGGED_IN"
-            if any(peer.established and peer.port == self._port for peer in peers(self._disks.pid))
+            if any(peer.established and peer.port == self._port for peer in connected_peers(self._disks.pid))
             else "FAILED"
         )
         if now != self._state:

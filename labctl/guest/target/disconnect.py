@@ -14,16 +14,13 @@ in.
 from __future__ import annotations
 
 import contextlib
-import ctypes
-import os
 import socket
 import time
 from pathlib import Path
 
-from labctl.guest.sockets import Peer, peers
+from labctl.guest.sockets import Peer, connected_peers, duplicate, peers
 from labctl.guest.target import tgtadm
 
-PIDFD_GETFD = 438  # the same number on every architecture
 POLL = 0.01  # s
 HELD_UP = 0.3  # s without an answer, then a peer is blocking tgtd
 
@@ -43,17 +40,9 @@ def daemon() -> int:
 def shut(pid: int, fd: int) -> bool:
     """Shut down a socket of another process in both directions; whether that was possible."""
     try:
-        handle = os.pidfd_open(pid)
+        taken = duplicate(pid, fd)
     except OSError:
         return False
-    try:
-        libc = ctypes.CDLL(None, use_errno=True)
-        number = libc.syscall(PIDFD_GETFD, handle, fd, 0)
-    finally:
-        os.close(handle)
-    if number < 0:
-        return False
-    taken = socket.socket(fileno=number)
     with taken, contextlib.suppress(OSError):
         taken.shutdown(socket.SHUT_RDWR)
     return True
@@ -137,7 +126,7 @@ class Watch:
     def look(self, pid: int) -> list[str]:
         """The addresses disconnected: they accepted no data for `patience` s, and tgtd does not answer."""
         now = time.monotonic()
-        waiting = [peer for peer in peers(pid) if peer.unsent]
+        waiting = [peer for peer in connected_peers(pid) if peer.unsent]
         self._seen = {peer: self._seen.get(peer, now) for peer in waiting}
         due = [peer for peer, since in self._seen.items() if now - since >= self._patience]
         if not due or tgtadm.answers():

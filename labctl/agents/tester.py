@@ -232,11 +232,11 @@ class AgentTest:
     def _cluster(self, *argv: str) -> None:
         """A command for the whole cluster, on any node that is a member."""
         fix = f"labctl up{lab_flag(self.lab.name)}"
-        self._on(state.require_spokesman(self.engine, self._names, fix=fix), *argv)
+        self._on(state.require_responsive_node(self.engine, self._names, fix=fix), *argv)
 
     def _view(self) -> ClusterView | None:
         """The cluster as a node with quorum sees it."""
-        views = (view for _, view in state.answering(self.engine, self._names) if view.quorate)
+        views = (view for _, view in state.cluster_views(self.engine, self._names) if view.quorate)
         return next(views, None)
 
     @staticmethod

@@ -1,4 +1,4 @@
-"""Carry TCP from the host's 127.0.0.1 into a lab's network namespace.
+"""Forward TCP from the host's 127.0.0.1 into a lab's network namespace.
 
 A socket belongs to the namespace that it was made in: the listener is made on the
 host, then the thread enters the lab's network, where it makes the connections.
@@ -26,13 +26,15 @@ log = logging.getLogger("labctl.forward")
 CONNECT_SECONDS = 10.0
 
 
-async def carry(listener: socket.socket, address: str, port: int, door: PeerUidFilter) -> asyncio.Server:
+async def start_forwarding(
+    listener: socket.socket, address: str, port: int, peer_filter: PeerUidFilter
+) -> asyncio.Server:
     """Forward the permitted users' connections to address:port in this thread's network namespace."""
     listener.setblocking(False)
 
     async def one(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        if not door.lets_in(writer.get_extra_info("sockname"), writer.get_extra_info("peername")):
-            log.warning("port %s is for root and who made the lab", listener.getsockname()[1])
+        if not peer_filter.lets_in(writer.get_extra_info("sockname"), writer.get_extra_info("peername")):
+            log.warning("port %s accepts only root and the lab's owner", listener.getsockname()[1])
             writer.close()
             return
         try:
@@ -55,7 +57,7 @@ def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
     Raises HostLacks when the port is taken, ActionFailed when the lab ends.
     """
     listener = listen(host_port, host_port)
-    door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC), frozenset(callers()))
+    peer_filter = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC), frozenset(callers()))
     lab = os.pidfd_open(bubble.init)  # readable when it has ended
     kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
 
@@ -67,7 +69,7 @@ def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.add_signal_handler(number, interrupted.set)
         loop.add_reader(lab, interrupted.set)
-        server = await carry(listener, address, port, door)
+        server = await start_forwarding(listener, address, port, peer_filter)
         await interrupted.wait()
         server.close()
 
@@ -75,7 +77,9 @@ def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
         asyncio.run(until_interrupted())
     if select.select([lab], [], [], 0)[0]:
         raise ActionFailed(
-            Text("Lab {lab} is not running.", lab=bubble.lab), fix=f"labctl up{lab_flag(bubble.lab)}"
+            Text("Lab {lab} is not running.", lab=bubble.lab),
+            fix=f"labctl up{lab_flag(bubble.lab)}",
+            code="lab.not_running",
         )
 
 

@@ -1,7 +1,7 @@
-"""The lab's own daemon: BMCs, the forwarded ports, the machines' reset line, and faults.
+"""The lab's daemon: BMCs, forwarded ports, restarts after a reboot, and faults.
 
-Runs inside the bubble, started and kept up by labctl.bubble.init.
-Run as: python -m labctl.bubble.labd SETTINGS.json HOST_NETWORK_FD [LISTENER_FD …]
+labctl.bubble.init runs it inside the bubble and restarts it.
+Run as: python -m labctl.bubble.labd SETTINGS.json HOST_NETWORK_FD CONNECTIONS_FD [LISTENER_FD …]
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from pathlib import Path
 
 from labctl import files
 from labctl.bubble import switch
-from labctl.bubble.forward import carry
+from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import PowerSupply
 from labctl.bubble.settings import Forward, Settings
@@ -50,7 +50,7 @@ def main() -> int:
     stop = threading.Event()
     pace = 1.0 if settings.machines else settings.pace
     containers = PodmanEngine(settings.lab, Path(settings.socket), pace=pace)
-    engine = engine_of(settings, containers)
+    engine = _all_machines(settings, containers)
     keeper = (
         LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
         if settings.storage == LIO and not settings.machines
@@ -69,22 +69,22 @@ def main() -> int:
     faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
     threading.Thread(target=faults.serve, daemon=True).start()
     threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
-    door = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))
+    peer_filter = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
     files.write(paths.ready, json.dumps(ready | {"since": time.time_ns()}))
-    asyncio.run(serve_forwards(forwards, door))
+    asyncio.run(serve_forwards(forwards, peer_filter))
     return 0
 
 
 def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
-    """At the target that is a machine, and at those that learners run in containers."""
+    """Disconnect initiators from the target VM, and from targets that learners run in containers."""
     cut_by_machine(engine, addresses)
     cut(addresses)
 
 
-def engine_of(settings: Settings, containers: PodmanEngine) -> Engine:
-    """The engine for all machines of the lab."""
+def _all_machines(settings: Settings, containers: PodmanEngine) -> Engine:
+    """Add the lab's virtual machines to its container engine."""
     if not settings.machines:
         return containers
     from labctl.engine.hypervisors import hypervisor_of
@@ -97,14 +97,16 @@ def engine_of(settings: Settings, containers: PodmanEngine) -> Engine:
     return MixedEngine(containers, machines, settings.machines)
 
 
-async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], door: PeerUidFilter) -> None:
-    """Carry bytes between the listeners, which belong to the host's network, and the lab's.
+async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], peer_filter: PeerUidFilter) -> None:
+    """Forward connections from the listeners in the host's network to the lab.
 
-    SIGHUP: the settings have changed (labctl.bubble.daemon).
+    SIGHUP restarts the daemon with changed settings (labctl.bubble.daemon).
     """
     again = [sys.executable, "-m", "labctl.bubble.labd", *sys.argv[1:]]
     asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, sys.executable, again)
-    servers = [await carry(listener, to.address, to.port, door) for to, listener in forwards]
+    servers = [
+        await start_forwarding(listener, to.address, to.port, peer_filter) for to, listener in forwards
+    ]
     await asyncio.Event().wait()
     del servers
 
@@ -139,7 +141,7 @@ def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Even
 
 
 def _allowed(starts: list[float]) -> bool:
-    """Whether one more start is within the rate; counts it. What keeps failing is given up."""
+    """Whether the rate limit allows another start, which is then counted."""
     now = time.monotonic()
     starts[:] = [at for at in starts if at > now - 60]
     if len(starts) >= APPLIANCE_STARTS_PER_MINUTE:

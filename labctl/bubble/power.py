@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from labctl.bubble.settings import Settings
-from labctl.cluster.state import is_recovering, still_member, witnesses
+from labctl.cluster.state import is_recovering, running_peers, still_member
 from labctl.engine.base import Engine, Node
 from labctl.errors import LabError
 from labctl.storage.cut import cut
@@ -99,7 +99,7 @@ class PowerSupply:
 
         def held(why: Callable[[Sequence[Node]], bool], longest: float, pause: float) -> None:
             deadline = time.monotonic() + longest
-            while time.monotonic() < deadline and why(witnesses(self._engine, name)):
+            while time.monotonic() < deadline and why(running_peers(self._engine, name)):
                 if cancelled.wait(pause):
                     return
 

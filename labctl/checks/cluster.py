@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, failed, in_node, judged, skipped
 from labctl.description.model import Lab, NodeSpec
-from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, believed
+from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
 from labctl.text import Text
 
 NO_CLUSTER = Text("Pacemaker does not answer on any node.")
@@ -20,9 +20,9 @@ def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
 
 
 def reference_node(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
-    """The node whose view counts (labctl.probe.facts.believed). seen: node → its view."""
+    """The node whose view counts (labctl.probe.facts.authoritative_node). seen: node → its view."""
     by_host = {lab.node(name).hostname: name for name in seen}
-    host = believed({host: seen[name] for host, name in by_host.items()})
+    host = authoritative_node({host: seen[name] for host, name in by_host.items()})
     return by_host[host] if host is not None else None
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from labctl.checks.result import CheckResult, judged, skipped
 from labctl.description.model import Lab, NodeSpec
-from labctl.probe.facts import DiskSeen, Facts, NodeFacts, StorageFacts
+from labctl.probe.facts import DiskFacts, Facts, NodeFacts, StorageFacts
 from labctl.text import Text
 
 OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
@@ -211,7 +211,7 @@ def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 
 
-def _seen(lab: Lab, facts: Facts, disk: str) -> list[tuple[str, DiskSeen]]:
+def _seen(lab: Lab, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
     found = [(node.name, facts.get(node.name)) for node in lab.members]
     return [
         (name, own.disks[disk]) for name, own in found if isinstance(own, NodeFacts) and disk in own.disks

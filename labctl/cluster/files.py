@@ -90,11 +90,8 @@ def chrony_conf(lab: Lab, node: NodeSpec) -> str:
     return f"{role}driftfile /var/lib/chrony/drift\nmakestep 1.0 3\n"
 
 
-def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[File]:
-    """What `pcs host auth` leaves on a node: every host with its token, and the token it accepts.
-
-    cluster: the lab as the node's cluster sees it; None for a machine that belongs to none.
-    """
+def pcs_token_files(lab: Lab, secrets: Secrets) -> list[File]:
+    """What `pcs host auth` writes: the token for each host, and the token that this node accepts."""
     hosts = {
         node.hostname: {"dest_list": [{"addr": node.hostname, "port": 2224}], "token": secrets.pcs_token}
         for node in lab.nodes
@@ -102,6 +99,17 @@ def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[Fi
     known = {"format_version": 1, "data_version": 1, "known_hosts": hosts}
     created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
     users = [{"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"}]
+    return [
+        _text("/var/lib/pcsd/known-hosts", json.dumps(known, indent=2), mode=0o600),
+        _text("/var/lib/pcsd/pcs_users.conf", json.dumps(users, indent=2), mode=0o600),
+    ]
+
+
+def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[File]:
+    """The tokens, and pcsd's list of clusters and permissions.
+
+    cluster: the lab as the node's cluster sees it; None for a machine that belongs to none.
+    """
     settings = {
         "format_version": 2,
         "data_version": 1,
@@ -113,8 +121,7 @@ def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[Fi
         },
     }
     return [
-        _text("/var/lib/pcsd/known-hosts", json.dumps(known, indent=2), mode=0o600),
-        _text("/var/lib/pcsd/pcs_users.conf", json.dumps(users, indent=2), mode=0o600),
+        *pcs_token_files(lab, secrets),
         _text("/var/lib/pcsd/pcs_settings.conf", json.dumps(settings, indent=2), mode=0o644),
     ]
 

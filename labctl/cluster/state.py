@@ -1,6 +1,6 @@
-"""What a node and the cluster are doing, for whoever waits for them: one short command per node.
+"""The state of a node and its cluster, from one short command per node, for planning and waiting.
 
-What there is to judge is judged by the facts of labctl.probe; member_of() makes the same of those.
+Checks use the full facts of labctl.probe instead; member_of() converts those.
 """
 
 from __future__ import annotations
@@ -17,8 +17,8 @@ ASK_TIMEOUT = 15.0
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")
 LATE = frozenset({"pcsd.service", "pcsd-ruby.service", "multi-user.target"})
 
-# The node itself waits: there a look costs a tenth of a command from outside. For seconds only, since
-# a node whose power was cut must be noticed. ASK then shows whether the wait was successful.
+# Polling inside the node costs a tenth of an exec. Each wait is short, so that the caller notices a node that
+# lost power. ASK then shows whether the condition was met.
 WAIT_SECONDS = 5.0
 UNTIL = """
 read -r now rest </proc/uptime
@@ -28,7 +28,7 @@ while read -r now rest </proc/uptime && [ "${{now%.*}}" -lt $end ]; do
   sleep {pause}
 done
 """
-# One program a look: it takes processor time from four nodes that boot.
+# One program per poll, because booting nodes need the CPU.
 BOOTED = r"""
   if jobs=$(systemctl list-jobs --no-legend --plain 2>/dev/null); then
     early=
@@ -47,7 +47,7 @@ FORMED = r"""
     ! printf '%s\n' "$seen" | grep '<node ' | grep -qE '(online="false"|pending="true"|unclean="true")' &&
     FENCING && break
 """
-# What runs may still be in its first monitor: pending="Monitoring".
+# A started device may still be in its first monitor: pending="Monitoring".
 FENCING = r"""! printf '%s\n' "$seen" | grep 'agent="stonith:' | grep -qE '(role="Stopped"|pending="[^M])'"""
 
 # One shell for everything: the units' states, what is still being started, corosync.conf, crm_mon's XML.
@@ -68,11 +68,11 @@ DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc
 
 @dataclass(frozen=True)
 class Member:
-    """One node's part: its corosync.conf ("" when it has none), its daemons, its view.
+    """One node's corosync.conf ("" without one), daemons and view of the cluster.
 
-    booted: everything has started except perhaps pcsd.  pcsd: it is running, or starting.
+    booted: all units have started, except perhaps pcsd.  pcsd: it is running or starting.
     pcsd_ready: it accepts requests.  qnetd: corosync-qnetd is running.
-    rest: the answers to what the caller asked in addition (see ask).
+    silent: why the node did not answer.  rest: the output of the caller's own script (see ask).
     """
 
     conf: str = ""
@@ -88,7 +88,7 @@ class Member:
 
     @property
     def cluster_name(self) -> str:
-        """The cluster that it is configured for, "" when none."""
+        """The cluster name in its corosync.conf; "" without one."""
         return next((value for key, value in _pairs(self.conf) if key == "cluster_name"), "")
 
     @property
@@ -98,9 +98,9 @@ class Member:
 
 
 def ask(node: Node, more: str = "") -> Member:
-    """Ask one node. A node that does not answer gives a Member that says so in `silent`.
+    """Query one node. If it does not answer, the reason is in `silent`.
 
-    more: a shell fragment to run as well, whose lines begin with a word of their own.
+    more: a shell fragment to run first. Each line of its output must begin with a distinctive word.
     """
     try:
         return parse(node.run(["sh", "-c", more + ASK], timeout=ASK_TIMEOUT).stdout)
@@ -108,8 +108,8 @@ def ask(node: Node, more: str = "") -> Member:
         return Member(silent=error.message)
 
 
-def answering(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
-    """Those of the nodes whose Pacemaker answers, and how each sees the cluster; asked one by one."""
+def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
+    """Yield each node whose Pacemaker answers, with its view. Nodes are queried one by one."""
     try:
         machines = engine.observe()
     except LabError:
@@ -121,26 +121,28 @@ def answering(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, Clust
                 yield name, view
 
 
-def spokesman(engine: Engine, names: Iterable[str]) -> str | None:
-    """The node for a command to the whole cluster: the first with quorum, else the first that answers."""
+def responsive_node(engine: Engine, names: Iterable[str]) -> str | None:
+    """The node for a cluster-wide command: the first with quorum, else the first that answers."""
     first: str | None = None
-    for name, view in answering(engine, names):
+    for name, view in cluster_views(engine, names):
         if view.quorate:
             return name
         first = first or name
     return first
 
 
-def require_spokesman(engine: Engine, names: Iterable[str], *, fix: str) -> str:
-    """The same. Raises ActionFailed when no Pacemaker answers; fix: what to do then."""
-    name = spokesman(engine, names)
+def require_responsive_node(engine: Engine, names: Iterable[str], *, fix: str) -> str:
+    """Like responsive_node(), but raises ActionFailed with this fix if no Pacemaker answers."""
+    name = responsive_node(engine, names)
     if name is None:
-        raise ActionFailed(Text("No node's Pacemaker answers."), fix=fix)
+        raise ActionFailed(
+            Text("Pacemaker is not responding on any node."), fix=fix, code="cluster.not_responding"
+        )
     return name
 
 
 def member_of(facts: NodeFacts) -> Member:
-    """The same, from the facts of a node that was asked for all."""
+    """The Member that ask() would return, from a node's probed facts."""
     return Member(
         conf=facts.conf,
         booted=_has_booted(facts.boot, set(facts.jobs)),
@@ -159,17 +161,17 @@ def _is(facts: NodeFacts, unit: str, *states: str) -> bool:
 
 
 def _has_booted(boot: str, jobs: set[str]) -> bool:
-    """pcsd starts after the cluster's daemons, and takes longest; nobody else waits for it."""
+    """pcsd starts last and has its own wait (labctl.cluster.pcs)."""
     return boot in ("running", "degraded") or (boot == "starting" and bool(jobs) and jobs <= LATE)
 
 
 def until_booted(pace: float) -> str:
-    """For ask(): first wait, for seconds, until the node has booted, pcsd aside."""
+    """A script for ask() that waits up to WAIT_SECONDS for the node to boot."""
     return _until(BOOTED.replace("LATE", "|".join(sorted(LATE))), pace)
 
 
 def until_formed(pace: float, *, fencing: bool = True) -> str:
-    """For ask(): first wait, for seconds, until quorum, every member, and (fencing) every fence device."""
+    """A script for ask() that waits up to WAIT_SECONDS for quorum, all members and the fence devices."""
     return _until(FORMED.replace("FENCING", FENCING if fencing else "true"), pace)
 
 
@@ -211,7 +213,7 @@ def parse(text: str) -> Member:
     )
 
 
-def members_known(cmap: str) -> dict[str, bool]:
+def member_states(cmap: str) -> dict[str, bool]:
     """Addresses of the nodes that are or were members, and whether they are now.
 
     From `corosync-cmapctl runtime.members.`, whose lines look like
@@ -233,8 +235,8 @@ def members_known(cmap: str) -> dict[str, bool]:
     return known
 
 
-def witnesses(engine: Engine, name: str) -> list[Node]:
-    """The other nodes that are on: those to ask about a node that is not."""
+def running_peers(engine: Engine, name: str) -> list[Node]:
+    """The other nodes that are on."""
     return [
         engine.node(machine.name)
         for machine in engine.observe().values()
@@ -242,31 +244,31 @@ def witnesses(engine: Engine, name: str) -> list[Node]:
     ]
 
 
-def still_member(witnesses: Iterable[Node], addresses: Iterable[str]) -> bool:
-    """Whether a running node still counts the owner of these addresses as a member of its ring.
+def still_member(peers: Iterable[Node], addresses: Iterable[str]) -> bool:
+    """Whether a peer still counts the owner of these addresses as a corosync member.
 
-    The first witness whose corosync has known it answers for all; one of another cluster knows nothing of it.
-    A node that comes back before the others have noticed its death learns of its own fencing and leaves
-    the cluster again; real machines take longer to start than corosync to notice, containers do not.
+    The first peer that has ever known the addresses decides; nodes of other clusters have not.
+    A node that returns before the others have noticed its loss learns of its own fencing and leaves the
+    cluster again. Real machines boot too slowly for that to happen, but containers do not.
     """
     wanted = frozenset(addresses)
-    for node in witnesses:
+    for node in peers:
         try:
             result = node.run(["corosync-cmapctl", "runtime.members."], timeout=5, check=False)
         except LabError:
             continue
-        known = members_known(result.stdout) if result.ok else {}
+        known = member_states(result.stdout) if result.ok else {}
         if wanted & known.keys():
             return any(known.get(address, False) for address in wanted)
     return False
 
 
-def is_recovering(witnesses: Iterable[Node]) -> bool:
-    """Whether the cluster of these nodes has something to do, such as starting what a lost node ran.
+def is_recovering(peers: Iterable[Node]) -> bool:
+    """Whether the peers' cluster is in a transition, e.g. starting the resources of a lost node.
 
-    Its DC says so: it is idle otherwise (crmadmin(8), crmd_fsa_state in Pacemaker's controld_fsa.h).
+    Otherwise its DC is idle (crmadmin(8), crmd_fsa_state in Pacemaker's controld_fsa.h).
     """
-    for node in witnesses:
+    for node in peers:
         try:
             result = node.run(["sh", "-c", DC_STATE], timeout=5, check=False)
         except LabError:

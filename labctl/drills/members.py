@@ -51,7 +51,7 @@ class Members:
     ) -> Result:
         """A command for the whole cluster, on a node whose Pacemaker answers. Raises ActionFailed."""
         able = [name for name in self.names if name != not_on]
-        name = state.require_spokesman(self.engine, able, fix=f"labctl up{lab_flag(self.lab.name)}")
+        name = state.require_responsive_node(self.engine, able, fix=f"labctl up{lab_flag(self.lab.name)}")
         return self.on(name, *argv, timeout=timeout, stdin=stdin)
 
     def view(self) -> ClusterView | None:
@@ -62,7 +62,7 @@ class Members:
         """Wait until nodes whose daemons have just been started have quorum and a DC. Raises TimedOut."""
         wait_until(
             Text("the cluster to answer"),
-            lambda: any(view.quorate and view.dc for _, view in state.answering(self.engine, self.names)),
+            lambda: any(view.quorate and view.dc for _, view in state.cluster_views(self.engine, self.names)),
             timeout=FORM_SECONDS * self.engine.pace,
             every=1.0,
         )

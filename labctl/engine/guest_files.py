@@ -24,17 +24,17 @@ Description=pcsd, when the cluster has had time to start
 # systemctl disable takes this link away (see cluster_pace_files).
 ConditionPathExists={wants}/pcsd.service
 [Timer]
-OnBootSec={late}s
+OnBootSec={delay}s
 Unit=pcsd.service
 """
 PCSD_AFTER_PACE = 25  # s of a machine under KVM
 # pcsd looks for finished tasks ten times a second, a ninth of an emulated processor's time
 # (pcs/daemon/env.py). What asks it waits half of this longer.
-PCSD_LOOKS = "[Service]\nEnvironment=PCSD_CHECK_INTERVAL_MS=1000\n"
+PCSD_POLL_INTERVAL = "[Service]\nEnvironment=PCSD_CHECK_INTERVAL_MS=1000\n"
 # How long pcs waits for the other nodes' pcsd stands in its own source; --request-timeout, which not all
 # of its commands take, is the only other way.
 PCS_SECONDS = 60
-PCS_PATIENCE = """\
+PCS_TIMEOUT_UNIT = """\
 [Unit]
 Description=pcs waits for other nodes as long as they need
 Before=pcsd.service
@@ -46,7 +46,7 @@ ExecStart=-/bin/sh -c 'sed -i "s/^default_request_timeout = .*/default_request_t
 # Pacemaker's unit has its own limit, which counts this, too. The weight: pacemakerd kills a daemon that does
 # not answer it for half a minute, and other services can keep an emulated processor busy for that long.
 PACEMAKER_SECONDS = 30
-PACEMAKER_PATIENCE = """\
+PACEMAKER_DROP_IN = """\
 [Service]
 TimeoutStartSec={limit}
 CPUWeight=1000
@@ -105,8 +105,8 @@ StandardError=journal+console
 
 
 def network_files(lab: Lab, node: NodeSpec) -> list[File]:
-    """A NetworkManager profile for each of the node's legs."""
-    return [_profile(lab, node, leg) for leg in node.interfaces]
+    """A NetworkManager profile for each of the node's interfaces."""
+    return [_profile(lab, node, interface) for interface in node.interfaces]
 
 
 def identity_files() -> list[File]:
@@ -147,8 +147,8 @@ def pace_files(pace: float) -> list[File]:
     if pace <= EMULATED:
         return []
     limit = f"{SYSTEMD_SECONDS * pace:.0f}"
-    words = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    manager = "[Manager]\n" + "".join(f"{word}={limit}\n" for word in words)
+    keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
+    manager = "[Manager]\n" + "".join(f"{word}={limit}\n" for word in keys)
     # Agents ask systemctl. Without an answer within 25 s (sd_bus_set_method_call_timeout(3)) nfsserver takes
     # its program for not installed, and the service leaves the node.
     manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
@@ -164,21 +164,21 @@ def cluster_pace_files(pace: float) -> list[File]:
     if pace <= EMULATED:
         return []
     limit = f"{SYSTEMD_SECONDS * pace:.0f}"
-    late, patience = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-patience.service"
-    pacemaker = PACEMAKER_PATIENCE.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
+    delay, timeout_unit = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-patience.service"
+    pacemaker = PACEMAKER_DROP_IN.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
     return [
         # A link to nothing takes the dependency away (systemd.unit(5)).
         *(
             File(f"{WANTS}/{unit}", b"", link_to="/dev/null")
             for unit in ("pcsd.service", "pcsd-ruby.service")
         ),
-        File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_LOOKS.encode()),
+        File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_POLL_INTERVAL.encode()),
         File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker.encode()),
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
-        File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(late=late, wants=WANTS).encode()),
+        File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=delay, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
-        File(f"{UNITS}/{patience}", PCS_PATIENCE.format(seconds=round(PCS_SECONDS * pace)).encode()),
-        File(f"{WANTS}/{patience}", b"", link_to=f"{UNITS}/{patience}"),
+        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.format(seconds=round(PCS_SECONDS * pace)).encode()),
+        File(f"{WANTS}/{timeout_unit}", b"", link_to=f"{UNITS}/{timeout_unit}"),
     ]
 
 
@@ -200,12 +200,12 @@ def appliance_files(appliance: Appliance) -> list[File]:
     ]
 
 
-def _profile(lab: Lab, node: NodeSpec, leg: Interface) -> File:
-    network = lab.network(leg.network)
-    address = f"{leg.address}/{network.subnet.prefixlen}"
-    way_out = "" if network.internal else str(network.bridge)
-    text = profile(leg.name, mac(node.name, leg.name), address, way_out)
-    return File(f"{PROFILES}/{leg.name}.nmconnection", text.encode(), mode=0o600)
+def _profile(lab: Lab, node: NodeSpec, interface: Interface) -> File:
+    network = lab.network(interface.network)
+    address = f"{interface.address}/{network.subnet.prefixlen}"
+    gateway = "" if network.internal else str(network.bridge)
+    text = profile(interface.name, mac(node.name, interface.name), address, gateway)
+    return File(f"{PROFILES}/{interface.name}.nmconnection", text.encode(), mode=0o600)
 
 
 def profile(name: str, hardware: str, address: str, gateway: str) -> str:

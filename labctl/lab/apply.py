@@ -225,7 +225,7 @@ def _await_departure(context: Context, name: str) -> None:
     """Wait until the others no longer count a node in whose corosync is gone (see state.still_member)."""
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
-    others = state.witnesses(context.engine, name)
+    others = state.running_peers(context.engine, name)
     with contextlib.suppress(TimedOut):
         wait_until(
             f"the others to notice that {name} is off",

@@ -1,6 +1,6 @@
-"""What `validate` finds wrong, put right by `up`: what the lab's file describes, not what its user wants.
+"""Repairs by `up` for failed checks. It restores only what the lab file describes.
 
-A node in standby, a ban or a disabled resource is somebody's wish: `up` names the command that ends it.
+A node in standby, a ban or a disabled resource is a user's decision: `up` prints the command that undoes it.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from labctl.checks.result import CheckResult
 from labctl.cluster import state
 from labctl.cluster.cib import fence_devices
-from labctl.cluster.files import hosts_with, pcs_files
+from labctl.cluster.files import hosts_with, pcs_token_files
 from labctl.engine.base import Node
 from labctl.errors import LabError
 from labctl.lab.apply import Context, together
@@ -19,10 +19,10 @@ from labctl.lab.examine import Examined, examine
 from labctl.lab.plan import Action, Do
 from labctl.text import Text
 
-ROUNDS = 3  # a repair may bring to light what it hid
+ROUNDS = 3  # a repair can reveal another problem
 COMMAND_SECONDS = 60.0
 SETTLE_SECONDS = 30
-# What a whole lab has, and no single command restores.
+# Checks whose repair takes more than one command.
 RESTORED = {
     "names.resolve": Do.RESTORE_NAMES,
     "pcs.hosts": Do.AUTHORISE_PCS,
@@ -32,14 +32,14 @@ RESTORED = {
 }
 DOING = {
     Do.REPAIR: Text("repairing"),
-    Do.RESTORE_NAMES: Text("restoring the names of the nodes"),
-    Do.AUTHORISE_PCS: Text("restoring the tokens of pcs"),
+    Do.RESTORE_NAMES: Text("restoring the node names in /etc/hosts"),
+    Do.AUTHORISE_PCS: Text("restoring the pcs authentication tokens"),
     Do.RESTORE_FENCING: Text("restoring the fence devices"),
 }
 
 
 def repairs(wrong: Iterable[CheckResult]) -> list[Action]:
-    """What there is to do about failed checks: nothing twice, and nothing for what only its user may undo."""
+    """The repairs for these failed checks, without duplicates."""
     actions: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
     for result in wrong:
         found = []
@@ -54,23 +54,23 @@ def repairs(wrong: Iterable[CheckResult]) -> list[Action]:
 
 
 def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list[Action], Examined]:
-    """Repair what can be repaired: (what was done, the lab as it then is).
+    """Repair what can be repaired. Returns the actions taken and the final state.
 
-    seen: the lab as it is, if that is known.
+    seen: the current state, if the caller has just examined it.
     """
     done: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
     seen = seen or examine(context.engine, context.known, try_it=True)
     if repair and any(RESTORED.get(one.id) is Do.RESTORE_FENCING for one in seen.wrong):
         # A fence device that moves to a node that has just come back is stopped for a moment.
-        _let_settle(context)
+        _await_idle(context)
         seen = examine(context.engine, context.known, try_it=True)
     for _ in range(ROUNDS):
         planned = {_key(one): one for one in repairs(seen.wrong)} if repair else {}
-        fresh = {key: one for key, one in planned.items() if key not in done}
-        if not fresh:
+        untried = {key: one for key, one in planned.items() if key not in done}
+        if not untried:
             break
-        perform(list(fresh.values()), context)
-        done |= fresh
+        perform(list(untried.values()), context)
+        done |= untried
         seen = examine(context.engine, context.known, try_it=True)
     return list(done.values()), seen
 
@@ -80,7 +80,7 @@ def _key(action: Action) -> tuple[Do, str, tuple[str, ...]]:
 
 
 def perform(actions: Sequence[Action], context: Context) -> None:
-    """Do it; what cannot be done stays wrong, and the next look says so."""
+    """Run the repairs. One that fails is reported, and its check fails again."""
     for action in actions:
         context.say(
             Text(
@@ -95,13 +95,13 @@ def perform(actions: Sequence[Action], context: Context) -> None:
         except LabError as error:
             context.say(error.message)
     if any(action.do is Do.RESTORE_FENCING or "pcs" in action.argv for action in actions):
-        _let_settle(context)
+        _await_idle(context)
 
 
-def _let_settle(context: Context) -> None:
+def _await_idle(context: Context) -> None:
     words = ["crm_resource", "--wait", f"--timeout={SETTLE_SECONDS * context.pace:.0f}s"]
     for own in context.clusters:
-        with contextlib.suppress(LabError):  # one that does not come to rest is for the next look, too
+        with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
             member(own).run(words, timeout=SETTLE_SECONDS + COMMAND_SECONDS)
 
 
@@ -114,19 +114,19 @@ def _perform(action: Action, context: Context) -> None:
         node.put([hosts_with(lab, node.get("/etc/hosts").decode(errors="replace"))])
     elif action.do is Do.AUTHORISE_PCS:
         on = [node for node in lab.nodes if engine.is_on(node.name)]
-        together(on, lambda node: engine.node(node.name).put(pcs_files(lab, context.secrets)[:2]))
+        together(on, lambda node: engine.node(node.name).put(pcs_token_files(lab, context.secrets)))
     elif action.do is Do.RESTORE_FENCING:
         write_fence_devices(context)
 
 
 def write_fence_devices(context: Context) -> None:
-    """Put the fence devices of the lab's file into the CIBs, over what is there of them."""
+    """Write the lab file's fence devices into each CIB, replacing devices with the same ids."""
     words = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     for own in context.clusters:  # where nothing is missing, nothing changes
         member(own).run(words, stdin=fence_devices(own.lab), timeout=COMMAND_SECONDS)
 
 
 def member(context: Context) -> Node:
-    """A node of a cluster whose Pacemaker answers; when none does, one that is on."""
+    """A node whose Pacemaker answers, or else one that is on."""
     engine, names = context.engine, [node.name for node in context.lab.nodes]
-    return engine.node(state.spokesman(engine, names) or next(filter(engine.is_on, names), names[0]))
+    return engine.node(state.responsive_node(engine, names) or next(filter(engine.is_on, names), names[0]))

@@ -36,7 +36,7 @@ PARALLEL_NODES = 4  # password hashing is slow by design
 
 @dataclass(frozen=True)
 class Logins:
-    """Tries the logins of one running lab. facts: tell which daemons are there to log in to."""
+    """Tests the logins of a running lab. facts: show which daemons are running."""
 
     lab: Lab
     paths: LabPaths

@@ -1,4 +1,4 @@
-"""What there is of a lab right now: asked once, in parallel, then only looked at."""
+"""The live state of a lab, queried in parallel, as input for the plan."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from labctl.threads import ThreadPool
 
 
 @dataclass(frozen=True)
-class StorageSeen:
-    """One moment of the shared disks.
+class ObservedStorage:
+    """The state of the shared disks.
 
-    wanted: the lab is to have them.  machine_current, config_current: the target's machine and its
-    configuration are what the model says.  nodes: what each node that is on has, by name.
+    wanted: the lab should have them.  machine_current, config_current: the target's machine and its
+    configuration match the description.  nodes: the disks of each running node.
     """
 
     wanted: bool = False
@@ -49,31 +49,31 @@ class StorageSeen:
 
 @dataclass(frozen=True)
 class Observed:
-    """One moment of a lab.
+    """The state of a lab.
 
-    image: id of the node image, "" when it must be built.  machines and members by node name;
-    members holds the nodes that are on.
+    image: id of the node image, "" if it must be built.  machines, members: by node name; members holds only
+    the nodes that are on.
     """
 
     image: str
     bubble: bool
     machines: Mapping[str, Machine] = field(default_factory=dict)
     members: Mapping[str, Member] = field(default_factory=dict)
-    storage: StorageSeen = StorageSeen()
+    storage: ObservedStorage = ObservedStorage()
 
     def state(self, node: str) -> State:
         machine = self.machines.get(node)
         return machine.state if machine else State.MISSING
 
     def of(self, cluster: Lab) -> Observed:
-        """What there is of one cluster's nodes."""
+        """The part that belongs to one cluster's nodes."""
         names = {node.name for node in cluster.nodes}
         machines = {name: machine for name, machine in self.machines.items() if name in names}
         members = {name: member for name, member in self.members.items() if name in names}
         return replace(self, machines=machines, members=members)
 
     def view(self, lab: Lab) -> ClusterView | None:
-        """The view of the cluster that counts. lab: as that cluster sees it."""
+        """The authoritative view of the cluster. lab: that cluster's part of the lab."""
         seen = {name: member.view for name, member in self.members.items() if member.view}
         return best(lab, {node.name: seen[node.name] for node in lab.nodes if node.name in seen})
 
@@ -87,27 +87,27 @@ def observe(
     driver: Driver | None = None,
     facts: Facts | None = None,
 ) -> Observed:
-    """Look at every machine, and ask every one that is on.
+    """List the machines, and query those that are on.
 
-    driver: the lab's storage driver when its disks are wanted.  facts: what nodes have told a moment ago,
-    the driver's question included.  Raises ActionFailed for a disk whose
-    file is damaged, and for a target that would have to be replaced with the disks in it.
+    driver: the storage driver, if the lab should have its disks.  facts: just probed, including the driver's
+    question; these nodes are not queried again.  Raises ActionFailed if a disk file is damaged, or if
+    replacing the target would destroy the disks.
     """
     machines = engine.observe()
     on = [name for name, machine in machines.items() if machine.state is State.ON]
     more = driver.question(lab) if driver else ""
-    told = {
+    probed = {
         name: own
         for name in on
         if isinstance(own := (facts or {}).get(name), NodeFacts) and "units" not in own.silent
     }
-    # A node that was too busy for the probe may answer a short question: who is silent to both is broken.
-    asked = [name for name in on if name not in told]
-    with ThreadPool(max_workers=max(1, len(asked))) as pool:
-        answers = pool.map(lambda name: state.ask(engine.node(name), more), asked)
-        members = dict(zip(asked, answers, strict=True))
-    members |= {name: state.member_of(own) for name, own in told.items()}
-    storage = StorageSeen()
+    # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
+    unprobed = [name for name in on if name not in probed]
+    with ThreadPool(max_workers=max(1, len(unprobed))) as pool:
+        answers = pool.map(lambda name: state.ask(engine.node(name), more), unprobed)
+        members = dict(zip(unprobed, answers, strict=True))
+    members |= {name: state.member_of(own) for name, own in probed.items()}
+    storage = ObservedStorage()
     if driver:
         machine = engine.appliances().get(TARGET)
         current = machine is None or machine.spec_hash == driver.appliance(lab, paths).spec_hash(
@@ -116,15 +116,16 @@ def observe(
         if not current and not driver.disks_on_host:
             raise ActionFailed(
                 Text(
-                    "The target's description changed, and its machine holds the shared disks: they would go."
+                    "The iSCSI target's configuration changed. Recreating its VM would destroy"
+                    " the shared disks."
                 ),
                 fix=Text(
-                    "take the change back, or start from scratch: labctl down --lab {lab} && labctl up"
-                    " --lab {lab}",
+                    "undo the change, or recreate the lab: labctl down --lab {lab} && labctl up --lab {lab}",
                     lab=lab.name,
                 ),
+                code="storage.target_changed",
             )
-        storage = StorageSeen(
+        storage = ObservedStorage(
             wanted=True,
             target=machine.state if machine else State.MISSING,
             machine_current=current,

@@ -14,7 +14,7 @@ from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
-    from labctl.lab.observe import Observed, StorageSeen
+    from labctl.lab.observe import Observed, ObservedStorage
 
 
 class Until(StrEnum):
@@ -106,7 +106,7 @@ def plan(
     return actions
 
 
-def _for_target(storage: StorageSeen) -> list[Action]:
+def _for_target(storage: ObservedStorage) -> list[Action]:
     if storage.target is State.MISSING:
         return [Action(Do.SERVE_DISKS, TARGET, Text("there is no target yet"))]
     if not storage.machine_current:

@@ -9,7 +9,7 @@ from labctl.bubble import start as bubble
 from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
 from labctl.engine.pace import EMULATED
-from labctl.errors import ActionFailed, CommandFailed
+from labctl.errors import ActionFailed, CommandFailed, TimedOut
 from labctl.lab import apply, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, observe
@@ -19,13 +19,13 @@ from labctl.lab.snapshots import memory
 from labctl.probe.facts import Facts
 from labctl.text import Text
 
-ROUNDS = 4  # each round heals what the one before brought to light
+ROUNDS = 4  # a round can reveal more to do
 
 
-def carry_out(
-    context: apply.Context, progress: Progress, memory_in: Path | None, look: Examined | None
+def converge(
+    context: apply.Context, progress: Progress, memory_in: Path | None, examined: Examined | None
 ) -> tuple[list[Action], Observed]:
-    """Plan and apply until there is nothing to do: what was done, and the lab as it then was."""
+    """Plan and apply until the plan is empty. Returns the actions taken and the final state."""
     paths, until = context.paths, context.until
     done: list[Action] = []
     if bubble.find(paths) is None:
@@ -37,28 +37,29 @@ def carry_out(
                 memory.wake(context.engine, memory_in, progress.say)
     else:
         bubble.await_podman(paths)
-    seen = _observe(context, look.facts) if look else None
+    seen = _observe(context, examined.facts) if examined else None
     try:
         for number in range(ROUNDS):
             with progress.during(Text("nodes")):
                 if context.pace > EMULATED and seen is None:
-                    progress.say(Text("looking at the machines"))  # busy ones take a minute to answer
+                    progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
                 actions = plan(context.lab, observed, until, context.changed)
                 _apply(actions, context, observed)
             done += actions
-            if not actions and (number or _at_rest(context.lab, observed, until)):
+            if not actions and (number or _is_converged(context.lab, observed, until)):
                 _await_pcsd(context, observed, progress)
                 return done, observed
             seen = _wait_for(context, actions, progress)
         raise ActionFailed(
             Text(
-                "Lab {lab} does not come to rest: after {count} rounds there was more to do.",
+                "Lab {lab} is still not in the requested state after {count} attempts. These steps remain:",
                 lab=context.lab.name,
                 count=ROUNDS,
             ),
             details="\n".join(f"{action.node}: {action.do.value} ({action.reason})" for action in actions),
             fix=f"labctl validate --lab {context.lab.name}",
+            code="lab.not_converging",
         )
     finally:
         context.engine.close()
@@ -78,9 +79,9 @@ def _observe(context: apply.Context, facts: Facts | None = None) -> Observed:
 
 
 def _wait_for(context: apply.Context, actions: list[Action], progress: Progress) -> Observed | None:
-    """Wait for what the actions set going, as far as `until` asks.
+    """Wait for the effects of the actions, up to the stage that `until` names.
 
-    What was seen at the end, when that was all there is to see: a look takes its time in emulated machines.
+    Returns the last observation if it is still current, because observing emulated machines is slow.
     """
     until = context.until
     started = any(action.do in (Do.START_NODE, Do.THAW_NODE) for action in actions)
@@ -90,7 +91,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
             waits.await_boot(context)
         if until is Until.NODES:
             return None
-        # What a node that was off brings along is seen only now.
+        # The configuration of a node that was off is visible only after its boot.
         again = _observe(context)
         more = plan(context.lab, again, until)
         _apply(more, context, again)
@@ -134,9 +135,15 @@ def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) 
     def wait(name: str) -> None:
         try:
             await_pcsd(context.engine.node(name), timeout)
-        except CommandFailed:
-            if context.until is not Until.NODES:  # without a cluster, pcsd is the user's to set up
-                raise
+        except (CommandFailed, TimedOut) as error:
+            if context.until is Until.NODES and isinstance(error, CommandFailed):
+                return  # without a cluster, pcsd is the user's to set up
+            raise type(error)(
+                Text("pcsd did not start on {node}.", node=name),
+                details=error.details,
+                fix=f"labctl logs {name} --lab {context.lab.name}",
+                code="pcsd.not_started",
+            ) from None
 
     with progress.during(Text("cluster") if context.until is not Until.NODES else Text("nodes")):
         if any(observed.members[name].pcsd for name in pending):
@@ -144,14 +151,14 @@ def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) 
         apply.together(pending, wait)
 
 
-def _at_rest(lab: Lab, observed: Observed, until: Until) -> bool:
+def _is_converged(lab: Lab, observed: Observed, until: Until) -> bool:
     if until is Until.NODES:
         return all(member.booted for member in observed.members.values())
-    return all(_formed(cluster, observed.of(cluster)) for cluster in lab.clusters)
+    return all(_is_formed(cluster, observed.of(cluster)) for cluster in lab.clusters)
 
 
-def _formed(lab: Lab, observed: Observed) -> bool:
-    """Whether a cluster is as it should be, or somebody has taken it down. lab, observed: that cluster's."""
+def _is_formed(lab: Lab, observed: Observed) -> bool:
+    """Whether one cluster has formed, or a user has destroyed it. lab, observed: that cluster's part."""
     configured = [member for member in observed.members.values() if member.conf]
     view = observed.view(lab)
     if not configured:

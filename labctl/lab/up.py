@@ -1,4 +1,4 @@
-"""`labctl up`: settle what is asked for, bring the lab there, and judge it."""
+"""`labctl up`: resolve the request, bring the lab to that state, and check it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
 from labctl.lab.heal import heal, repairs
-from labctl.lab.observe import Observed, StorageSeen, observe
+from labctl.lab.observe import Observed, ObservedStorage, observe
 from labctl.lab.options import settled
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Action, Do, plan
@@ -30,7 +30,7 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, with_own_images
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.rounds import carry_out
+from labctl.lab.rounds import converge
 from labctl.lab.snapshots import capture, swap
 from labctl.paths import LabPaths, image_store, lab_paths
 from labctl.storage.base import NONE
@@ -38,39 +38,40 @@ from labctl.text import Text
 
 
 def bring_up(request: Request, progress: Progress) -> Outcome:
-    """Bring the lab up, or say with dry_run what that would take.
+    """Bring the lab up, or with dry_run return the actions that this would take.
 
-    Raises LabError; whatever was done until then stays and is carried on with by the next call.
+    Raises LabError. Completed steps are kept, and the next call continues from there.
     """
     with lock.held(
         request.lab, f"labctl up --lab {request.lab}", lock_timeout=request.lock_timeout, on_wait=progress.say
     ):
         progress.fresh = not lab_paths(request.lab).root.exists()
-        return bring_up_held(request, progress)
+        return bring_up_locked(request, progress)
 
 
-def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | None = None) -> Outcome:
-    """The same; the caller must hold the lab's lock.
+def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | None = None) -> Outcome:
+    """Like bring_up(), for a caller that holds the lab's lock.
 
-    memory_in: where a snapshot keeps what the machines, which are off, held in memory.
+    memory_in: the directory of a snapshot's saved VM memory, to resume the machines from.
     """
     began = time.monotonic()
     paths = lab_paths(request.lab)
     if not request.dry_run:
-        _finish_what_was_killed(paths, progress)
-    before, from_nothing = resolved.load(paths), not paths.storage.exists()
+        _recover_from_interruption(paths, progress)
+    before, is_new = resolved.load(paths), not paths.storage.exists()
     _end_faults(paths, before, progress, dry_run=request.dry_run)
     asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
     if bubble.find(paths) is None:
-        require_podman()  # before anything else reads what an old one prints
+        require_podman()  # before anything parses an old podman's output
     held = asked.changes.held if asked.changes else ()
     hypervisor = hypervisor_for(asked, request, paths, progress)
     asked = asked if before else selected(asked, request, hypervisor, progress)
     store = ImageStore(image_store())
     if request.dry_run:
-        lab, actions, wrong = _planned(asked, request, paths, store, progress)
+        lab, actions, wrong = _dry_run(asked, request, paths, store, progress)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
-        return Outcome(lab, time.monotonic() - began, {}, tuple(actions), (), wrong=wrong, held=held)
+        seconds = time.monotonic() - began
+        return Outcome(lab, seconds, stages={}, actions=tuple(actions), forwards=(), wrong=wrong, held=held)
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = apply.Context(
@@ -88,27 +89,27 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         running = bubble.find(paths) is not None
         machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=running)
     changes = known.changes if before else None
-    # Until all is done, the next call must find the same changes again.
+    # If this call is interrupted, the next one must find the same changes.
     resolved.save(
         paths, before.model_copy(update={"options": known.options}) if before and changes else known
     )
-    look = _first_look(context, progress) if request.check else None
-    actions, observed = carry_out(context, progress, memory_in, look)
+    examined = _examine_running_lab(context, progress) if request.check else None
+    actions, observed = converge(context, progress, memory_in, examined)
     if before and changes:
         with progress.during(Text("changes")):
             left = amend.amend(changes, context, before.lab, progress.notes.append)
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
-    if request.take_snapshot and from_nothing and made == {node.name for node in lab.nodes}:
+    if request.take_snapshot and is_new and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
-            progress.say(Text("keeping this state, so that it is a restore away"))
+            progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
     views, wrong = [observed.view(cluster) for cluster in lab.clusters], ()
     repaired: list[Action] = []
-    if request.check and not from_nothing:
+    if request.check and not is_new:
         with progress.during(Text("checks")):
-            repaired, healed = heal(context, None if actions else look, repair=request.repair)
+            repaired, healed = heal(context, None if actions else examined, repair=request.repair)
         views, wrong = [best_view(cluster, healed.facts) for cluster in lab.clusters], healed.wrong
     actions += repaired
     refused = (
@@ -118,22 +119,22 @@ def bring_up_held(request: Request, progress: Progress, *, memory_in: Path | Non
         and lab.storage.driver == NONE
     )
     return Outcome(
-        lab,
-        time.monotonic() - began,
-        progress.times,
-        tuple(actions),
-        tuple(bubble.forwards(paths)),
-        refused,
-        held,
-        wrong,
-        all(view.stonith for view in views if view) if any(views) else None,
+        lab=lab,
+        seconds=time.monotonic() - began,
+        stages=progress.times,
+        actions=tuple(actions),
+        forwards=tuple(bubble.forwards(paths)),
+        disks_refused=refused,
+        held=held,
+        wrong=wrong,
+        fencing=all(view.stonith for view in views if view) if any(views) else None,
     )
 
 
-def _planned(
+def _dry_run(
     asked: ResolvedLab, request: Request, paths: LabPaths, store: ImageStore, progress: Progress
 ) -> tuple[Lab, list[Action], tuple[CheckResult, ...]]:
-    """What `up` would do, and what it would leave as it is. Nothing is built, tried or started."""
+    """The actions of `up`, and the failed checks that it would leave. Builds and starts nothing."""
     if request.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
 
@@ -145,55 +146,58 @@ def _planned(
     image_id, driver = image.id if image else "", storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
     if bubble.find(paths) is None:
-        seen = Observed(image=image_id, bubble=False, storage=StorageSeen(wanted=driver is not None))
+        seen = Observed(image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None))
         return lab, plan(lab, seen, asked.until, changed), ()
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
-    look = examine(engine, known, try_it=False, question=driver.question(lab) if driver else "")
-    seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=look.facts)
+    examined = examine(engine, known, try_it=False, question=driver.question(lab) if driver else "")
+    seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     if actions := plan(lab, seen, asked.until, changed):
         return lab, actions, ()
-    planned = repairs(look.wrong) if request.repair else []
-    return lab, planned, () if planned else look.wrong
+    planned = repairs(examined.wrong) if request.repair else []
+    return lab, planned, () if planned else examined.wrong
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
-    """What `labctl fault` has broken is no state to judge a lab by."""
-    there = faults.active(paths) if bubble.find(paths) else ()
-    if not there:
+    """Heal injected faults, which would fail the checks."""
+    active = faults.active(paths) if bubble.find(paths) else ()
+    if not active:
         return
-    names = faults.names_of(there)
+    names = faults.names_of(active)
     if dry_run:
-        progress.notes.append(Text("would end what is broken on purpose: {faults}", faults=names))
+        progress.notes.append(Text("would heal the injected faults: {faults}", faults=names))
         return
     try:
         faults.heal(paths, pace=known.pace if known else 1.0)
-        progress.notes.append(Text("ended what was broken on purpose: {faults}", faults=names))
+        progress.notes.append(Text("healed the injected faults: {faults}", faults=names))
     except LabError as error:
         progress.notes.append(
-            Text("still broken on purpose: {faults}: {reason}", faults=names, reason=error.message)
+            Text("could not heal the injected faults {faults}: {reason}", faults=names, reason=error.message)
         )
 
 
-def _finish_what_was_killed(paths: LabPaths, progress: Progress) -> None:
-    """A snapshot or a restore that was killed half-way, a connection to the machines' host that was lost."""
+def _recover_from_interruption(paths: LabPaths, progress: Progress) -> None:
+    """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
     capture.resume_if_frozen(paths, progress.say)
     if paths.root.is_dir() and swap.finish_interrupted(paths):
-        progress.say(Text("finished the restore that was killed"))
+        progress.say(Text("completed an interrupted snapshot restore"))
     if bubble.find(paths) and hypervisor_of(paths).is_lost():
         progress.say(
-            Text("the connection to the machines' host, and with it their disks, was lost: they boot again")
+            Text(
+                "the virtual machines lost their disks when the connection to their host broke;"
+                " rebooting them"
+            )
         )
         end_processes(paths)
 
 
-def _first_look(context: apply.Context, progress: Progress) -> Examined | None:
-    """All there is to know of a running lab: when that is well, nothing else is examined."""
+def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined | None:
+    """Examine a running lab. If it is healthy, `up` needs no other query."""
     if bubble.find(context.paths) is None:
         return None
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
         if context.pace > EMULATED:
-            progress.say(Text("looking at the machines"))  # busy ones take a minute to answer
+            progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
         question = context.driver.question(context.lab) if context.driver else ""
         return examine(context.engine, context.known, try_it=True, question=question)
 

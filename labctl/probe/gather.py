@@ -20,7 +20,7 @@ from labctl.threads import ThreadPool
 # Families call the two last ones by either name; the node shows those that it has.
 UNITS = ("corosync", "corosync-qdevice", "pacemaker", "pcsd", "sshd", "ssh", "chronyd", "chrony")
 HOST_DNS_TIMEOUT = 0.3
-MOST_PCSDS = 8  # that one node asks: in a large lab each pcsd is asked by that many, not by all
+MAX_PCSD_PEERS = 8  # that one node asks: in a large lab each pcsd is asked by that many, not by all
 NOT_ON = {
     State.MISSING: Text("there is no such machine"),
     State.OFF: Text("it is switched off"),
@@ -151,7 +151,7 @@ def script_source() -> str:
 def _pcsds(node: NodeSpec, on: list[NodeSpec]) -> list[str]:
     """Its own and those of the next nodes that are on."""
     place = next((place for place, other in enumerate(on) if other.name == node.name), 0)
-    return [other.hostname for other in [*on[place:], *on[:place]][:MOST_PCSDS]]
+    return [other.hostname for other in [*on[place:], *on[:place]][:MAX_PCSD_PEERS]]
 
 
 def _qnetds(lab: Lab) -> list[str]:

@@ -15,7 +15,7 @@ from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
 from labctl.guest.initiator.records import record_path, record_text
 from labctl.image.family import load_family
-from labctl.probe.facts import TargetSeen
+from labctl.probe.facts import TargetFacts
 from labctl.run import Result
 from labctl.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
 from labctl.text import Text
@@ -87,22 +87,22 @@ class Driver(ABC):
             what = Text("{node} could not log out of {target}.", node=node.name, target=lab.storage.target)
             raise _failed(what, node.name, lab, done)
 
-    def show(self, engine: Engine, lab: Lab) -> TargetSeen:
+    def show(self, engine: Engine, lab: Lab) -> TargetFacts:
         """What the target says of itself; never raises for what it does."""
         iqn = lab.storage.target
         try:
             answer = engine.node(TARGET).run(["labctl-target", "show", "--json"], timeout=15)
             found = next(each for each in json.loads(answer.stdout)["targets"] if each["iqn"] == iqn)
-            return TargetSeen(
+            return TargetFacts(
                 luns={str(lun["name"]): int(lun["size"]) for lun in found["luns"] if lun["online"]},
                 acls=tuple(found["acls"]),
                 chap=bool(found["chap"]),
                 sessions=tuple((each["initiator"], each["address"]) for each in found["sessions"]),
             )
         except StopIteration:
-            return TargetSeen(trouble=f"it has no {iqn}")
+            return TargetFacts(trouble=f"it has no {iqn}")
         except (LabError, ValueError, KeyError, TypeError) as error:
-            return TargetSeen(trouble=str(error))
+            return TargetFacts(trouble=str(error))
 
     @abstractmethod
     def last_words(self, engine: Engine, node: str) -> str:

@@ -13,7 +13,7 @@ from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import LabError
 from labctl.guest.command import BUNDLE
-from labctl.probe.facts import TargetSeen, TrialSeen
+from labctl.probe.facts import DataTestFacts, TargetFacts
 from labctl.storage import saveconfig
 from labctl.storage.base import PORT
 from labctl.text import Text
@@ -22,17 +22,17 @@ STEP_SECONDS = 20.0
 BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb each other
 
 
-def trial(engine: Engine, lab: Lab, target: TargetSeen) -> TrialSeen:
+def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
     """Try it with the first two nodes that are on; never raises for what nodes do."""
     if target.trouble:
-        return TrialSeen(untried=Text("the target does not answer, see storage.target"))
+        return DataTestFacts(untried=Text("the target does not answer, see storage.target"))
     machines = engine.observe()
     on = [node for node in lab.members if node.name in machines and machines[node.name].state is State.ON]
     if len(on) < 2:
-        return TrialSeen(untried=Text("it takes two nodes that are on"))
+        return DataTestFacts(untried=Text("it takes two nodes that are on"))
     writer, reader = on[0], on[1]
     if not _has_qemu_io(engine, writer):
-        return TrialSeen(
+        return DataTestFacts(
             untried=Text("this family's nodes have no iSCSI initiator in user space to try it with")
         )
     mark, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
@@ -46,7 +46,7 @@ def trial(engine: Engine, lab: Lab, target: TargetSeen) -> TrialSeen:
         read = _io(at_reader, _image(lab, check, names[reader.name]), [f"read {where}"])
     stranger = f"{writer.initiator}.stranger"
     let_in = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"])
-    return TrialSeen(
+    return DataTestFacts(
         writer=writer.name,
         reader=reader.name,
         written=written,

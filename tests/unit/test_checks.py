@@ -13,12 +13,12 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.probe.facts import (
     Configuration,
+    Dependency,
     FailedAction,
     Location,
     NodeFacts,
     ProbeFailure,
     Resource,
-    Tie,
     Unit,
 )
 from tests.fakes import recorded
@@ -354,7 +354,7 @@ def test_a_resource_whose_ticket_another_site_has_is_well(lab: Lab) -> None:
     """And one that waits for another resource is not brought up by `up`: its hint shows why."""
     told = Configuration(tickets={"svc": ("T",)})
     assert failing(validate(lab, edited(added(primitive("svc"), told=told)), no_outside=NO_WAY)) == set()
-    after = Configuration(orders=(Tie("o", "svc", "db", 1_000_000),))
+    after = Configuration(orders=(Dependency("o", "svc", "db", 1_000_000),))
     table = edited(added(primitive("svc"), primitive("db", disabled=True), told=after))
     [wrong] = [result for result in validate(lab, table, no_outside=NO_WAY) if result.failed]
     assert (wrong.id, wrong.hint) == ("resources.running", "labctl why svc --lab spike")

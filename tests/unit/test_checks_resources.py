@@ -13,10 +13,10 @@ from labctl.checks.resources import moved, units_of
 from labctl.probe.facts import (
     ClusterView,
     Configuration,
+    Dependency,
     Location,
     NodeFacts,
-    Tie,
-    believed,
+    authoritative_node,
     parse_configuration,
     parse_crm_mon,
 )
@@ -135,14 +135,14 @@ def test_a_node_without_room(view) -> None:
 def test_constraints_between_resources(view) -> None:
     [resource] = find(view, "d1")
     rules = {
-        Tie("c", "g", "st", 1_000_000): {"with": N3, "": N1},
-        Tie("c", "g", "st", -1_000_000): {"apart": N1, "": N3},
+        Dependency("c", "g", "st", 1_000_000): {"with": N3, "": N1},
+        Dependency("c", "g", "st", -1_000_000): {"apart": N1, "": N3},
     }
     for tie, expected in rules.items():
         for code, host in expected.items():
             found = {one.code for one in on_node(view, Configuration(together=(tie,)), resource, host)}
             assert found - {"standby"} == ({code} if code else set())
-    after = Configuration(orders=(Tie("o", "d1", "web", 1_000_000),))
+    after = Configuration(orders=(Dependency("o", "d1", "web", 1_000_000),))
     assert [reason.code for reason in anywhere(view, after, resource)] == ["after"]
     fixed = Configuration(locations=(Location("mine", "g", N1, -1_000_000),))
     [reason] = on_node(view, fixed, resource, N1)
@@ -224,6 +224,6 @@ def test_a_node_that_was_cut_off_is_not_believed(view) -> None:
     """It elects itself, and takes what it knew for what is."""
     alone = replace(view, dc=N3, quorate=False)
     majority = replace(view, dc=N1)
-    assert believed({N3: alone, N2: majority}) == N2
-    assert believed({N3: alone, N2: majority, N1: majority}) == N1
-    assert believed({}) is None
+    assert authoritative_node({N3: alone, N2: majority}) == N2
+    assert authoritative_node({N3: alone, N2: majority, N1: majority}) == N1
+    assert authoritative_node({}) is None

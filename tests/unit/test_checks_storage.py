@@ -13,7 +13,7 @@ from labctl.checks.result import CheckResult, Status
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.description.sections import Chap
-from labctl.probe.facts import DiskSeen, Facts, NodeFacts, StorageFacts, TargetSeen, TrialSeen
+from labctl.probe.facts import DataTestFacts, DiskFacts, Facts, NodeFacts, StorageFacts, TargetFacts
 from tests.fakes import recorded
 
 GIB2 = 2 * 1024**3
@@ -26,7 +26,7 @@ def lab() -> Lab:
 
 
 def facts() -> dict[str, NodeFacts]:
-    disks = {name: DiskSeen(name, GIB2, f"wwn-0x{name}") for name in NAMES}
+    disks = {name: DiskFacts(name, GIB2, f"wwn-0x{name}") for name in NAMES}
     healthy = recorded.facts("healthy")
     return {name: replace(own, disks=disks) for name, own in healthy.items() if isinstance(own, NodeFacts)}
 
@@ -35,12 +35,12 @@ def storage(lab: Lab) -> StorageFacts:
     return StorageFacts(
         "userspace",
         "asked for",
-        TargetSeen(
+        TargetFacts(
             luns=dict.fromkeys(NAMES, GIB2),
             acls=tuple(node.initiator for node in lab.nodes),
             sessions=tuple((node.initiator, str(node.address("storage"))) for node in lab.nodes),
         ),
-        TrialSeen(writer="node1", reader="node2"),
+        DataTestFacts(writer="node1", reader="node2"),
     )
 
 
@@ -125,11 +125,11 @@ def test_missing_chap_is_seen(lab: Lab) -> None:
     ("seen", "word"),
     [
         (None, "there is no /dev/sdb"),
-        (DiskSeen("sdb", GIB2 // 2, "wwn-0xsdb"), "should have 2048 MiB and has 1024"),
-        (DiskSeen("sdb", GIB2, "wwn-0xsdb", "no answer within 5 s"), "cannot be read: no answer"),
+        (DiskFacts("sdb", GIB2 // 2, "wwn-0xsdb"), "should have 2048 MiB and has 1024"),
+        (DiskFacts("sdb", GIB2, "wwn-0xsdb", "no answer within 5 s"), "cannot be read: no answer"),
     ],
 )
-def test_each_fault_of_a_nodes_disk_is_seen(lab: Lab, seen: DiskSeen | None, word: str) -> None:
+def test_each_fault_of_a_nodes_disk_is_seen(lab: Lab, seen: DiskFacts | None, word: str) -> None:
     table = facts()
     others = {name: disk for name, disk in table["node3"].disks.items() if name != "sdb"}
     table["node3"] = replace(table["node3"], disks={**others, **({"sdb": seen} if seen else {})})
@@ -143,7 +143,7 @@ def test_each_fault_of_a_nodes_disk_is_seen(lab: Lab, seen: DiskSeen | None, wor
 def test_another_disk_under_the_same_name_is_seen(lab: Lab, wwn: str) -> None:
     table = facts()
     table["node2"] = replace(
-        table["node2"], disks={**table["node2"].disks, "sdc": DiskSeen("sdc", GIB2, wwn)}
+        table["node2"], disks={**table["node2"].disks, "sdc": DiskFacts("sdc", GIB2, wwn)}
     )
     result = judge(lab, table, storage(lab))["storage.same"]
     assert result.failed
@@ -153,7 +153,7 @@ def test_another_disk_under_the_same_name_is_seen(lab: Lab, wwn: str) -> None:
 def swapped(table: dict[str, NodeFacts], node: str, **sizes: int) -> dict[str, NodeFacts]:
     """sdb and sdd of this node stand for each other."""
     disks = {
-        name: DiskSeen(name, sizes.get(other, GIB2), f"wwn-0x{other}")
+        name: DiskFacts(name, sizes.get(other, GIB2), f"wwn-0x{other}")
         for name, other in zip(NAMES, reversed(NAMES), strict=True)
     }
     return {**table, node: replace(table[node], disks=disks)}
@@ -176,7 +176,7 @@ def test_a_machines_kernel_may_name_the_same_disks_otherwise(lab: Lab) -> None:
 def test_a_machine_with_a_disk_of_another_lab_is_seen(lab: Lab) -> None:
     lab, table = lab.with_mode("vm"), facts()
     table["node2"] = replace(
-        table["node2"], disks={**table["node2"].disks, "sdc": DiskSeen("sdc", GIB2, "wwn-0xanother")}
+        table["node2"], disks={**table["node2"].disks, "sdc": DiskFacts("sdc", GIB2, "wwn-0xanother")}
     )
     assert judge(lab, table, storage(lab))["storage.same"].failed
 

@@ -12,7 +12,7 @@ from labctl.cluster import secrets
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import base_files, chrony_conf, cluster_files
-from labctl.cluster.state import Member, members_known, parse
+from labctl.cluster.state import Member, member_states, parse
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File
@@ -243,7 +243,7 @@ def test_joined_members_are_known_by_their_addresses() -> None:
         "runtime.members.2.ip (str) = r(0) ip(192.168.90.120)\n"
         "runtime.members.2.status (str) = left\n"
     )
-    assert members_known(cmap) == {
+    assert member_states(cmap) == {
         "192.168.90.110": True,
         "192.168.100.110": True,
         "192.168.90.120": False,

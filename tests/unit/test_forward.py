@@ -43,7 +43,7 @@ def test_who_has_said_all_still_hears_the_answer() -> None:
         listener = listen(20000, 29999)
         address = listener.getsockname()
         door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY), frozenset({os.geteuid()}))
-        carrying = await forward.carry(listener, "127.0.0.1", server.getsockname()[1], door)
+        carrying = await forward.start_forwarding(listener, "127.0.0.1", server.getsockname()[1], door)
         try:
             return await asyncio.to_thread(_ask, address)
         finally:
@@ -68,7 +68,7 @@ def test_another_user_is_sent_away() -> None:
         listener = listen(20000, 29999)
         address = listener.getsockname()
         door = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY), frozenset({0, 1234}))
-        carrying = await forward.carry(listener, "127.0.0.1", server.getsockname()[1], door)
+        carrying = await forward.start_forwarding(listener, "127.0.0.1", server.getsockname()[1], door)
         words = [
             "setpriv",
             f"--reuid={uid}",

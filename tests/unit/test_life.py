@@ -33,7 +33,7 @@ def test_only_an_own_lab_is_cleared(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(life, "require_root", lambda _: None)
     monkeypatch.setattr(life, "_require_programs", lambda: None)
     monkeypatch.setattr(lock, "held", held)
-    monkeypatch.setattr(up, "bring_up_held", fail)
+    monkeypatch.setattr(up, "bring_up_locked", fail)
     monkeypatch.setattr(down, "take_down", lambda lab, **_: cleared.append(lab))
     assert run(["up", "--lab", "x", "--clear-on-error", "--wait", "9"]) == FAILED
     assert cleared == ([] if another else ["x"])

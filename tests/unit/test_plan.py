@@ -10,7 +10,7 @@ from labctl.cluster.state import Member
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
-from labctl.lab.observe import Observed, StorageSeen
+from labctl.lab.observe import Observed, ObservedStorage
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.storage.base import NodeDisks
 
@@ -151,7 +151,7 @@ ALL_DISKS = NodeDisks(configured=True, disks=frozenset({"sdb", "sdc", "sdd"}))
 
 
 def with_disks(lab: Lab, **changed: object) -> Observed:
-    seen = StorageSeen(wanted=True, target=State.ON, nodes=dict.fromkeys(NAMES, ALL_DISKS))
+    seen = ObservedStorage(wanted=True, target=State.ON, nodes=dict.fromkeys(NAMES, ALL_DISKS))
     return replace(healthy(lab), storage=replace(seen, **changed))  # type: ignore[arg-type]
 
 
@@ -160,7 +160,7 @@ def test_nothing_to_do_where_every_node_has_its_disks(lab: Lab) -> None:
 
 
 def test_from_nothing_the_target_is_served_along_with_the_nodes(lab: Lab) -> None:
-    nothing = Observed(image="i", bubble=True, storage=StorageSeen(wanted=True))
+    nothing = Observed(image="i", bubble=True, storage=ObservedStorage(wanted=True))
     actions = plan(lab, nothing, Until.ALL)
     assert does(actions) == [
         (Do.SERVE_DISKS, "target", ClusterSetup.NONE),

@@ -320,7 +320,7 @@ def spoilt(lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> dict[s
     copying.remove_tree(paths.disks)
     (paths.secrets).mkdir()
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
-    monkeypatch.setattr(restore, "bring_up_held", lambda *_, **__: None)
+    monkeypatch.setattr(restore, "bring_up_locked", lambda *_, **__: None)
     return wanted
 
 
@@ -442,7 +442,7 @@ def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
     paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A snapshot of the user's brings its own description back."""
-    monkeypatch.setattr(restore, "bring_up_held", lambda *_, **__: None)
+    monkeypatch.setattr(restore, "bring_up_locked", lambda *_, **__: None)
     take(paths)
     before = resolved.known(paths)
     fewer = before.lab.storage.model_copy(update={"disks": before.lab.storage.disks[:1]})
@@ -464,7 +464,7 @@ def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
 def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(paths, monkeypatch, ran):
     asked = []
     take(paths)
-    monkeypatch.setattr(restore, "bring_up_held", lambda request, *_, **__: asked.append(request))
+    monkeypatch.setattr(restore, "bring_up_locked", lambda request, *_, **__: asked.append(request))
     monkeypatch.setattr(restore, "bubble", SimpleNamespace(find=lambda _: object() if ran else None))
     restore.restore(paths, "one", Progress(say=quiet))
     assert [request.replaces for request in asked] == [ran]
@@ -483,7 +483,7 @@ def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[Request]
         assert (paths.secrets / "key").read_text() == "a secret"
         asked.append(request)
 
-    monkeypatch.setattr(starts, "bring_up_held", up)
+    monkeypatch.setattr(starts, "bring_up_locked", up)
     paths.secrets.mkdir()
     (paths.secrets / "key").write_text("a secret")
     return asked
@@ -558,7 +558,7 @@ def test_no_room_even_for_a_new_lab_is_told(paths: LabPaths, monkeypatch: pytest
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
-    monkeypatch.setattr(starts, "bring_up_held", full)
+    monkeypatch.setattr(starts, "bring_up_locked", full)
     with pytest.raises(HostLacks, match="no room left to make lab unit from scratch") as told:
         starts.go_to(paths, "nodes", Progress(say=quiet))
     assert "snapshot delete" in told.value.fix

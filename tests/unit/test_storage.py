@@ -21,7 +21,7 @@ from labctl.lab.options import Options
 from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import LabPaths
-from labctl.probe.facts import DiskSeen, NodeFacts, StorageFacts
+from labctl.probe.facts import DiskFacts, NodeFacts, StorageFacts
 from labctl.run import Result
 from labctl.storage import cut, disks, lio_host, saveconfig
 from labctl.storage.base import CONFIG, DriverChoice, NodeDisks
@@ -47,7 +47,7 @@ def paths(tmp_path: Path) -> LabPaths:
 def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(lab: Lab) -> None:
     wwns = {disk.name: Path(saveconfig.stable_path(lab, disk.name)).name for disk in lab.storage.disks}
     swapped = {"sdb": "sdd", "sdc": "sdc", "sdd": "sdb"}
-    own = {name: DiskSeen(name, 2048 * MIB, wwns[other]) for name, other in swapped.items()}
+    own = {name: DiskFacts(name, 2048 * MIB, wwns[other]) for name, other in swapped.items()}
     less = {name: seen for name, seen in own.items() if name != "sdb"}
     facts = {"node1": NodeFacts("node1", 1.0, disks=own), "node2": NodeFacts("node2", 1.0, disks=less)}
     told = storage.status(lab, StorageFacts("lio"), facts)["disks"]

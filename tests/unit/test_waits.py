@@ -14,7 +14,7 @@ from labctl.engine.base import Machine, State
 from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
 from labctl.lab.waits import await_boot, gave_up, stuck_at, telling_of_target
-from labctl.probe.facts import TargetSeen
+from labctl.probe.facts import TargetFacts
 from labctl.run import Result
 from labctl.wait import pauses
 from tests.fakes.engine import FakeEngine, FakeNode
@@ -113,7 +113,7 @@ class Silent(FakeEngine):
 
 
 def context(trouble: str) -> Context:
-    driver: Any = SimpleNamespace(show=lambda *_: TargetSeen(trouble=trouble))
+    driver: Any = SimpleNamespace(show=lambda *_: TargetFacts(trouble=trouble))
     return cast("Context", SimpleNamespace(engine=Silent(), lab=load_lab("x", environment={}), driver=driver))
 
 

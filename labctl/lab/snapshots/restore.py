@@ -26,7 +26,7 @@ from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
-from labctl.lab.up import bring_up_held
+from labctl.lab.up import bring_up_locked
 from labctl.paths import LabPaths, image_store
 from labctl.text import Joined, Text
 from labctl.wait import wait_until
@@ -93,7 +93,7 @@ def restore(
             resolved.save(paths, known)
         woken = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = Request(paths.lab, options=None, until=known.until, fencing=fencing, replaces=ran)
-        bring_up_held(request, progress, memory_in=woken)
+        bring_up_locked(request, progress, memory_in=woken)
         quorate = chosen.quorate  # beyond "nodes", `up` has waited for it
         if quorate and known.until == Until.NODES:
             with progress.during(Text("cluster")):

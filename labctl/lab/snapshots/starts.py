@@ -16,7 +16,7 @@ from labctl.lab.request import Request
 from labctl.lab.snapshots import copying, snapshot, swap
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
-from labctl.lab.up import bring_up_held
+from labctl.lab.up import bring_up_locked
 from labctl.paths import LabPaths
 from labctl.text import Text
 
@@ -80,4 +80,4 @@ def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
         Text("Its snapshots and the record of your progress are still there."),
         Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab),
     ):
-        bring_up_held(Request(paths.lab, options=None, until=until, replaces=ran), progress)
+        bring_up_locked(Request(paths.lab, options=None, until=until, replaces=ran), progress)

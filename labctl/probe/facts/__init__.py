@@ -7,22 +7,22 @@ from labctl.probe.facts.cluster import (
     FailedAction,
     Fencing,
     Resource,
-    believed,
+    authoritative_node,
     parse_crm_mon,
 )
 from labctl.probe.facts.configuration import (
     INFINITY,
     Configuration,
+    Dependency,
     FenceDevice,
     FenceSetup,
     Location,
-    Tie,
     is_fencing_on,
     parse_cib,
     parse_configuration,
 )
 from labctl.probe.facts.corosync import Corosync, Link, parse_corosync
-from labctl.probe.facts.disks import DiskSeen, StorageFacts, TargetSeen, TrialSeen
+from labctl.probe.facts.disks import DataTestFacts, DiskFacts, StorageFacts, TargetFacts
 from labctl.probe.facts.elements import PROMOTED, UNPROMOTED
 from labctl.probe.facts.history import OF_NODES, Event, history
 from labctl.probe.facts.node import (
@@ -49,7 +49,9 @@ __all__ = [
     "ClusterView",
     "Configuration",
     "Corosync",
-    "DiskSeen",
+    "DataTestFacts",
+    "Dependency",
+    "DiskFacts",
     "Event",
     "Facts",
     "FailCount",
@@ -65,12 +67,10 @@ __all__ = [
     "Resource",
     "Scores",
     "StorageFacts",
-    "TargetSeen",
-    "Tie",
+    "TargetFacts",
     "TimeSource",
-    "TrialSeen",
     "Unit",
-    "believed",
+    "authoritative_node",
     "history",
     "is_fencing_on",
     "parse_cib",

@@ -1,4 +1,4 @@
-"""What Pacemaker says of itself: crm_mon(8) --output-as=xml, and whose word counts when nodes disagree.
+"""Pacemaker's status, from crm_mon(8) --output-as=xml, and which node to trust when nodes disagree.
 
 crm_mon's schema: /usr/share/pacemaker/api/ in Pacemaker 2.0.3 and newer.
 """
@@ -177,10 +177,10 @@ class ClusterView:
         return tuple(one.id for one in self.resources if one.fences and not (one.is_started or one.disabled))
 
 
-def believed(views: Mapping[str, ClusterView]) -> str | None:
-    """Whose view counts, of nodes by their names in the cluster; None when nobody sees anything.
+def authoritative_node(views: Mapping[str, ClusterView]) -> str | None:
+    """The node, by its cluster name, whose view is most reliable; None without views.
 
-    Quorum comes first: a node that is cut off elects itself, and knows the others from before.
+    Quorum comes first, because an isolated node elects itself DC and has outdated facts about the others.
     """
 
     def rank(name: str) -> tuple[bool, bool, bool, int]:

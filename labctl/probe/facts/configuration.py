@@ -37,10 +37,10 @@ class Location:
 
 
 @dataclass(frozen=True)
-class Tie:
-    """A resource that must be where another one is (score > 0), or elsewhere; or that starts after it.
+class Dependency:
+    """A colocation (score > 0: with the other resource, else apart) or an ordering (after the other).
 
-    promoted: the other one does not count before it is promoted.
+    promoted: it refers to the promoted instance of the other resource.
     """
 
     id: str
@@ -84,8 +84,8 @@ class Configuration:
 
     properties: Mapping[str, str] = field(default_factory=dict)
     locations: tuple[Location, ...] = ()
-    together: tuple[Tie, ...] = ()
-    orders: tuple[Tie, ...] = ()
+    together: tuple[Dependency, ...] = ()
+    orders: tuple[Dependency, ...] = ()
     tickets: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     to_promote: frozenset[str] = frozenset()
     needs: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
@@ -194,26 +194,26 @@ def _resources(item: ET.Element) -> Iterator[str]:
     )
 
 
-def _together(configuration: ET.Element) -> Iterator[Tie]:
+def _together(configuration: ET.Element) -> Iterator[Dependency]:
     for item in configuration.iterfind("constraints/rsc_colocation"):
         own, weight = item.get("id", ""), score(item.get("score", "0"))
         if item.get("rsc") and item.get("rsc-role") not in PROMOTED:  # else it runs elsewhere, unpromoted
             promoted = item.get("with-rsc-role") in PROMOTED
-            yield Tie(own, item.get("rsc", ""), item.get("with-rsc", ""), weight, promoted)
+            yield Dependency(own, item.get("rsc", ""), item.get("with-rsc", ""), weight, promoted)
         for before, after in _sets(item):
-            yield Tie(own, after, before, weight or INFINITY)
+            yield Dependency(own, after, before, weight or INFINITY)
 
 
-def _orders(configuration: ET.Element) -> Iterator[Tie]:
+def _orders(configuration: ET.Element) -> Iterator[Dependency]:
     for item in configuration.iterfind("constraints/rsc_order"):
         if item.get("kind", "Mandatory") != "Mandatory" or item.get("score") == "0":
             continue
         first = item.get("first-action", "start")
         if item.get("then") and first in ("start", "promote") and item.get("then-action", first) == "start":
             own, promoted = item.get("id", ""), first == "promote"
-            yield Tie(own, item.get("then", ""), item.get("first", ""), INFINITY, promoted)
+            yield Dependency(own, item.get("then", ""), item.get("first", ""), INFINITY, promoted)
         for before, after in _sets(item):
-            yield Tie(item.get("id", ""), after, before, INFINITY)
+            yield Dependency(item.get("id", ""), after, before, INFINITY)
 
 
 def _tickets(configuration: ET.Element) -> dict[str, tuple[str, ...]]:

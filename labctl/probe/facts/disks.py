@@ -10,7 +10,7 @@ from labctl.text import Text
 
 
 @dataclass(frozen=True)
-class DiskSeen:
+class DiskFacts:
     """A shared disk in a node: name (sdb), size in bytes, its world-wide name as /dev/disk/by-id has it.
 
     trouble: why its first block could not be read, "" when it could.
@@ -23,7 +23,7 @@ class DiskSeen:
 
 
 @dataclass(frozen=True)
-class TargetSeen:
+class TargetFacts:
     """What the lab's target says of itself.
 
     trouble: why it says nothing, "" when it does.  luns: disk name → size in bytes.
@@ -38,7 +38,7 @@ class TargetSeen:
 
 
 @dataclass(frozen=True)
-class TrialSeen:
+class DataTestFacts:
     """A block written by one node and read by another, and a login under a name that is on no list.
 
     writer, reader: the nodes.  written, read, stranger: "" if it went as it should, else what happened.
@@ -59,14 +59,14 @@ class StorageFacts:
 
     driver: str
     reason: str = ""
-    target: TargetSeen = TargetSeen()
-    trial: TrialSeen = TrialSeen(untried=Text("it was not asked for"))
+    target: TargetFacts = TargetFacts()
+    trial: DataTestFacts = DataTestFacts(untried=Text("it was not asked for"))
 
 
-def parse_disks(documents: Sequence[Mapping[str, Any]], reads: Mapping[str, str]) -> dict[str, DiskSeen]:
+def parse_disks(documents: Sequence[Mapping[str, Any]], reads: Mapping[str, str]) -> dict[str, DiskFacts]:
     """Disks from the probe's document; reads: disk name → why its first block could not be read."""
     return {
-        str(each["name"]): DiskSeen(
+        str(each["name"]): DiskFacts(
             str(each["name"]), int(each["size"]), str(each["wwn"]), reads.get(str(each["name"]), "")
         )
         for each in documents

@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
 from labctl.probe.facts.configuration import Configuration, FenceSetup, parse_cib, parse_configuration
 from labctl.probe.facts.corosync import Corosync, parse_corosync
-from labctl.probe.facts.disks import DiskSeen, parse_disks
+from labctl.probe.facts.disks import DiskFacts, parse_disks
 from labctl.probe.facts.scores import Scores, parse_scores
 
 FORMAT = 1
@@ -115,7 +115,7 @@ class NodeFacts:
     fencing: FenceSetup | None = None
     cib: str = ""
     pcs_hosts: tuple[str, ...] | None = None
-    disks: Mapping[str, DiskSeen] = field(default_factory=dict)
+    disks: Mapping[str, DiskFacts] = field(default_factory=dict)
     power: Mapping[str, str] = field(default_factory=dict)
     silent: Mapping[str, str] = field(default_factory=dict)
     configuration: Configuration | None = None

@@ -84,6 +84,22 @@ def _fence_devices(lab: Lab, configuration: ET.Element) -> None:
     topology = ET.SubElement(configuration, "fencing-topology")
     for node in lab.nodes:
         _fence_device(lab, node, resources, constraints, topology)
+        if lab.is_large:
+            _without_probes(fence_device(node), constraints)
+
+
+def _without_probes(device: str, constraints: ET.Element) -> None:
+    """Probing every device on every node takes a third of the start of 16 nodes, and finds nothing.
+
+    Only Pacemaker can start a fence device. The score leaves the placement as it is (Pacemaker Explained,
+    "Location Properties": resource-discovery).
+    """
+    name = f"no-probes-{device}"
+    location = ET.SubElement(
+        constraints, "rsc_location", {"id": name, "rsc": device, "resource-discovery": "never"}
+    )
+    rule = ET.SubElement(location, "rule", id=f"{name}-rule", score="0")
+    ET.SubElement(rule, "expression", id=f"{name}-rule-expr", attribute="#uname", operation="defined")
 
 
 def _fence_device(

@@ -38,8 +38,8 @@ def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
     ]
     if lab.cluster.token_ms:
         totem.append(("token", lab.cluster.token_ms))
-        if lab.cluster.token_ms > TOKEN_MS:
-            totem.append(("seqno_unchanged_const", ROUNDS_BEFORE_REST))
+    if lab.is_large or (lab.cluster.token_ms or 0) > TOKEN_MS:
+        totem.append(("seqno_unchanged_const", ROUNDS_BEFORE_REST))
     coefficient_ms = lab.cluster.token_coefficient_ms
     if coefficient_ms is None:
         coefficient_ms = TOKEN_COEFFICIENT_MS

@@ -21,6 +21,8 @@ from labctl.image.family import AUTO
 from labctl.image.family import Name as FamilyName
 from labctl.text import Text
 
+MOST_NODES_WITH_DEFAULTS = 6
+
 
 class Network(Frozen):
     """A network of the lab; internal ones have no way out."""
@@ -194,6 +196,11 @@ class Lab(LabSections):
     def bmc_address(self) -> IPv4Address:
         """Where the nodes' BMCs listen."""
         return self.network(self.fencing.network).bridge
+
+    @property
+    def is_large(self) -> bool:
+        """Whether the nodes compete for the host's CPUs so much that the cluster's defaults do not fit."""
+        return len(self.nodes) > MOST_NODES_WITH_DEFAULTS
 
     @property
     def has_machines(self) -> bool:

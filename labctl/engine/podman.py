@@ -9,11 +9,9 @@ from __future__ import annotations
 import contextlib
 import functools
 import json
-import logging
 import os
 import signal
 import threading
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -22,7 +20,7 @@ from labctl.engine import container
 from labctl.engine.archive import first_file, pack
 from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
 from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
-from labctl.engine.guest_files import cluster_pace_files, pace_files
+from labctl.engine.guest_files import cluster_pace_files, pace_files, peer_files
 from labctl.engine.handle import Handle
 from labctl.engine.podman_api import Api, reason_of
 from labctl.errors import ActionFailed, LabError
@@ -32,10 +30,8 @@ from labctl.text import Text
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
 
-log = logging.getLogger(__name__)
-
 MODULE_OF_PID1 = "labctl.bubble.init"
-MOUNT_RACE = "/merged: no such file or directory"
+PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 
@@ -76,6 +72,7 @@ class PodmanEngine:
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
+        self._creating = threading.Lock()
         self.pace = pace
 
     # -- machines -------------------------------------------------------------------------
@@ -106,38 +103,42 @@ class PodmanEngine:
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         paced = [*pace_files(self.pace), *cluster_pace_files(self.pace)]
+        if lab.is_large:
+            paced += peer_files(PEER_SECONDS * len(lab.nodes))
         self._create(container.of_node(self._lab, lab, node, image, self._limits), [*paced, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         self._create(container.of_appliance(self._lab, appliance, image, self._limits), files)
 
     def _create(self, document: Mapping[str, Any], files: Sequence[File]) -> None:
-        """Made aside and renamed, so that a machine that is there has its files, whenever we are killed."""
+        """Create the container under a temporary name, so that a kill never leaves one without its files.
+
+        One at a time: podman 4.3 replaces its table of layers at its first mount, and concurrent requests
+        keep the old table (store.mount() in containers/storage 1.43). One of them then stores the mount
+        count of a container that put() has already unmounted, and that container cannot start.
+        """
         name = str(document["name"])
         aside = f"{name}{MAKING}"
-        self.remove(aside)
-        self._api.call("POST", "/containers/create", document={**document, "name": aside})
-        if files:
-            self.put(aside, files)
-        self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
+        with self._creating:
+            self.remove(aside)
+            self._api.call("POST", "/containers/create", document={**document, "name": aside})
+            if files:
+                self.put(aside, files)
+            self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
         if self._state(name) == "paused":
             self.thaw(name)
             return
-        path = f"/containers/{name}/start"
-        answer = self._api.call("POST", path, accept=(304, 500))
+        answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
         if answer.status_code == 500:
-            reason = reason_of(answer)
-            if MOUNT_RACE not in reason:
-                with self._blaming:  # nodes are refused side by side: one answer for all
-                    blamed = self._blame()
-                raise blamed or ActionFailed(
-                    Text("podman refused to start {node}.", node=name), details=reason
-                )
-            # podman was still letting go of the mount that put() had needed; by now it has.
-            log.warning("%s: a mount was in the way of its start; starting it again", name)
-            self._api.call("POST", path, accept=(304,))
+            with self._blaming:  # nodes start concurrently: one diagnosis serves all
+                blamed = self._blame()
+            raise blamed or ActionFailed(
+                Text("podman refused to start {node}.", node=name),
+                details=reason_of(answer),
+                code="node.start_refused",
+            )
 
     def stop(self, name: str, *, timeout: float) -> None:
         if self._state(name) == "paused":
@@ -184,12 +185,11 @@ class PodmanEngine:
         os.kill(int(document["State"]["Pid"]), signal.SIGKILL)
 
     def _wait_off(self, name: str) -> None:
-        deadline = time.monotonic() + 20
         self._api.call(
             "POST",
             f"/containers/{name}/wait",
             params={"condition": ["stopped", "exited"], "interval": "20ms"},
-            timeout=max(1.0, deadline - time.monotonic()),
+            timeout=20,
         )
 
     def power_on(self, name: str) -> None:

@@ -61,31 +61,34 @@ class Api:
         timeout = None if timeout is None else timeout * self._pace
         body = json.dumps(document).encode() if document is not None else data
         headers = {"Content-Type": "application/json"} if document is not None else {}
+        send = getattr(self._client(), method.lower())
+        payload = {} if body is None else {"data": body}
         try:
-            answer = self._client()._request(  # the verbs of APIClient are this call with one word fixed
-                method, path, params=params, data=body, headers=headers, timeout=timeout, stream=stream
-            )
-        except requests.exceptions.ReadTimeout:
-            raise TimedOut(
-                Text(
-                    "podman did not answer {method} {path} within {seconds:.0f} s.",
-                    method=method,
-                    path=path,
-                    seconds=timeout,
-                ),
-                details=shlex.join(what),
-            ) from None
+            answer = send(path, params=params, headers=headers, timeout=timeout, stream=stream, **payload)
         except requests.exceptions.RequestException as error:
+            if _is_timeout(error):
+                raise TimedOut(
+                    Text(
+                        "podman did not answer {method} {path} within {seconds:.0f} s.",
+                        method=method,
+                        path=path,
+                        seconds=timeout,
+                    ),
+                    details=shlex.join(what),
+                    code="podman.timeout",
+                ) from None
             raise ActionFailed(
                 Text("The lab's podman service does not answer ({error}).", error=type(error).__name__),
                 details=str(error),
                 fix=f"labctl up --lab {self._lab}",
+                code="podman.unreachable",
             ) from None
         status = answer.status_code
         if status >= 400 and status not in accept:
             raise ActionFailed(
                 Text("podman refused {method} {path}.", method=method, path=path),
                 details=reason_of(answer),
+                code="podman.refused",
                 fix=f"labctl down --lab {self._lab} && labctl up --lab {self._lab}",
             )
         return answer
@@ -105,6 +108,13 @@ class Api:
         if client is not None:
             client.close()
             self._local.client = None
+
+
+def _is_timeout(error: BaseException | None) -> bool:
+    """podman-py wraps every OSError in APIError, and requests a timeout in the body in ConnectionError."""
+    while error is not None and not isinstance(error, TimeoutError):
+        error = error.__cause__ or error.__context__
+    return error is not None
 
 
 def reason_of(answer: Any) -> str:

@@ -41,6 +41,7 @@ START_QNETD = (
 )
 IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/lab-file.md)
 
+BUILDING = frozenset({Do.REMOVE_NODE, Do.CREATE_NODE})
 DOING = {
     Do.REMOVE_NODE: Text("removing"),
     Do.CREATE_NODE: Text("creating"),
@@ -142,50 +143,71 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         for node in reversed(context.lab.members)
         if (member := members.get(node.name)) and member.corosync
     }
-    # A target that is changed sends its initiators away meanwhile: they log in when it is done.
+    # No node starts until all exist: a booting cluster takes the CPU from podman, and every node that
+    # arrives late costs the others a new ring.
+    _by_node([one for one in actions if one.do in BUILDING], lambda one: _build(one, context, living))
+    # A target that is changed disconnects its initiators: they log in afterwards.
     late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
-    for stage in ([one for one in actions if one.do not in late], [one for one in actions if one.do in late]):
-        per_node: dict[str, list[Action]] = {}
-        for action in stage:
-            if action.node:
-                per_node.setdefault(action.node, []).append(action)
-        together(per_node.items(), lambda item: _on_node(*item, context, living))
+    rest = [one for one in actions if one.do is not Do.REMOVE_NODE]
+    for stage in ([one for one in rest if one.do not in late], [one for one in rest if one.do in late]):
+        _by_node(stage, lambda one: _perform(one, context, living))
 
 
-def _on_node(name: str, actions: Sequence[Action], context: Context, living: Mapping[str, str]) -> None:
-    """living: the corosync.conf of each cluster that runs."""
-    engine = context.engine
-    for action in actions:
-        if doing := DOING.get(action.do):
-            context.say(Text("{node}: {doing} ({reason})", node=name, doing=doing, reason=action.reason))
-        if action.do is Do.REMOVE_NODE:
-            engine.remove(name)
-        elif action.do is Do.CREATE_NODE:
-            node = context.lab.node(name)
-            _create(context, node, action.setup, living.get(node.cluster, ""))
-        elif action.do is Do.START_NODE:
-            if engine.is_on(name):
-                engine.power_off(name)
-            _await_departure(context, name)
-            _start(context, context.lab.node(name))
-        elif action.do is Do.THAW_NODE:
-            engine.thaw(name)
-        elif action.do is Do.JOIN_CLUSTER:
-            node = context.lab.node(name)
-            engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.cluster, "")))
-            engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
-            _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
-        elif action.do is Do.START_CLUSTER:
-            _await_departure(context, name)
-            _systemctl_start(context, name, "corosync", "pacemaker")
-        elif action.do is Do.START_QNETD:
-            engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
-        elif action.do is Do.START_PCSD:
-            # It takes an emulated machine a minute or more; nobody needs to wait for it here.
-            later = ["--no-block"] if context.pace > EMULATED else []
-            _systemctl_start(context, name, *later, "pcsd")
-        else:
-            _on_storage(action, context)
+def _by_node(actions: Sequence[Action], perform: Callable[[Action], None]) -> None:
+    """Perform each node's actions in order, and all nodes concurrently."""
+
+    def on_node(name: str) -> None:
+        for action in actions:
+            if action.node == name:
+                perform(action)
+
+    together(dict.fromkeys(action.node for action in actions if action.node), on_node)
+
+
+def _announce(action: Action, context: Context) -> None:
+    if doing := DOING.get(action.do):
+        context.say(Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason))
+
+
+def _build(action: Action, context: Context, living: Mapping[str, str]) -> None:
+    """Remove a node, or create it powered off. living: the corosync.conf of each running cluster."""
+    _announce(action, context)
+    if action.do is Do.REMOVE_NODE:
+        context.engine.remove(action.node)
+    else:
+        node = context.lab.node(action.node)
+        _create(context, node, action.setup, living.get(node.cluster, ""))
+
+
+def _perform(action: Action, context: Context, living: Mapping[str, str]) -> None:
+    engine, name = context.engine, action.node
+    if action.do not in BUILDING:
+        _announce(action, context)
+    if action.do is Do.CREATE_NODE:
+        _first_boot(context, context.lab.node(name), action.setup)
+    elif action.do is Do.START_NODE:
+        if engine.is_on(name):
+            engine.power_off(name)
+        _await_departure(context, name)
+        _start(context, context.lab.node(name))
+    elif action.do is Do.THAW_NODE:
+        engine.thaw(name)
+    elif action.do is Do.JOIN_CLUSTER:
+        node = context.lab.node(name)
+        engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.cluster, "")))
+        engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
+        _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
+    elif action.do is Do.START_CLUSTER:
+        _await_departure(context, name)
+        _systemctl_start(context, name, "corosync", "pacemaker")
+    elif action.do is Do.START_QNETD:
+        engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
+    elif action.do is Do.START_PCSD:
+        # It takes an emulated machine a minute or more; nobody needs to wait for it here.
+        later = ["--no-block"] if context.pace > EMULATED else []
+        _systemctl_start(context, name, *later, "pcsd")
+    else:
+        _on_storage(action, context)
 
 
 def _on_storage(action: Action, context: Context) -> None:
@@ -240,7 +262,7 @@ def _systemctl_start(context: Context, name: str, *units: str) -> None:
 
 
 def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> None:
-    """Make a node with all its files, and switch it on."""
+    """Create a node with all its files, powered off."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
@@ -253,6 +275,10 @@ def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) 
         if volume.type == "bind" and not Path(volume.source).exists():  # as Compose does
             Path(volume.source).mkdir(parents=True)
     engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
+
+
+def _first_boot(context: Context, node: NodeSpec, setup: ClusterSetup) -> None:
+    engine, lab = context.engine, context.lab
     if setup is ClusterSetup.JOIN:
         _await_departure(context, node.name)
     _start(context, node)

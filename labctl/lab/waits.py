@@ -35,7 +35,22 @@ STUCK = re.compile(
     r"|^You are in emergency mode|^Give root password for maintenance|^Press Enter for maintenance"
 )
 STUCK_LINES = 3
+REPORT_SECONDS = 10.0
 SWITCHED_OFF = 128  # and more: the exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
+
+
+class Pending:
+    """Reports what a wait still lacks, at most once in REPORT_SECONDS; a quick wait prints nothing."""
+
+    def __init__(self, context: Context) -> None:
+        self._say = context.say
+        self._interval = REPORT_SECONDS * context.pace
+        self._due = time.monotonic() + self._interval
+
+    def report(self, missing: str) -> None:
+        if time.monotonic() >= self._due:
+            self._due = time.monotonic() + self._interval
+            self._say(Text("still waiting: {missing}", missing=missing))
 
 
 def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> None:
@@ -44,6 +59,8 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
     nodes: only these.
     """
     limit = OFF_SECONDS * context.pace
+    awaited = context.lab.nodes if nodes is None else nodes
+    booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
 
     def one(node: NodeSpec) -> None:
         member = Member()
@@ -62,6 +79,10 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
                 raise ActionFailed(
                     Text("{node} does not boot: {where}", node=node.name, where=where), details=member.silent
                 )
+            booting[node.name] = not member.booted
+            if not member.booted:
+                names = ", ".join(name for name, late in booting.items() if late)
+                pending.report(Text("not booted: {nodes}", nodes=names))
             return member.booted
 
         try:
@@ -76,7 +97,7 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
             fix = f"labctl logs {node.name} --lab {context.lab.name}"
             raise _with(error, last_words(context.engine, node.name), fix=fix) from None
 
-    together(context.lab.nodes if nodes is None else nodes, one)
+    together(awaited, one)
 
 
 def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
@@ -113,7 +134,8 @@ def await_cluster(context: Context) -> None:
 
     context: of one cluster (Context.clusters).  Asks one node at a time: the first that knows.
     """
-    last = Text("no node answers")
+    last = Text("Pacemaker does not answer on any node")
+    pending = Pending(context)
     off_since: dict[str, float] = {}
     limit = OFF_SECONDS * context.pace
 
@@ -149,6 +171,8 @@ def await_cluster(context: Context) -> None:
             )
             if view.dc and view.quorate and not missing and not (context.fencing and stopped):
                 return True
+            pending.report(last)
+        pending.report(last)
         return False
 
     try:
@@ -193,7 +217,7 @@ def await_storage(context: Context) -> None:
     if driver is None:
         return
     wanted = {disk.name for disk in context.lab.storage.disks}
-    question = driver.question(context.lab)
+    question, pending = driver.question(context.lab), Pending(context)
 
     def one(node: NodeSpec) -> None:
         missing = set(wanted)
@@ -202,6 +226,8 @@ def await_storage(context: Context) -> None:
             nonlocal missing
             answer = context.engine.node(node.name).run(["sh", "-c", question + "exit 0\n"], timeout=15)
             missing = wanted - driver.answered(answer.stdout.splitlines()).disks
+            if missing:
+                pending.report(Text("{node} lacks {disks}", node=node.name, disks=", ".join(sorted(missing))))
             return not missing
 
         try:

@@ -87,6 +87,15 @@ def test_a_fast_failover_notices_a_loss_as_soon_with_any_number_of_nodes(nodes: 
     assert "token_coefficient: 0\n" in text
 
 
+@pytest.mark.parametrize(("nodes", "tuned"), [(6, False), (7, True), (16, True)])
+def test_a_large_cluster_rests_its_token_early_and_probes_no_fence_device(lab, nodes, tuned):
+    large = resized(lab, nodes)
+    assert ("seqno_unchanged_const" in corosync_conf(large, cluster_uuid="u", logfile="/l")) is tuned
+    cib = ET.fromstring(first_cib(large, "<cib/>"))
+    unprobed = cib.findall(".//rsc_location[@resource-discovery='never']")
+    assert len(unprobed) == (nodes if tuned else 0)
+
+
 def test_containers_wait_for_machines(lab: Lab) -> None:
     """In a mixed lab there is no quorum, and so no fencing, before the slow ones were there once."""
     alike = corosync_conf(lab, cluster_uuid="0" * 32, logfile="/var/log/x")

@@ -97,12 +97,32 @@ class Panicked(FakeEngine):
 def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() -> None:
     lab = load_lab("x", environment={}).with_mode("vm")
     lab = lab.model_copy(update={"nodes": lab.nodes[:1]})
-    here: Any = SimpleNamespace(engine=Panicked(on=["node1"]), lab=lab, pace=9.0, timeout=lambda _: 5.0)
+    here: Any = SimpleNamespace(
+        engine=Panicked(on=["node1"]), lab=lab, pace=9.0, timeout=lambda _: 5.0, say=print
+    )
     with pytest.raises(ActionFailed) as told:
         await_boot(here)
     assert "does not boot: Kernel panic - not syncing" in told.value.message
     assert PANIC.splitlines()[1] in told.value.details
     assert told.value.fix == "labctl logs node1 --lab x"
+
+
+def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
+    engine, said = FakeEngine(on=["node1", "node2"]), []
+    engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot running\n", ""), node="node1")
+    engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot starting\n", ""), node="node2")
+    engine.script(["journalctl"], lambda argv, _: Result(tuple(argv), 0, "", ""))
+    lab = load_lab("x", environment={})
+    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 0.0, say=said.append)
+    with pytest.raises(TimedOut):
+        await_boot(here, lab.nodes[:2])
+    assert said == []
+    monkeypatch.setattr("labctl.lab.waits.REPORT_SECONDS", 0.0)
+    here.timeout = lambda _: 0.5
+    with pytest.raises(TimedOut):
+        await_boot(here, lab.nodes[:2])
+    assert "node2" in said[-1]
+    assert "node1" not in said[-1]
 
 
 class Silent(FakeEngine):

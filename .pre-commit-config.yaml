@@ -8,6 +8,11 @@ repos:
         entry: .venv/bin/ruff check --fix
         language: system
         types_or: [python, pyi]
+      - id: ruff-format
+        name: ruff format
+        entry: .venv/bin/ruff format
+        language: system
+        types_or: [python, pyi]
       - id: mypy
         name: mypy --strict
         entry: .venv/bin/mypy
@@ -16,9 +21,10 @@ repos:
         pass_filenames: false
       - id: shellcheck
         name: shellcheck
-        entry: shellcheck
+        entry: ci/shellcheck.sh
         language: system
         types: [shell]
+        pass_filenames: false
   - repo: https://github.com/pre-commit/pre-commit-hooks
     rev: v5.0.0
     hooks:

@@ -1,8 +1,14 @@
 #!/usr/bin/env bash
-# Looks at every shell script of the project: those that say so in their first line, and the parts
-# that others read in. Needs shellcheck.
+# Runs ShellCheck (from the dev extra, or the host's) on every shell script of the project.
+# The exercises' commands contain variables, so `labctl exercise lint` checks those.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
+PATH=$PWD/.venv/bin:$PATH
 
-grep -rlIE '^#!.*\b(ba)?sh$' lab .ci ci images | xargs -d '\n' shellcheck
-shellcheck --shell=sh images/*/family.sh images/*/finish.sh images/*/vm/prepare.sh
+# Scripts with a shebang in their first line.
+find lab .ci ci images labctl/guest tests -type f ! -name '*.py[co]' -print0 |
+    xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh$/ { print FILENAME } { nextfile }' |
+    xargs -d '\n' shellcheck
+# Scripts that are sourced, or passed to `sh -c`.
+grep -L '^#!' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck --shell=sh
+find images \( -name family.sh -o -name finish.sh -o -name prepare.sh \) -exec shellcheck --shell=sh {} +

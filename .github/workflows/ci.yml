@@ -26,10 +26,12 @@ jobs:
       - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
           python-version: "3.11"
-      - run: ci/shellcheck.sh
       - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
       - run: zizmor --offline .github action.yml
+      - run: ci/shellcheck.sh
+      - run: labctl exercise lint
       - run: ruff check .
+      - run: ruff format --check .
       - run: mypy --strict
       - name: the wheel needs no clone
         run: |

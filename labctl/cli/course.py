@@ -171,8 +171,14 @@ def _lint(paths: Sequence[Path], *, as_json: bool) -> int:
     from labctl.cli.course_host import variable_names
     from labctl.course import catalog
     from labctl.course.catalog import bad_course
+    from labctl.course.lint import lint
 
-    good, wrong = catalog.lint(paths or [catalog.OWN], variables=variable_names())
+    found = lint(paths or [catalog.OWN], variables=variable_names())
+    good, wrong = found.exercises, found.mistakes
+    for warning in found.warnings:
+        console.warning(warning.message)
+    if not found.shellcheck:
+        console.note(Text("ShellCheck is not installed, so commands were only checked for syntax errors."))
     if as_json:
         mistakes = [
             {"file": one.where.file, "line": one.where.line, "key": ".".join(map(str, one.path)),

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from labctl.course.catalog import Catalog
     from labctl.course.environment import ExerciseEnv
     from labctl.course.exercise import Exercise
+    from labctl.course.fact_checks import PointResult
     from labctl.course.progress import CourseProgress
     from labctl.paths import LabPaths
 
@@ -96,18 +97,18 @@ def check(
     return OK if all_passed(results) or not any(one.failed for one in results) else FAILED
 
 
-def _graded(env: ExerciseEnv, chosen: Exercise, *, proofs: bool, say: console.Steps) -> list[CheckResult]:
+def _graded(env: ExerciseEnv, chosen: Exercise, *, proofs: bool, say: console.Steps) -> list[PointResult]:
     from labctl.course.grade import grade
 
     return grade(env, chosen, proofs=proofs, say=say.say)
 
 
-def watched(env: ExerciseEnv, paths: LabPaths, chosen: Exercise) -> list[CheckResult]:
+def watched(env: ExerciseEnv, paths: LabPaths, chosen: Exercise) -> list[PointResult]:
     """Grade without proofs until nothing is wrong; what changed is shown as it changes."""
     from labctl.course import progress as record
     from labctl.course.grade import grade
 
-    before: list[CheckResult] = []
+    before: list[PointResult] = []
     console.note(
         Text("Grading again and again, without proofs such as a reboot, until all is right; Ctrl-C ends it.")
     )
@@ -123,7 +124,7 @@ def watched(env: ExerciseEnv, paths: LabPaths, chosen: Exercise) -> list[CheckRe
         time.sleep(WATCH_SECONDS)  # a pace for the reader, not a wait for anything
 
 
-def show(results: list[CheckResult]) -> None:
+def show(results: list[PointResult]) -> None:
     from collections import Counter
 
     console.checks(results)
@@ -132,7 +133,7 @@ def show(results: list[CheckResult]) -> None:
     console.heading(Text("{passed} right, {failed} missing, {skipped} not tried", **words))
 
 
-def _without_effect(env: ExerciseEnv, chosen: Exercise, results: list[CheckResult]) -> None:
+def _without_effect(env: ExerciseEnv, chosen: Exercise, results: list[PointResult]) -> None:
     """Name constraints that do nothing, unless a point has done so already."""
     from labctl.course.scheduler_checks import without_effect
 
@@ -151,7 +152,7 @@ def _require_under_way(known: CourseProgress, chosen: Exercise) -> None:
 
 
 def remember(
-    env: ExerciseEnv, paths: LabPaths, chosen: Exercise, results: list[CheckResult]
+    env: ExerciseEnv, paths: LabPaths, chosen: Exercise, results: list[PointResult]
 ) -> CourseProgress:
     """The record with this grading in it. Raises UsageError when the exercise is not under way any more."""
     from labctl.course import progress as record

@@ -22,9 +22,9 @@ from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Joined, MappedText, Text
 
 if TYPE_CHECKING:
-    from labctl.checks.result import CheckResult
     from labctl.course.environment import ExerciseEnv
     from labctl.course.exercise import Exercise
+    from labctl.course.fact_checks import PointResult
 
 PACE, IDLE = 1.0, 10.0  # s between two gradings: while something is done in the shell, and while not
 SHARE, LEAST = 3, 12  # our part of the terminal; in one with fewer rows there is only the shell
@@ -81,7 +81,7 @@ class Grades:
         self._place = env
         self._chosen = chosen
         self._tell = tell
-        self._results: list[CheckResult] = []
+        self._results: list[PointResult] = []
         self._trouble = ""
         self._touched, self._ended = threading.Event(), threading.Event()
         threading.Thread(target=self._again_and_again, daemon=True).start()
@@ -142,10 +142,10 @@ class Grades:
         chosen = sorted(lines, key=lambda one: one[:2])[:most]
         return [line for _, _, line in sorted(chosen, key=lambda one: one[1])]
 
-    def _found(self, number: int, one: CheckResult) -> str:
+    def _found(self, number: int, one: PointResult) -> str:
         """What was found, without the point, which the task above says already."""
         point = next(check.point for check in self._chosen.checks if check.id == one.id)
-        filled = MappedText(point.missing, partial(self._place.fill, shell=False))
+        filled = MappedText(point.text, partial(self._place.fill, shell=False))
         said = console.told(one.message).removeprefix(f"{number}. ")
         more = sum(other.failed and other.id == one.id for other in self._results) - 1
         where = f"{one.node}{f' (+{more})' if more else ''}: " if one.node else ""

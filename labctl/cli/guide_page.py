@@ -1,70 +1,87 @@
-"""A page of the guide for a terminal: paragraphs as wide as that, and tables as lists.
+"""Render a Markdown page of the guide for a terminal. A pipe gets the Markdown source.
 
-Into a pipe goes the Markdown itself, which other programs can show.
+rich.markdown is not used: it wraps inside commands, which then cannot be copied, and truncates long words in
+narrow table cells. Here a table becomes a list, and console.prose() keeps each `command` on one line.
 """
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Iterator
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from labctl import console
 
-ITEM = re.compile(r" *(?:- |\d+\. )")
-CELLS = re.compile(r"(?<!\\)\|")
-# Outside of code: a link to another part of the file, which is printed alone; emphasis.
-MARKUP = re.compile(r"(`[^`]*`)| *\[[^]]*\]\(#[^)]*\)|\*+([^*`]+)\*+")
+if TYPE_CHECKING:
+    from markdown_it.tree import SyntaxTreeNode
+
+
+class Line(NamedTuple):
+    """indent: of the continuation lines, if the terminal is too narrow for prose."""
+
+    text: str
+    kind: Literal["prose", "heading", "verbatim"] = "prose"
+    indent: int = 0
 
 
 def show(page: str) -> None:
-    """page: Markdown."""
     if not (sys.stdout and sys.stdout.isatty()):
         console.line(page)
         return
-    for text, under in paragraphs(page):
-        if text.startswith("#"):
-            console.heading(text.lstrip("# "))
-        elif under is None:
-            console.line(text)
+    for line in lines(page):
+        if line.kind == "heading":
+            console.heading(line.text)
+        elif line.kind == "verbatim":
+            console.line(line.text)
         else:
-            console.prose(text, under=under)
+            console.prose(line.text, under=line.indent)
 
 
-def paragraphs(page: str) -> Iterator[tuple[str, int | None]]:
-    """Each paragraph, list item and heading in one line, and the columns before its continuation lines.
+def lines(page: str) -> Iterator[Line]:
+    """The page with one line for each heading, paragraph, list item and table cell."""
+    from markdown_it import MarkdownIt
+    from markdown_it.tree import SyntaxTreeNode
 
-    None instead of the columns: an example or an empty line, which stays as it is.
-    """
-    begun, under = "", 0
-    for line in page.splitlines():
-        if begun and line.strip() and not line.startswith("|") and not ITEM.match(line):
-            begun += f" {line.strip()}"
-            continue
-        if begun:
-            yield _plain(begun), under
-            begun = ""
-        if line.startswith("|"):
-            yield from _row(line)
-        elif line.startswith("#"):
-            yield line, 0
-        elif not line.strip() or (line.startswith("    ") and not ITEM.match(line)):
-            yield line, None
-        else:
-            begun, item = line, ITEM.match(line)
-            under = item.end() if item else 0
-    if begun:
-        yield _plain(begun), under
+    tokens = MarkdownIt("commonmark", {"html": False}).enable("table").parse(page)
+    previous = "heading"
+    for block in SyntaxTreeNode(tokens).children:
+        if previous != "heading":
+            yield Line("")
+        yield from _block(block, "")
+        previous = block.type
 
 
-def _row(line: str) -> Iterator[tuple[str, int]]:
-    """A row of a table; none for the line under its heading."""
-    first, *others = (_plain(cell.strip().replace(r"\|", "|")) for cell in CELLS.split(line)[1:-1])
-    if first.strip("-"):
-        yield first, 2
-        for other in others:
-            yield f"  → {other}", 4
+def _block(node: SyntaxTreeNode, prefix: str) -> Iterator[Line]:
+    """prefix: the indentation of the block, ending in the marker if it begins a list item."""
+    indent = " " * len(prefix)
+    if node.type == "heading":
+        yield Line(_inline(node), "heading")
+    elif node.type == "paragraph":
+        yield Line(prefix + _inline(node), indent=len(prefix))
+    elif node.type in ("code_block", "fence"):
+        yield from (Line(f"{indent}    {line}".rstrip(), "verbatim") for line in node.content.splitlines())
+    elif node.type == "tr":
+        first, *others = map(_inline, node.children)
+        if first or any(others):
+            yield Line(prefix + first, indent=len(prefix) + 2)
+            yield from (Line(f"{indent}  → {cell}", indent=len(prefix) + 4) for cell in others)
+    else:
+        if node.type == "list_item":
+            prefix += f"{node.info}{node.markup} "
+        for index, child in enumerate(node.children):
+            yield from _block(child, " " * len(prefix) if index else prefix)
 
 
-def _plain(text: str) -> str:
-    return MARKUP.sub(lambda found: found[1] or found[2] or "", text)
+def _inline(node: SyntaxTreeNode) -> str:
+    """The text without emphasis. Code keeps its backticks."""
+    if node.type == "code_inline":
+        return f"`{node.content}`"
+    if node.type == "softbreak":
+        return " "
+    text = "".join(map(_inline, node.children)) if node.children else node.content
+    if node.type == "link":
+        target = str(node.attrs["href"])
+        if target.startswith("#"):  # the other language's part of the file, which is not shown
+            return ""
+        return text if text == target else f"{text} ({target})"
+    return text

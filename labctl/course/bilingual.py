@@ -1,4 +1,4 @@
-"""Texts in the course's two languages."""
+"""The texts of an exercise file: English, and optionally Korean."""
 
 from __future__ import annotations
 
@@ -8,40 +8,33 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
-from labctl.course.korean import should
 from labctl.description.sections import Frozen
 from labctl.text import InlineTranslation, Text
 
 HANGUL = re.compile(r"[\uac00-\ud7a3]")
 
 
-def _filled(value: str) -> str:
+def _non_empty(value: str) -> str:
     if not value.strip():
         raise ValueError(Text("must not be empty"))
-    return unicodedata.normalize("NFC", value.strip())  # macOS stores Hangul in parts
+    return unicodedata.normalize("NFC", value.strip())  # macOS stores Hangul decomposed
 
 
 def _korean(value: str) -> str:
     if not HANGUL.search(value):
-        raise ValueError(Text("must be Korean: there is no Hangul in it"))
+        raise ValueError(Text("must contain Hangul; omit `ko` to show the English text"))
     return value
 
 
-NonEmpty = Annotated[str, AfterValidator(_filled)]
+NonEmpty = Annotated[str, AfterValidator(_non_empty)]
 
 
 class Bilingual(Frozen):
-    """The same words in English and in Korean."""
+    """A text in English and Korean. Without `ko`, Korean learners see the English text."""
 
     en: NonEmpty
-    ko: Annotated[NonEmpty, AfterValidator(_korean)]
-
-    @property
-    def missing(self) -> Text:
-        """The statement where it is not true: what a learner sees behind a cross."""
-        return Text("Not yet: {point}", point=InlineTranslation(self.en, ko=should(self.ko)))
+    ko: Annotated[NonEmpty, AfterValidator(_korean)] | None = None
 
     @property
     def text(self) -> InlineTranslation:
-        """For a learner, in either language."""
-        return InlineTranslation(self.en, ko=self.ko)
+        return InlineTranslation(self.en, ko=self.ko or self.en)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from labctl.course import cases
+from labctl.course import cases, script_files
 from labctl.course.bilingual import Bilingual
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
@@ -17,6 +17,7 @@ from labctl.text import Text
 from labctl.yamlfile import mistake
 from labctl.yamlfile.mistake import Mistake, Where
 from labctl.yamlfile.read import read_tree
+from labctl.yamlfile.tree import Item
 from labctl.yamlfile.validate import validated
 
 MAX_BYTES: Final = 256 * 1024
@@ -86,7 +87,7 @@ def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = No
     An exercise of the same id takes the place of labctl's. Raises UsageError for a folder that is not
     there, BadFile when labctl's own exercises are broken; a teacher's are only listed in `broken`.
     """
-    own, wrong = _read(files(OWN), variables)
+    own, wrong = _read_directory(OWN, variables)
     if wrong:
         raise bad_course(wrong)
     found = {each.id: (0, each) for each in own}
@@ -96,7 +97,7 @@ def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = No
             raise UsageError(
                 Text("There is no folder {path}.", path=folder), fix="labctl exercise --course DIR"
             )
-        added, wrong = _read(files(folder), variables)
+        added, wrong = _read_directory(folder, variables)
         broken += wrong
         found |= {each.id: (found.get(each.id, (1, each))[0], each) for each in added}
     ranked = sorted(found.values(), key=lambda item: (item[1].day, item[0], item[1].place, item[1].name))
@@ -108,27 +109,46 @@ def own(name: str) -> Exercise | None:
     path = OWN / f"{name}.yaml"
     if path not in files(OWN):
         return None
-    good, wrong = _read([path], None)
-    if wrong:
-        raise bad_course(wrong)
-    return good[0] if good[0].id == name else None
+    exercise, mistakes = read_exercise(path)
+    if exercise is None or mistakes:
+        raise bad_course(mistakes)
+    return exercise if exercise.id == name else None
 
 
 def read_exercise(
     path: Path, *, variables: Collection[str] | None = None
 ) -> tuple[Exercise | None, list[Mistake]]:
-    """The exercise of a file, and every mistake in it; None when a single value is wrong.
+    """Read a single file. Returns its exercise (None if it does not fit the model), and all errors.
 
-    variables: the names that commands may use; None leaves them unchecked.
+    variables: the names that commands may use; None skips that check.
     """
+    exercise, _, mistakes = _read(path, path.parent, variables, day_dirs=True)
+    return exercise, mistakes
+
+
+def _read(
+    path: Path, course_dir: Path, variables: Collection[str] | None, *, day_dirs: bool
+) -> tuple[Exercise | None, Item | None, list[Mistake]]:
     root, mistakes = read_tree(path, most=MAX_BYTES)
-    if root is not None:
-        root, wrong = cases.with_files(root, path, most=MAX_BYTES)
-        mistakes += wrong
-    if root is None or mistakes:
-        return None, mistakes
+    if root is None:
+        return None, None, mistakes
+    if day_dirs and course_dir.resolve().name == _day(root):
+        course_dir = course_dir.resolve().parent
+    root, in_cases = cases.with_files(root, path, most=MAX_BYTES)
+    root, in_scripts = script_files.expand(root, course_dir)
+    if mistakes := [*mistakes, *in_cases, *in_scripts]:
+        return None, root, mistakes
     exercise, mistakes = validated(Exercise, root)
-    return exercise, mistakes or root.mistakes(crosscheck(exercise, path, variables) if exercise else ())
+    return (
+        exercise,
+        root,
+        mistakes or root.mistakes(crosscheck(exercise, path, variables) if exercise else ()),
+    )
+
+
+def _day(root: Item) -> str:
+    entry = root.value.get("id") if isinstance(root.value, Mapping) else None
+    return str(entry.item.value).partition("/")[0] if entry else ""
 
 
 def bad_course(mistakes: Sequence[Mistake]) -> BadFile:
@@ -144,38 +164,33 @@ def files(folder: Path) -> list[Path]:
     return sorted(path for path in named if not path.name.startswith((".", "_")) and not cases.is_case(path))
 
 
-def lint(
-    paths: Sequence[Path], *, variables: Collection[str] | None = None
-) -> tuple[list[Exercise], list[Mistake]]:
-    """The good exercises of files and folders, and every mistake. Raises UsageError for a missing path."""
-    found: list[Path] = []
-    wrong: list[Mistake] = []
-    for path in paths:
-        if not path.exists():
-            raise UsageError(Text("There is no file or folder {path}.", path=path))
-        listed = files(path) if path.is_dir() else [path]
-        if not listed:
-            wrong.append(
-                Mistake(Where(str(path), 1), (), "empty", Text("there is no exercise in this folder"))
-            )
-        found += listed
-    good, mistakes = _read(found, variables)
-    return good, wrong + mistakes
+def read_all(
+    sources: Mapping[Path, Path], variables: Collection[str] | None, *, day_dirs: bool = False
+) -> tuple[list[tuple[Exercise, Item]], list[Mistake]]:
+    """Read exercise files. Returns the valid exercises with their YAML trees, and all errors.
 
-
-def _read(paths: Sequence[Path], variables: Collection[str] | None) -> tuple[list[Exercise], list[Mistake]]:
-    """The good exercises of these files, and every mistake; an id that comes again is one."""
-    good, wrong = [], []
+    sources: each file with its course directory, to which its scripts are confined.
+    day_dirs: a directory named after the exercise's day stands for its parent, so that one day or one file
+    of a course can be linted alone.
+    """
+    loaded, errors = [], []
     seen: dict[str, Path] = {}
-    for path in {path.resolve(): path for path in paths}.values():
-        exercise, mistakes = read_exercise(path, variables=variables)
-        wrong += mistakes
-        if exercise is None or mistakes:
+    for path in {path.resolve(): path for path in sources}.values():
+        exercise, tree, mistakes = _read(path, sources[path], variables, day_dirs=day_dirs)
+        errors += mistakes
+        if exercise is None or tree is None or mistakes:
             continue
         if exercise.id in seen:
-            text = Text("{id} is also in {path}", id=exercise.id, path=seen[exercise.id])
-            wrong.append(Mistake(Where(str(path), 1), ("id",), "duplicate", text))
+            text = Text("{id} is also defined in {path}", id=exercise.id, path=seen[exercise.id])
+            errors.append(Mistake(Where(str(path), 1), ("id",), "duplicate", text))
             continue
         seen[exercise.id] = path
-        good.append(exercise)
-    return good, wrong
+        loaded.append((exercise, tree))
+    return loaded, errors
+
+
+def _read_directory(
+    directory: Path, variables: Collection[str] | None
+) -> tuple[list[Exercise], list[Mistake]]:
+    loaded, errors = read_all(dict.fromkeys(files(directory), directory), variables)
+    return [exercise for exercise, _ in loaded], errors

@@ -181,7 +181,8 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
         yield ("checks", number, "look"), check.look
     for where, words in _texts(exercise):
         yield where, words.en
-        yield where, words.ko
+        if words.ko:
+            yield where, words.ko
 
 
 def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:

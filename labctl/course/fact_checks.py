@@ -51,25 +51,40 @@ class Observation:
         return self.nodes if check.on in (None, ("all",)) else check.on or ()
 
 
-def result(observed: Observation, check: BaseCheck, node: str | None, problems: list[str]) -> CheckResult:
-    """Passed with the point, or failed with what should be and all that was found."""
+@dataclass(frozen=True)
+class PointResult(CheckResult):
+    """The result of an exercise's check, with the parts of its message.
+
+    expected: the check's `point`.  found: the problems, if it failed.  task: the number of its task.
+    """
+
+    expected: str = ""
+    found: tuple[str, ...] = ()
+    task: int | None = None
+
+
+def result(observed: Observation, check: BaseCheck, node: str | None, problems: list[str]) -> PointResult:
+    """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
+    point = check.point.text
     if not problems:
-        return CheckResult(check.id, node, Status.PASSED, check.point.text)
+        return PointResult(check.id, node, Status.PASSED, point, expected=point, task=check.task)
     look = check.look.replace("{node}", node or observed.targets(check)[0])
     hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look)
     shown = problems[:MAX_PROBLEMS]
     if more := len(problems) - len(shown):
         shown.append(Text("and {count} more", count=more))
-    message = Joined(": ", [check.point.missing, Joined("; ", shown, end=".")], end=".")
-    return CheckResult(check.id, node, Status.FAILED, message, hint)
+    message = Text(
+        "Expected: {expected} Found: {found}",
+        expected=Joined("", [point], end="."),
+        found=Joined("; ", shown, end="."),
+    )
+    return PointResult(
+        check.id, node, Status.FAILED, message, hint, expected=point, found=tuple(shown), task=check.task
+    )
 
 
-def within(message: str) -> str:
-    """The message of a failed check as part of another one: that says "Not yet" for both."""
-    if not isinstance(message, Joined) or not isinstance(message.parts[0], Text):
-        return message
-    point, *found = message.parts
-    return Joined(message.between, [getattr(point, "values", {}).get("point", point), *found], message.end)
+def skipped(check: BaseCheck, reason: str) -> PointResult:
+    return PointResult(check.id, None, Status.SKIPPED, reason, expected=check.point.text, task=check.task)
 
 
 def with_lab(text: str, lab: str) -> str:
@@ -92,7 +107,7 @@ def _is_off(observed: Observation, node: str | None) -> bool:
     return isinstance(facts, ProbeFailure) and facts.reason == SWITCHED_OFF
 
 
-def judge(observed: Observation, check: FactCheck) -> list[CheckResult]:
+def judge(observed: Observation, check: FactCheck) -> list[PointResult]:
     """The results of one check: one for each node, or one for the lab (node None)."""
     if isinstance(check, ClusterCheck):
         return [result(observed, check, None, list(_cluster(observed, check)))]

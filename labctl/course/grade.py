@@ -6,11 +6,11 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from labctl.checks.result import CheckResult, Status, skipped
+from labctl.checks.result import Status
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation, judge, with_lab
+from labctl.course.fact_checks import Observation, PointResult, judge, skipped, with_lab
 from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
@@ -34,7 +34,7 @@ def grade(
     proofs: bool = True,
     patient: bool = True,
     say: ProgressCallback = lambda _: None,
-) -> list[CheckResult]:
+) -> list[PointResult]:
     """Every check's results, in the exercise's order.
 
     proofs: also do what changes the lab for a while (reboots); they are skipped while a check that
@@ -43,19 +43,15 @@ def grade(
     say(Text("looking at the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     observed, found = _settled(env, exercise, plain, say) if patient else _once(env, exercise, plain)
-    results: list[CheckResult] = []
+    results: list[PointResult] = []
     disturbed = False
     for check in exercise.checks:
         if not isinstance(check, Proof):
             results += [one for one in found if one.id == check.id]
         elif missing := _missing(results, (*check.requires, *check.checks)):
-            results.append(
-                skipped(
-                    check.id, None, Text("Not tried yet; it requires: {names}.", names=", ".join(missing))
-                )
-            )
+            results.append(_blocked(check, missing))
         elif not proofs:
-            results.append(skipped(check.id, None, Text("Left out for now: it would change the lab.")))
+            results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
         else:
             if disturbed:
                 recovered(env, exercise, observed, check, say)
@@ -63,33 +59,44 @@ def grade(
             results.append(
                 prove(env, exercise, check, lambda wanted: _settled(env, exercise, wanted, say)[1], say)
             )
-    tasks = {check.id: check.task for check in exercise.checks}
-    return [_told(env, one, tasks[one.id]) for one in results]
+    return [_filled(env, one) for one in results]
 
 
-def _told(env: ExerciseEnv, one: CheckResult, task: int | None) -> CheckResult:
-    """The result with the number of its task. Point, `found` and `look` may name variables."""
-    message = MappedText(one.message, lambda words: with_lab(env.fill(words, shell=False), env.lab.name))
-    numbered = Joined("", [f"{task}. ", message]) if task else message
-    return replace(one, message=numbered, hint=env.fill(one.hint, shell=False))
+def _blocked(check: Check, missing: list[str]) -> PointResult:
+    return skipped(check, Text("Skipped until these checks pass: {names}.", names=", ".join(missing)))
 
 
-def all_passed(results: Iterable[CheckResult]) -> bool:
+def _filled(env: ExerciseEnv, one: PointResult) -> PointResult:
+    """The result with its variables filled in, and its message prefixed with the number of its task."""
+
+    def fill(text: str) -> Text:
+        return MappedText(text, lambda words: with_lab(env.fill(words, shell=False), env.lab.name))
+
+    return replace(
+        one,
+        message=Joined("", [f"{one.task}. ", fill(one.message)]) if one.task else fill(one.message),
+        hint=env.fill(one.hint, shell=False),
+        expected=fill(one.expected),
+        found=tuple(map(fill, one.found)),
+    )
+
+
+def all_passed(results: Iterable[PointResult]) -> bool:
     """Whether the exercise is done: nothing failed, and nothing was left out."""
     return all(one.status is Status.PASSED for one in results)
 
 
-def _missing(results: list[CheckResult], names: Iterable[str]) -> list[str]:
+def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
     bad = {one.id for one in results if one.status is not Status.PASSED}
     return [name for name in dict.fromkeys(names) if name in bad]
 
 
 def _once(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check]
-) -> tuple[Observation, list[CheckResult]]:
+) -> tuple[Observation, list[PointResult]]:
     """Look, and judge every check once: together all whose required ones are judged, then the next."""
     observed = observe(env, exercise)
-    found: dict[str, list[CheckResult]] = {}
+    found: dict[str, list[PointResult]] = {}
     left = list(checks)
     with ThreadPool(AT_ONCE) as pool:
         while left:
@@ -103,12 +110,10 @@ def _once(
 
 
 def _one(
-    env: ExerciseEnv, observed: Observation, check: Check, known: list[CheckResult]
-) -> list[CheckResult]:
+    env: ExerciseEnv, observed: Observation, check: Check, known: list[PointResult]
+) -> list[PointResult]:
     if missing := _missing(known, check.requires):
-        return [
-            skipped(check.id, None, Text("Not tried yet; it requires: {names}.", names=", ".join(missing)))
-        ]
+        return [_blocked(check, missing)]
     if isinstance(check, QueryCheck):
         return ask(env, observed, check)
     if isinstance(check, ClusterCheck) and check.name is not None:
@@ -118,10 +123,10 @@ def _one(
 
 def _settled(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
-) -> tuple[Observation, list[CheckResult]]:
+) -> tuple[Observation, list[PointResult]]:
     """Judge until all is right, or until nothing is changing any more."""
     observed = Observation(env.lab, exercise.nodes, {}, env.units)
-    results: list[CheckResult] = []
+    results: list[PointResult] = []
     said = ""
     asked_again = 0
 

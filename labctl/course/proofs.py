@@ -7,11 +7,10 @@ import re
 import time
 from collections.abc import Callable, Iterable, Sequence
 
-from labctl.checks.result import CheckResult
 from labctl.course.check_types import Check, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation, result, within
+from labctl.course.fact_checks import Observation, PointResult, result
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gathered, pause
 from labctl.course.query_checks import cut_off
@@ -23,8 +22,8 @@ from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
 READABLE = 80
-# `problem EN KO` ends a proof's command and says why, in both languages.
-PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "$2" >&2; exit 1; }\n'
+# `problem ENGLISH [KOREAN]` fails a proof's command with a message for the learner.
+PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit 1; }\n'
 SAID = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
@@ -32,9 +31,9 @@ def prove(
     env: ExerciseEnv,
     exercise: Exercise,
     check: Proof,
-    again: Callable[[Sequence[Check]], list[CheckResult]],
+    again: Callable[[Sequence[Check]], list[PointResult]],
     say: ProgressCallback,
-) -> CheckResult:
+) -> PointResult:
     """again: judges checks once more, as soon as the lab has come to rest."""
     wanted = [each for each in exercise.checks if each.id in check.checks]
     nodes = check.on or ()
@@ -64,15 +63,15 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
         return next(filter(None, list(pool.map(lambda node: _disturb(env, check, node, say), nodes))), "")
 
 
-def _alike(results: Iterable[CheckResult]) -> list[str]:
+def _alike(results: Iterable[PointResult]) -> list[str]:
     """What failed: each message once, with its nodes."""
     nodes: dict[str, list[str]] = {}
     for one in results:
         if one.failed:
-            nodes.setdefault(within(one.message), []).extend([one.node] if one.node else [])
-    return [
-        Joined("", [message], end=f" ({', '.join(on)})") if on else message for message, on in nodes.items()
-    ]
+            found = Joined("; ", one.found)
+            message = Text("{found} (expected: {expected})", found=found, expected=one.expected)
+            nodes.setdefault(message, []).extend([one.node] if one.node else [])
+    return [Joined(": ", [", ".join(on), message]) if on else message for message, on in nodes.items()]
 
 
 def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -> str:

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.checks.cluster import views
-from labctl.checks.result import CheckResult
 from labctl.course.check_types import (
     CibCheck,
     CommandCheck,
@@ -20,7 +19,7 @@ from labctl.course.check_types import (
     SchedulerCheck,
 )
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import Observation, result, silent
+from labctl.course.fact_checks import Observation, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.scheduler_checks import problems
 from labctl.engine.base import TIMEOUT_CODES
@@ -52,7 +51,7 @@ done
 UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
 
 
-def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[CheckResult]:
+def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[PointResult]:
     """The results of one check. Never raises for a lab's state."""
     if isinstance(check, CibCheck):
         return [result(observed, check, None, _cib(env, observed, check))]
@@ -71,7 +70,7 @@ def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[Chec
     return _each(observed, check, lambda name: _port(env, observed, check, name))
 
 
-def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[str]]) -> list[CheckResult]:
+def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[str]]) -> list[PointResult]:
     names = observed.targets(check)
     with ThreadPool(len(names)) as pool:
         problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)

@@ -17,6 +17,7 @@ import pytest
 from labctl.cli.course_host import variable_names
 from labctl.course import catalog
 from labctl.course.exercise import Exercise
+from labctl.course.lint import lint
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.run import run
 from tests.rig.contract import COURSE, IN_CONTAINERS, Contracts, Starts, graded, hold, wrong
@@ -61,7 +62,8 @@ def test_the_documented_example(lab: Driver, starts: Starts, tmp_path: Path) -> 
     text = (ROOT / "docs" / "writing-exercises.md").read_text(encoding="utf-8")
     [block] = re.findall(r"```yaml\n(id: .*?)```", text, re.DOTALL)
     (tmp_path / "motd.yaml").write_text(block, encoding="utf-8")
-    [exercise], wrong_ones = catalog.lint([tmp_path], variables=variable_names())
+    found = lint([tmp_path], variables=variable_names())
+    [exercise], wrong_ones = found.exercises, found.mistakes
     assert wrong_ones == []
     hold(lab, exercise, starts, course=tmp_path)
 

@@ -204,7 +204,9 @@ def test_points_and_findings_name_the_labs_own_values(here: ExerciseEnv, engine:
     named = {"en": "of {cluster.name}", "ko": "{cluster.name}의 것"}
     one = check("it", "command", run="say it", equals="no", on=["node1"], found=named) | {"point": named}
     [found] = grading.grade(here, made(checks=[one]), patient=False)
-    assert found.message == f"Not yet: of {LAB.cluster.name}: of {LAB.cluster.name}."
+    filled = f"of {LAB.cluster.name}"
+    assert (found.expected, found.found) == (filled, (filled,))
+    assert found.message == f"Expected: {filled}. Found: {filled}."
 
 
 @pytest.mark.parametrize(("name", "good"), [("{cluster.name}", True), ("other", False)])

@@ -11,6 +11,7 @@ from labctl.cli.course_host import variable_names
 from labctl.cli.course_open import under_way
 from labctl.course import cases, catalog, gradebook, next_exercise, progress
 from labctl.course.exercise import Exercise
+from labctl.course.lint import lint
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import UsageError
@@ -67,7 +68,8 @@ def test_the_cause_that_is_asked_for_is_the_name_of_the_case() -> None:
 
 
 def test_cases_are_no_exercises_of_their_own(faults: Path) -> None:
-    [good], wrong = catalog.lint([faults.parent], variables=VARIABLES)
+    found = lint([faults.parent], variables=VARIABLES)
+    [good], wrong = found.exercises, found.mistakes
     assert (good.id, sorted(good.cases), wrong) == ("day4/break-fix", ["ban", "firewall"], [])
 
 

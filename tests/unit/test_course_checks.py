@@ -193,7 +193,7 @@ WRONG: list[tuple[Any, Edit, str]] = [
 def test_what_is_wrong_on_a_node_is_told_in_words(one: Any, edit: Edit, words: str) -> None:
     results = [result for result in judge(observed(edited(edit, "node2")), one) if result.node == "node2"]
     assert len(results) == 1
-    assert results[0].message.startswith("Not yet: The point: ")
+    assert results[0].message.startswith("Expected: The point. Found: ")
     assert words in results[0].message
     assert results[0].hint == "labctl exec node2 --lab spike -- true"
 
@@ -298,7 +298,8 @@ def test_the_words_are_korean_when_asked() -> None:
     table = edited(lambda own: replace(own, hostname="x"), "node1")
     [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
-        told(result.message, load("ko")) == "항목: 호스트 이름: node1.example.com이어야 하는데 현재 x입니다."
+        told(result.message, load("ko"))
+        == "목표: 항목. 현재: 호스트 이름: node1.example.com이어야 하는데 현재 x입니다."
     )
 
 
@@ -505,7 +506,7 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     assert "root@node1.example.com does not let node4 in by key" in told
     engine.script(["bash"], answer(), node="node4")
     [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
-    assert told == "Not yet: The point: root on node4 has no key yet to log in with."
+    assert told == "Expected: The point. Found: root on node4 has no key yet to log in with."
 
 
 @pytest.mark.parametrize(

@@ -37,13 +37,6 @@ def nowhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.delenv(name, raising=False)
 
 
-def test_labctls_own_exercises_are_without_a_mistake(capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["exercise", "lint", "--json"]) == OK
-    told = json.loads(capsys.readouterr().out)
-    assert told["mistakes"] == []
-    assert "day1/names" in told["exercises"]
-
-
 def test_a_mistake_is_told_with_its_place(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text = (catalog.OWN / "day1" / "ssh.yaml").read_text(encoding="utf-8").replace("aim:", "aims:", 1)
     (tmp_path / "ssh.yaml").write_text(text, encoding="utf-8")

@@ -17,6 +17,7 @@ from labctl.course.bilingual import HANGUL
 from labctl.course.catalog import bad_course, read_exercise
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
+from labctl.course.lint import lint
 from labctl.course.variables import fill, unknown_variables
 from labctl.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.language import CODES, from_locale
@@ -49,6 +50,11 @@ def changed(tmp_path: Path, *changes: tuple[str, str], name: str = "names") -> P
     return path
 
 
+def linted(paths, *, variables):
+    found = lint(paths, variables=variables)
+    return found.exercises, found.mistakes
+
+
 def mistakes(path: Path) -> list[tuple[str, str]]:
     """Code and dotted path of every mistake."""
     _, found = read_exercise(path, variables=VARIABLES)
@@ -65,11 +71,20 @@ def test_a_day_is_whole_and_in_the_order_of_the_course(day: str) -> None:
 
 @pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
 def test_every_text_of_labctls_own_is_there_in_both_languages(exercise: Exercise) -> None:
-    texts = [exercise.title, exercise.aim, *exercise.tasks, *exercise.hints]
-    texts += [step.why for step in exercise.solution] + [check.point for check in exercise.checks]
-    for text in texts:
-        assert not HANGUL.search(text.en), text.en
-        assert HANGUL.search(text.ko), text.ko
+    found = list(texts(exercise.model_dump()))
+    assert len(found) > len(exercise.tasks) + len(exercise.checks)
+    for text in found:
+        assert not HANGUL.search(text["en"]), text
+        assert HANGUL.search(text["ko"] or ""), text
+
+
+def texts(part):
+    """Every bilingual text of an exercise, its cases included."""
+    if isinstance(part, dict) and "en" in part:
+        yield part
+    elif isinstance(part, dict | list | tuple):
+        for child in part.values() if isinstance(part, dict) else part:
+            yield from texts(child)
 
 
 @pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
@@ -153,14 +168,14 @@ def test_a_name_that_two_days_have_needs_its_day(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["names.yml", "names.YAML", "names.Yml"])
 def test_an_exercise_may_be_saved_under_either_ending(tmp_path: Path, name: str) -> None:
     changed(tmp_path, ("id: day1/names", "id: day5/names")).rename(tmp_path / name)
-    [good], wrong = catalog.lint([tmp_path], variables=VARIABLES)
+    [good], wrong = linted([tmp_path], variables=VARIABLES)
     assert (good.id, wrong) == ("day5/names", [])
     assert catalog.load((tmp_path,), variables=VARIABLES).find("day5/names") == good
 
 
 def test_a_file_with_another_ending_behind_that_is_a_mistake(tmp_path: Path) -> None:
     changed(tmp_path).rename(tmp_path / "names.yaml.txt")
-    _, wrong = catalog.lint([tmp_path], variables=VARIABLES)
+    _, wrong = linted([tmp_path], variables=VARIABLES)
     assert [one.code for one in wrong] == ["id"]
 
 
@@ -252,14 +267,14 @@ def test_an_id_that_comes_twice_among_the_files_given(tmp_path: Path) -> None:
     for folder in ("a", "b"):
         (tmp_path / folder).mkdir()
         changed(tmp_path / folder)
-    good, wrong = catalog.lint([tmp_path / "a", tmp_path / "b"], variables=VARIABLES)
+    good, wrong = linted([tmp_path / "a", tmp_path / "b"], variables=VARIABLES)
     assert [each.id for each in good] == ["day1/names"]
     assert [(one.code, one.where.file) for one in wrong] == [
         ("duplicate", str(tmp_path / "b" / "names.yaml"))
     ]
     assert str(tmp_path / "a" / "names.yaml") in wrong[0].text
     again = tmp_path / "a" / "names.yaml"
-    assert catalog.lint([tmp_path / "a", again], variables=VARIABLES)[1] == [], "a file given twice is one"
+    assert linted([tmp_path / "a", again], variables=VARIABLES)[1] == [], "a file given twice is one"
 
 
 def test_a_mistake_names_file_line_key_and_the_near_word(tmp_path: Path) -> None:
@@ -324,7 +339,8 @@ def test_every_command_can_be_read_by_bash_with_any_password(exercise: Exercise)
     """A quote within quotes would end them."""
     odd = dict.fromkeys(("password.root", "password.hacluster", "bmc.password"), "it's $$")
     for command in commands(exercise.model_dump()):
-        assert run(["bash", "-n", "-c", fill(command, odd)], timeout=10, check=False).ok, command
+        if (filled := fill(command, odd)) != command:  # tests/lint checks the others
+            assert run(["bash", "-n", "-c", filled], timeout=10, check=False).ok, command
 
 
 def test_a_password_goes_through_two_shells() -> None:
@@ -375,13 +391,13 @@ def test_the_documented_case_fits_the_example(tmp_path: Path) -> None:
     folder = path.with_suffix(".cases")
     folder.mkdir()
     (folder / "comment.yaml").write_text(case, encoding="utf-8")
-    [exercise], wrong = catalog.lint([tmp_path], variables=VARIABLES)
+    [exercise], wrong = linted([tmp_path], variables=VARIABLES)
     assert wrong == []
     assert list(exercise.cases) == ["comment"]
 
 
 def test_the_documented_example_is_without_a_mistake(tmp_path: Path) -> None:
-    good, wrong = catalog.lint([example(tmp_path)], variables=VARIABLES)
+    good, wrong = linted([example(tmp_path)], variables=VARIABLES)
     assert wrong == []
     assert len(good) == 1
 

@@ -7,17 +7,13 @@ from xml.etree import ElementTree as ET
 import pytest
 from pydantic import TypeAdapter
 
-from labctl.course import catalog
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
-from labctl.course.korean import should
 from labctl.course.move_check import move_through_nodes
 from labctl.course.scheduler import ALONE, FAILURES, failure, forget, move, parsed, resource_of, stop
 from labctl.course.scheduler_checks import dead_constraints, problems
 from labctl.errors import ActionFailed
-from labctl.language import load
 from labctl.run import Result
-from labctl.text import told
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.unit.test_course_checks import ALL, LAB, TEXT, observed
@@ -256,31 +252,6 @@ def test_a_service_that_stays_where_it_was(engine: FakeEngine) -> None:
 
 
 # -- words ------------------------------------------------------------------------------------------
-
-
-@pytest.mark.parametrize(
-    ("said", "wanted"),
-    [
-        ("부팅 시 시작됩니다", "부팅 시 시작되어야 합니다"),
-        ("DC가 하나입니다", "DC가 하나여야 합니다"),
-        ("경로가 아닙니다", "경로가 아니어야 합니다"),
-        ("다른 소스가 없습니다.", "다른 소스가 없어야 합니다."),
-        ("SBD를 알고 있습니다(have-watchdog)", "SBD를 알고 있어야 합니다(have-watchdog)"),
-        ("남아 있어야 합니다", "남아 있어야 합니다"),
-        ("위치 점수만 있을 때", "위치 점수만 있을 때"),
-        ("연결을 받아들입니다", "연결을 받아들여야 합니다"),
-        ("token 시간이 깁니다", "token 시간이 길어야 합니다"),
-        ("기록을 남깁니다", "기록을 남겨야 합니다"),
-    ],
-)
-def test_a_korean_statement_becomes_what_should_be(said: str, wanted: str) -> None:
-    assert should(said) == wanted
-
-
-def test_no_korean_point_says_behind_a_cross_that_it_is_so() -> None:
-    points = [one.point for exercise in catalog.load().exercises for one in exercise.checks]
-    missing = [told(point.missing, load("ko")) for point in points]
-    assert [words for words in missing if words.endswith("니다") and not words.endswith("야 합니다")] == []
 
 
 def test_a_resource_dies_where_it_runs_and_not_where_it_was() -> None:

@@ -115,6 +115,8 @@ OTHER_WAYS_TO_START_A_PROGRAM = {
 def module_files() -> dict[str, Path]:
     files = {}
     for path in sorted((ROOT / "labctl").rglob("*.py")):
+        if path.is_relative_to(ROOT / "labctl/course/exercises"):  # scripts for the nodes, not modules
+            continue
         parts = path.relative_to(ROOT).with_suffix("").parts
         files[".".join(parts[:-1] if parts[-1] == "__init__" else parts)] = path
     return files

@@ -1,4 +1,5 @@
 #!/bin/sh
+# shellcheck disable=SC2005,SC2086,SC2154  # Pacemaker sets OCF_RESKEY_*; the disk is optional
 # The OCF agent of a drill's service, drill_log.py, which lies next to it.
 # https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
 pidfile=/run/$OCF_RESOURCE_INSTANCE.pid

@@ -83,11 +83,7 @@ nodes: [node1, node2, node3]
 start: nodes
 prepare:
   - on: all
-    run: |
-      usermod -p '!' hacluster
-      systemctl disable --now {unit.pcsd}
-      # An emulated machine starts pcsd some time after its boot by this timer, enabled or not.
-      systemctl disable --now labctl-pcsd.timer 2>/dev/null || true
+    script: scripts/unprepare-pcsd.sh
 solution:
   - on: all
     run: echo hacluster:{password.hacluster} | chpasswd

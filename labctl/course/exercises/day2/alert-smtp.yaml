@@ -129,12 +129,7 @@ checks:
       done
       test -s /var/mail/root || exit 0
       python3 - <<'END'
-      import mailbox
-      box = mailbox.mbox("/var/mail/root")
-      for key, mail in box.items():
-          if "labctl-event-" in str(mail["subject"]):
-              box.remove(key)
-      box.close()
+      {include:scripts/alert_smtp_remove_mails.py}
       END
     checks: [server, alert]
     requires: [agent]

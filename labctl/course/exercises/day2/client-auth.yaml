@@ -94,18 +94,7 @@ checks:
     type: command
     task: 2
     on: node4
-    run: |
-      python3 - <<'END'
-      import json, os, sys
-      try:
-          with open(os.path.expanduser("~rouser/.pcs/known-hosts")) as file:
-              token = json.load(file)["known_hosts"]["localhost"]["token"]
-          with open("/var/lib/pcsd/pcs_users.conf") as file:
-              whose = [one["username"] for one in json.load(file) if one["token"] == token]
-      except (OSError, ValueError, LookupError, TypeError):
-          whose = []
-      sys.exit(whose != ["rouser"])
-      END
+    script: scripts/client_auth_check_token.py
     found:
       en: rouser has no pcsd token, or it is another user's
       ko: rouser에게 pcsd 토큰이 없거나 다른 사용자의 토큰입니다

@@ -64,36 +64,15 @@ nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
   - on: node1
-    run: |
-      written() {
-        for i in $(seq $((10 * {pace.grace}))); do grep -q "$1" /var/lib/pacemaker/cib/cib.xml && return; sleep 0.1; done; false
-      }
-      dummy() {
-        echo "<primitive id='$1' class='ocf' provider='pacemaker' type='Dummy'><instance_attributes id='$1-ia'>"
-        echo "<nvpair id='$1-fake' name='fake' value='$1-data'/></instance_attributes><operations>"
-        echo "<op id='$1-monitor' name='monitor' interval='10s' timeout='{pace.operation}'/></operations></primitive>"
-      }
-      crm_attribute --name dc-deadtime --update 3s
-      {
-        echo "<configuration><resources>"; dummy web; dummy db; echo "</resources><constraints>"
-        echo "<rsc_location id='db-prefers-node2' rsc='db' node='{node2.hostname}' score='200'/>"
-        echo "</constraints></configuration>"
-      } | cibadmin --modify --allow-create --xml-pipe
-      written db-prefers-node2
-      crm_attribute --type rsc_defaults --name resource-stickiness --update 100
-      # With its value: on EL, a new CIB already has a stickiness of 1.
-      written 'resource-stickiness" value="100"'
+    script: scripts/config-prepare.sh
     settle: true
   - on: node1
     run: |
       # Resource and constraint at once, so that no version in between holds only one of them.
-      cibadmin --query --scope configuration | python3 -c '
-      import sys
-      from xml.etree import ElementTree as Tree
-      root = Tree.parse(sys.stdin).getroot()
-      root.find("resources").remove(root.find("resources/primitive[@id=\"db\"]"))
-      root.find("constraints").remove(root.find("constraints/rsc_location[@rsc=\"db\"]"))
-      print(Tree.tostring(root, encoding="unicode"))' | cibadmin --replace --scope configuration --xml-pipe
+      cibadmin --query --scope configuration | python3 -c "$(cat <<'END'
+      {include:scripts/config_remove_db.py}
+      END
+      )" | cibadmin --replace --scope configuration --xml-pipe
     settle: true
   - on: node1
     run: |
@@ -204,14 +183,7 @@ checks:
     task: 3
     on: node1
     requires: [backup]
-    run: |
-      python3 -c '
-      import subprocess, tarfile
-      from xml.etree import ElementTree as Tree
-      saved = tarfile.open("/root/cluster.tar.bz2").extractfile("cib.xml").read()
-      live = subprocess.run(["cibadmin", "--query"], capture_output=True, check=True).stdout
-      one, other = (Tree.canonicalize(Tree.tostring(Tree.fromstring(text).find("configuration")), strip_text=True) for text in (saved, live))
-      print("same" if one == other else "different")'
+    script: scripts/config_compare_backup.py
     equals: same
     found:
       en: the live configuration differs from the backup

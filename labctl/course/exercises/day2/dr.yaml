@@ -57,25 +57,9 @@ start: cluster
 prepare:
   - on: [node1, node2]
     # What `pcs host deauth` does, without the seconds that pcsd needs to start.
-    run: |
-      python3 - {node3.hostname} {node4.hostname} <<'END'
-      import json, pathlib, sys
-      file = pathlib.Path("/var/lib/pcsd/known-hosts")
-      tokens = json.loads(file.read_text())
-      for host in sys.argv[1:]:
-          tokens["known_hosts"].pop(host, None)
-      file.write_text(json.dumps(tokens, indent=2))
-      END
+    script: scripts/forget_pcsd_hosts.py {node3.hostname} {node4.hostname}
   - on: [node3, node4]
-    run: |
-      python3 - {node1.hostname} {node2.hostname} <<'END'
-      import json, pathlib, sys
-      file = pathlib.Path("/var/lib/pcsd/known-hosts")
-      tokens = json.loads(file.read_text())
-      for host in sys.argv[1:]:
-          tokens["known_hosts"].pop(host, None)
-      file.write_text(json.dumps(tokens, indent=2))
-      END
+    script: scripts/forget_pcsd_hosts.py {node1.hostname} {node2.hostname}
   - on: node1
     # The lab's own dc-deadtime is made for nodes that boot together. After `pcs cluster start --all` a node may take
     # longer, and would be fenced.

@@ -75,15 +75,7 @@ prepare:
     run: crm_attribute --name dc-deadtime --update 20s
   - on: [node1, node2, node3, node4]
     # What `pcs host deauth` does, without the seconds that pcsd needs to start.
-    run: |
-      python3 - {qdevice.hostname} <<'END'
-      import json, pathlib, sys
-      file = pathlib.Path("/var/lib/pcsd/known-hosts")
-      tokens = json.loads(file.read_text())
-      for host in sys.argv[1:]:
-          tokens["known_hosts"].pop(host, None)
-      file.write_text(json.dumps(tokens, indent=2))
-      END
+    script: scripts/forget_pcsd_hosts.py {qdevice.hostname}
 solution:
   - on: qdevice
     run: pcs qdevice setup model net

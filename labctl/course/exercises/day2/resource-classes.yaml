@@ -78,12 +78,7 @@ prepare:
       command -v xmllint || {
         cat >/usr/local/bin/xmllint <<'EOF'
       #!/usr/bin/python3
-      import os, sys
-      from lxml import etree
-      try:
-          etree.parse(sys.stdin.buffer, etree.XMLParser(dtd_validation=True), base_url=os.getcwd() + "/-")
-      except etree.XMLSyntaxError as error:
-          sys.exit(f"{error}")
+      {include:scripts/xmllint.py}
       EOF
         chmod 755 /usr/local/bin/xmllint
       }
@@ -95,48 +90,7 @@ solution:
       en: A unit that starts at boot would run on every node, in addition to the one that the cluster starts.
       ko: 부팅할 때 시작되는 유닛은 클러스터가 시작한 것과 별개로 모든 노드에서 실행됩니다.
   - on: all
-    run: |
-      mkdir -p /usr/lib/ocf/resource.d/course
-      cat >/usr/lib/ocf/resource.d/course/greeter <<'EOF'
-      #!/bin/sh
-      : ${OCF_FUNCTIONS_DIR=${OCF_ROOT}/lib/heartbeat}
-      . ${OCF_FUNCTIONS_DIR}/ocf-shellfuncs
-      file=${OCF_RESKEY_file:-/run/greeter}
-      case $1 in
-      meta-data)
-        cat <<END
-      <?xml version="1.0"?>
-      <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
-      <resource-agent name="greeter" version="1.0">
-      <version>1.0</version>
-      <longdesc lang="en">Keeps a file with the name of the node.</longdesc>
-      <shortdesc lang="en">A greeting</shortdesc>
-      <parameters>
-      <parameter name="file">
-      <longdesc lang="en">The file.</longdesc>
-      <shortdesc lang="en">File</shortdesc>
-      <content type="string" default="/run/greeter"/>
-      </parameter>
-      </parameters>
-      <actions>
-      <action name="start" timeout="20s"/>
-      <action name="stop" timeout="20s"/>
-      <action name="monitor" timeout="20s" interval="10s" depth="0"/>
-      <action name="meta-data" timeout="5s"/>
-      <action name="validate-all" timeout="20s"/>
-      </actions>
-      </resource-agent>
-      END
-        exit $OCF_SUCCESS ;;
-      start) uname -n >"$file" || exit $OCF_ERR_GENERIC ;;
-      stop) rm -f "$file" || exit $OCF_ERR_GENERIC ;;
-      monitor) test -s "$file" || exit $OCF_NOT_RUNNING ;;
-      validate-all) test -d "${file%/*}/" || exit $OCF_ERR_CONFIGURED ;;
-      *) exit $OCF_ERR_UNIMPLEMENTED ;;
-      esac
-      exit $OCF_SUCCESS
-      EOF
-      chmod 755 /usr/lib/ocf/resource.d/course/greeter
+    script: scripts/resource-classes-write-agent.sh
     why:
       en: >-
         The folder is the provider, the file name is the type. A node without the agent cannot run the resource,
@@ -292,29 +246,7 @@ also_right:
           mkdir -p /usr/lib/ocf/resource.d/course
           cat >/usr/lib/ocf/resource.d/course/greeter <<'END'
           #!/usr/bin/python3
-          import os, sys
-          ABOUT = '''<?xml version="1.0"?>
-          <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
-          <resource-agent name="greeter" version="1.0"><version>1.0</version>
-          <longdesc lang="en">A greeting</longdesc><shortdesc lang="en">A greeting</shortdesc>
-          <parameters><parameter name="file"><longdesc lang="en">File</longdesc><shortdesc lang="en">File</shortdesc>
-          <content type="string" default="/run/greeter"/></parameter></parameters>
-          <actions><action name="start" timeout="20s"/><action name="stop" timeout="20s"/>
-          <action name="monitor" timeout="20s" interval="10s"/><action name="meta-data" timeout="5s"/>
-          <action name="validate-all" timeout="20s"/></actions></resource-agent>'''
-          action, file = sys.argv[1], os.environ.get("OCF_RESKEY_file", "/run/greeter")
-          if action == "meta-data":
-              print(ABOUT)
-          elif action == "start":
-              open(file, "w").write(os.uname().nodename.partition(".")[0])
-          elif action == "stop":
-              os.path.exists(file) and os.remove(file)
-          elif action == "monitor":
-              sys.exit(0 if os.path.exists(file) else 7)
-          elif action == "validate-all":
-              sys.exit(0 if os.path.isdir(os.path.dirname(file)) else 6)
-          else:
-              sys.exit(3)
+          {include:scripts/greeter_agent.py}
           END
           chmod 755 /usr/lib/ocf/resource.d/course/greeter
       - on: node2

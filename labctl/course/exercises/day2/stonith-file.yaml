@@ -142,21 +142,7 @@ checks:
     type: command
     task: 3
     on: node1
-    run: |
-      python3 - <<'END'
-      import os, subprocess, sys, xml.etree.ElementTree as ET
-      def order(element):
-          element.tail = element.text = None
-          element[:] = sorted(map(order, element), key=lambda one: (one.tag, one.get("id", "")))
-          return element
-      def configuration(**more):
-          told = subprocess.run(["cibadmin", "-Q", "-o", "configuration"], capture_output=True, env={**os.environ, **more})
-          return ET.canonicalize(ET.tostring(order(ET.fromstring(told.stdout))))
-      try:
-          sys.exit(configuration() != configuration(CIB_file="/root/stonith_cfg"))
-      except ET.ParseError:
-          sys.exit(1)
-      END
+    script: scripts/stonith_file_compare_cib.py
     found:
       en: the configuration in /root/stonith_cfg differs from that of the cluster
       ko: /root/stonith_cfg의 설정과 클러스터의 설정이 다릅니다

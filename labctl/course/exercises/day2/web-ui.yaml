@@ -100,22 +100,7 @@ checks:
     type: command
     task: 2
     on: node4
-    run: |
-      python3 - <<'END'
-      import json, subprocess, sys, xml.etree.ElementTree as ET
-      try:
-          def ask(*words):
-              return ET.fromstring(subprocess.run(words, capture_output=True).stdout)
-          with open("/root/cluster.json") as file:
-              told = json.load(file)
-          nodes = ask("crm_mon", "-1", "--output-as=xml").findall("./nodes/node[@online='true']")
-          right = bool(nodes) and told["username"] == "hacluster"
-          right &= {one.get("name") for one in nodes} == set(told["pacemaker_online"])
-          right &= {one.get("id") for one in ask("cibadmin", "-Q", "-o", "resources")} == {one["id"] for one in told["resource_list"]}
-      except (OSError, ValueError, LookupError, TypeError, ET.ParseError):
-          right = False
-      sys.exit(not right)
-      END
+    script: scripts/web_ui_check_status.py
     found:
       en: >-
         /root/cluster.json on node4 is missing, was not requested as hacluster, or does not match the current
@@ -136,14 +121,7 @@ also_right:
       - on: node4
         run: |
           cat >/root/ask.py <<'END'
-          import os, ssl, sys, urllib.parse, urllib.request
-          os.umask(0o077)
-          trust, at = ssl._create_unverified_context(), f"https://{sys.argv[1]}:2224/remote/"
-          form = urllib.parse.urlencode({"username": "hacluster", "password": sys.argv[2]}).encode()
-          token = urllib.request.urlopen(at + "auth", form, context=trust).read().decode()
-          asked = urllib.request.Request(at + "status?version=2", headers={"Cookie": f"token={token}"})
-          open("/root/pcsd.token", "w").write(token + "\n")
-          open("/root/cluster.json", "wb").write(urllib.request.urlopen(asked, context=trust).read())
+          {include:scripts/web_ui_fetch_status.py}
           END
           python3 /root/ask.py {node1.hostname} {password.hacluster}
 near_miss:

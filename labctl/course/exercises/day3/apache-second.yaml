@@ -79,46 +79,7 @@ prepare:
       </Location>
       END
   - on: node1
-    run: |
-      mkfs.xfs -q {disk.sdb}
-      mount {disk.sdb} /mnt
-      echo 'Hello Pacemaker World' >/mnt/index.html
-      umount /mnt
-      crm_standby --node {node4.hostname} --update on
-      cibadmin --create --scope resources --xml-pipe <<END
-      <group id="ha_httpd">
-        <primitive id="httpd_fs" class="ocf" provider="heartbeat" type="Filesystem">
-          <instance_attributes id="httpd_fs-parameters">
-            <nvpair id="httpd_fs-device" name="device" value="{disk.sdb}"/>
-            <nvpair id="httpd_fs-directory" name="directory" value="{path.web_root}"/>
-            <nvpair id="httpd_fs-fstype" name="fstype" value="xfs"/>
-          </instance_attributes>
-          <operations>
-            <op id="httpd_fs-monitor" name="monitor" interval="20s" timeout="{pace.operation}s"/>
-          </operations>
-        </primitive>
-        <primitive id="httpd_vip" class="ocf" provider="heartbeat" type="IPaddr2">
-          <instance_attributes id="httpd_vip-parameters">
-            <nvpair id="httpd_vip-ip" name="ip" value="{vip.web}"/>
-            <nvpair id="httpd_vip-netmask" name="cidr_netmask" value="{prefix.internal}"/>
-          </instance_attributes>
-          <operations>
-            <op id="httpd_vip-monitor" name="monitor" interval="10s" timeout="{pace.operation}s"/>
-          </operations>
-        </primitive>
-        <primitive id="website" class="ocf" provider="heartbeat" type="apache">
-          <instance_attributes id="website-parameters">
-            <nvpair id="website-configfile" name="configfile" value="{path.web_conf}"/>
-            <nvpair id="website-statusurl" name="statusurl" value="{value.web_status_url}"/>
-          </instance_attributes>
-          <operations>
-            <op id="website-monitor" name="monitor" interval="10s" timeout="{pace.operation}s"/>
-            <op id="website-start" name="start" interval="0s" timeout="{pace.operation}s"/>
-            <op id="website-stop" name="stop" interval="0s" timeout="{pace.operation}s"/>
-          </operations>
-        </primitive>
-      </group>
-      END
+    script: scripts/apache-second-prepare.sh
     settle: true
 solution:
   - on: node1
@@ -250,23 +211,7 @@ checks:
     type: again
     task: 4
     on: node4
-    run: |
-      # all nodes but the one of the first site go into standby
-      fails() { crm_mon -1 --include=none,failures | grep -c '^ *\* '; }
-      at=$(cibadmin --query --xpath "//primitive[@type='IPaddr2'][instance_attributes/nvpair[@value='{vip.web}']]" |
-        sed -n '1s/.* id="\([^"]*\)".*/\1/p')
-      last=$(crm_resource --resource "$at" --locate --quiet)
-      [ -n "$last" ] || problem "no resource of the cluster holds {vip.web}" "{vip.web} 주소를 가진 클러스터 리소스가 없습니다"
-      before=$(fails)
-      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
-        [ "$node" = "$last" ] || crm_standby --node $node --lifetime reboot --update on
-      done
-      crm_resource --wait --timeout={pace.operation}
-      if curl -s --max-time 1 http://{vip.web_exercise}/ | grep -q 'Hello Pacemaker World'; then
-        problem "the second address shows the page of the first site" "두 번째 주소에 첫 번째 사이트의 페이지가 나옵니다"
-      fi
-      [ "$(fails)" -le "$before" ] ||
-        problem "a resource failed on $last; pcs status shows it" "$last에서 리소스가 실패했습니다. pcs status에서 볼 수 있습니다"
+    script: scripts/apache-second-proof-apart.sh
     undo: |
       for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
         crm_standby --node $node --lifetime reboot --delete

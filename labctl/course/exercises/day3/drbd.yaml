@@ -96,31 +96,7 @@ nodes: [node1, node2, node3, node4]
 start: fresh
 solution:
   - on: [node1, node2]
-    run: |
-      cat >/etc/drbd.d/r0.res <<END
-      resource r0 {
-        device /dev/drbd0;
-        meta-disk internal;
-        net {
-          protocol C;
-        }
-        disk {
-          fencing resource-and-stonith;
-        }
-        handlers {
-          fence-peer "/usr/lib/drbd/crm-fence-peer.sh";
-          after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh";
-        }
-        on {node1.hostname} {
-          address {node1.storage}:7789;
-          disk {disk.sdb};
-        }
-        on {node2.hostname} {
-          address {node2.storage}:7789;
-          disk {disk.sdc};
-        }
-      }
-      END
+    script: scripts/drbd-configure.sh
     why:
       en: The file is the same on both nodes. With protocol C, a write is complete only when both disks have it.
       ko: 두 노드에 같은 파일을 둡니다. 프로토콜 C에서는 양쪽 디스크에 기록되어야 쓰기가 완료됩니다.
@@ -330,10 +306,7 @@ checks:
       crm_resource --wait --timeout={pace.operation}
     timeout: 600
     undo: |
-      for node in {node1.hostname} {node2.hostname} {node3.hostname} {node4.hostname}; do
-        crm_standby --node $node --lifetime reboot --delete
-      done
-      crm_resource --wait --timeout={pace.operation}
+      {include:scripts/end-standby.sh}
     checks: [alike, one, data]
     point:
       en: When its node is put into standby, the other copy is promoted, and the data is there

@@ -53,9 +53,7 @@ start: fresh
 keep: true
 prepare:
   - on: all
-    run: |
-      sed -i -e 's/^[#[:space:]]*use_lvmlockd *=.*/\tuse_lvmlockd = 1/' \
-        -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+    script: scripts/enable-lvmlockd.sh
   - on: node4
     run: |
       pcs property set no-quorum-policy=freeze
@@ -63,10 +61,7 @@ prepare:
     run: |
       pcs resource op defaults update timeout={pace.operation}s
   - on: node4
-    run: |
-      pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence --no-default-ops \
-        --disabled
-      pcs resource group add locking dlm
+    script: scripts/create-locking-group.sh
     timeout: 180
   - on: node4
     run: |

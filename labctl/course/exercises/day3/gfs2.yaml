@@ -75,9 +75,7 @@ nodes: [node1, node2, node3, node4]
 start: fresh
 solution:
   - on: all
-    run: |
-      sed -i -e 's/^[#[:space:]]*use_lvmlockd *=.*/\tuse_lvmlockd = 1/' \
-        -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+    script: scripts/enable-lvmlockd.sh
     why:
       en: Makes LVM request its locks from lvmlockd. Without a devices file, every node sees the shared disk.
       ko: LVM이 lvmlockd에서 잠금을 얻게 합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 바로 볼 수 있습니다.
@@ -369,10 +367,7 @@ also_right:
     after: solution
     steps:
       - on: node4
-        run: |
-          pcs constraint delete locks-first
-          pcs constraint order set locking-clone shared_vg-clone
-          crm_resource --wait
+        script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
   - why:

@@ -217,7 +217,7 @@ checks:
     together: true
     timeout: 200
     run: |
-      # /srv/spool runs full, and is cleared again
+      # Fill /srv/spool, then free it again.
       node=$(crm_node --name)
       colour() { crm_mon --output-as=xml --include=none,nodes | sed -n "s/.*name=\"$node\".* health=\"\([^\"]*\)\".*/\1/p"; }
       becomes() {

@@ -109,26 +109,7 @@ prepare:
       systemctl enable --now probe.service 2>&1
 solution:
   - on: node4
-    run: |
-      cat >/root/measure <<'END'
-      #!/bin/bash
-      # Cuts the power of the node that holds the address; prints for how many seconds the client missed it.
-      whole() { test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 4; }
-      answers() { tail -n 1 /var/log/probe.log | grep -q 'bytes from'; }
-      until whole; do sleep 1; done
-      crm_resource --wait
-      case $(crm_resource --resource vip --locate --quiet) in
-        {node1.hostname}) port={node1.bmc_port} ;;
-        {node2.hostname}) port={node2.bmc_port} ;;
-        {node3.hostname}) port={node3.bmc_port} ;;
-      esac
-      fence_ipmilan -P -a {bmc.address} -u $port -l {bmc.user} -p {bmc.password} --power-wait=0 -o off >&2
-      while answers; do sleep 0.5; done
-      until answers; do sleep 0.5; done
-      awk -F '[][]' '/bytes from/ { if (last && $2 - last > 1) away = $2 - last; last = $2 } END { printf "%.1f", away }' /var/log/probe.log
-      END
-      echo "before=$(timeout 240 bash /root/measure)" >/root/downtime
-      cat /root/downtime
+    script: scripts/nines-write-measure.sh
     unless: grep -q before= /root/downtime
     timeout: 300
     why:
@@ -281,30 +262,7 @@ also_right:
       ko: 파일을 직접 고쳤고 consensus도 줄였으며, 숫자는 초 단위로 반올림하고 공백과 % 기호를 넣었습니다.
     steps:
       - on: node4
-        run: |
-          cut() {
-            until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 4; do sleep 1; done
-            crm_resource --wait
-            case $(crm_resource --resource vip --locate --quiet) in
-              {node1.hostname}) port={node1.bmc_port} ;;
-              {node2.hostname}) port={node2.bmc_port} ;;
-              {node3.hostname}) port={node3.bmc_port} ;;
-            esac
-            ipmitool -I lanplus -H {bmc.address} -p $port -U {bmc.user} -P {bmc.password} chassis power off
-            sleep 3
-            until tail -n 1 /var/log/probe.log | grep -q 'bytes from'; do sleep 0.5; done
-            awk -F '[][]' '/bytes from/ { if (last && $2 - last > 1) away = $2 - last; last = $2 } END { printf "%s = %.0f s\n", name, away }' \
-              name=$1 /var/log/probe.log >>/root/downtime
-          }
-          cut before
-          until test "$(pcs status pcsd | grep -c ': Online')" = 4; do sleep 1; done
-          sed -i 's/^totem {/totem {\n    token: 1000\n    consensus: 2800/' /etc/corosync/corosync.conf
-          pcs cluster sync
-          pcs cluster reload corosync
-          cut after
-          awk '/after/ { y = 52 * $3; print "class = " (y <= 31.5 ? "99.9999" : y <= 315 ? "99.999" : y <= 3153 ? "99.99" : "99.9") " %" }' \
-            /root/downtime >/root/class
-          cat /root/class >>/root/downtime
+        script: scripts/nines-alternative.sh
         timeout: 500
 near_miss:
   - why:

@@ -1,0 +1,12 @@
+import json
+import os
+import sys
+
+try:
+    with open(os.path.expanduser("~rouser/.pcs/known-hosts")) as file:
+        token = json.load(file)["known_hosts"]["localhost"]["token"]
+    with open("/var/lib/pcsd/pcs_users.conf") as file:
+        whose = [one["username"] for one in json.load(file) if one["token"] == token]
+except (OSError, ValueError, LookupError, TypeError):
+    whose = []
+sys.exit(whose != ["rouser"])

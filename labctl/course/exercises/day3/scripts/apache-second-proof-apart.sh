@@ -1,0 +1,16 @@
+# all nodes but the one of the first site go into standby
+fails() { crm_mon -1 --include=none,failures | grep -c '^ *\* '; }
+at=$(cibadmin --query --xpath "//primitive[@type='IPaddr2'][instance_attributes/nvpair[@value='{vip.web}']]" |
+  sed -n '1s/.* id="\([^"]*\)".*/\1/p')
+last=$(crm_resource --resource "$at" --locate --quiet)
+[ -n "$last" ] || problem "no resource of the cluster holds {vip.web}" "{vip.web} 주소를 가진 클러스터 리소스가 없습니다"
+before=$(fails)
+for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
+  [ "$node" = "$last" ] || crm_standby --node $node --lifetime reboot --update on
+done
+crm_resource --wait --timeout={pace.operation}
+if curl -s --max-time 1 http://{vip.web_exercise}/ | grep -q 'Hello Pacemaker World'; then
+  problem "the second address shows the page of the first site" "두 번째 주소에 첫 번째 사이트의 페이지가 나옵니다"
+fi
+[ "$(fails)" -le "$before" ] ||
+  problem "a resource failed on $last; pcs status shows it" "$last에서 리소스가 실패했습니다. pcs status에서 볼 수 있습니다"

@@ -1,0 +1,35 @@
+case $(uname -n) in
+  {node1.hostname}) other={node2.hostname} address={node2.internal} expected=yes ;;
+  *) other={node4.hostname} address={node4.internal} expected=no ;;
+esac
+there() { sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} "root@$other" "$@"; }
+quorate() { corosync-quorumtool -s | grep -q '^Quorate: *Yes'; }
+both() { quorate && there corosync-quorumtool -s | grep -q '^Quorate: *Yes'; }
+members() { corosync-quorumtool -s | sed -n 's/^Nodes: *//p'; }
+within() { local end=$(($(date +%s) + {pace.operation})); until "$@"; do [ $(date +%s) -lt $end ] || return 1; sleep 0.3; done; }
+alone() { test "$(members)" = 1; }
+stop='systemctl stop pacemaker corosync'
+$stop & there "$stop"; wait
+# A cold start of one: it sees itself at once, and must not count that as a majority.
+systemctl start corosync
+within alone || problem "corosync did not start on $(uname -n)" "$(uname -n)에서 corosync가 시작되지 않았습니다"
+sleep 3
+! quorate ||
+  problem "$(uname -n) started alone and did not wait for $other" "혼자 시작한 $(uname -n) 노드가 $other 노드를 기다리지 않았습니다"
+there systemctl start corosync
+within both ||
+  problem "$(uname -n) and $other have no quorum together" "$(uname -n) 노드와 $other 노드가 함께 있는데 쿼럼이 없습니다"
+# Neither hears the other: the packets are dropped here, both ways.
+nft -f - <<END
+table ip labctl_proof {
+  chain in { type filter hook input priority -300; ip saddr $address udp dport 5405 drop; }
+  chain out { type filter hook output priority -300; ip daddr $address udp dport 5405 drop; }
+}
+END
+within alone ||
+  problem "$(uname -n) still sees $other after their connection was cut" "연결이 끊겼는데 $(uname -n)에 $other 노드가 아직 보입니다"
+sleep 1
+quorate || problem "$(uname -n) has no quorum without $other" "$other 노드가 없으면 $(uname -n)에 쿼럼이 없습니다"
+if there corosync-quorumtool -s | grep -q '^Quorate: *Yes'; then goes_on=yes ko=예; else goes_on=no ko=아니요; fi
+[ "$goes_on" = "$expected" ] ||
+  problem "without $(uname -n), does $other go on? $goes_on" "$(uname -n) 노드 없이 $other 노드가 계속하는지: $ko"

@@ -1,0 +1,139 @@
+"""Commands that an exercise keeps in separate files: the `script` key and `{include:FILE}` lines.
+
+Both are expanded in the YAML tree before validation, so the rest of the course sees only `run`, and nothing
+has to be copied into a node.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from labctl.text import Text
+from labctl.yamlfile.mistake import KeyPath, Mistake, Where
+from labctl.yamlfile.read import read_text
+from labctl.yamlfile.tree import Entry, Item
+
+KEY: Final = "script"
+SHELL, PYTHON = ".sh", ".py"
+COMMAND_KEYS: Final = ("run", "unless", "undo")
+STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps")
+CHECKS_WITH_RUN: Final = ("command", "again")
+INCLUDE: Final = re.compile(r"^\{include:([^\s}]+)\}$", re.MULTILINE)
+# A command is one argument of `bash -c`, which Linux limits to 128 KiB (execve(2), MAX_ARG_STRLEN).
+MAX_BYTES: Final = 96 * 1024
+
+
+def expand(root: Item, course_dir: Path) -> tuple[Item, list[Mistake]]:
+    """Return the tree with all script files inlined, and the errors found.
+
+    A file name is relative to the YAML file that contains it, and must not lead outside course_dir.
+    """
+    expander = _Expander(course_dir.resolve())
+    return expander.walk(root, ()), expander.mistakes
+
+
+class _Expander:
+    def __init__(self, course_dir: Path) -> None:
+        self._course_dir = course_dir
+        self.mistakes: list[Mistake] = []
+
+    def walk(self, item: Item, path: KeyPath) -> Item:
+        if isinstance(item.value, tuple):
+            children = (self.walk(child, (*path, index)) for index, child in enumerate(item.value))
+            return replace(item, value=tuple(children))
+        if not isinstance(item.value, Mapping):
+            return item
+        if _has_commands(item.value, path):
+            return replace(item, value=self._commands(item.value, path))
+        entries = {
+            key: Entry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
+        }
+        return replace(item, value=entries)
+
+    def _commands(self, original: Mapping[str, Entry], path: KeyPath) -> dict[str, Entry]:
+        entries = dict(original)
+        for key in COMMAND_KEYS:
+            if key in entries:
+                entries[key] = self._with_includes(entries[key], (*path, key))
+        if script := entries.pop(KEY, None):
+            if "run" in entries:
+                self._report(script, (*path, KEY), Text("cannot be combined with `run`"))
+            else:
+                entries["run"] = self._script(script, (*path, KEY))
+        return entries
+
+    def _with_includes(self, entry: Entry, path: KeyPath) -> Entry:
+        if not isinstance(entry.item.value, str):
+            return entry
+        command = INCLUDE.sub(lambda match: self._read(match[1], entry, path), entry.item.value)
+        return self._command(entry, path, command, entry.where)
+
+    def _script(self, entry: Entry, path: KeyPath) -> Entry:
+        """The `run` entry that replaces `script: FILE [ARGUMENT...]`."""
+        value = entry.item.value
+        name, _, arguments = value.strip().partition(" ") if isinstance(value, str) else ("", "", "")
+        if not name.endswith((SHELL, PYTHON)):
+            self._report(entry, path, Text("must name a .sh or .py file, optionally followed by arguments"))
+            return entry
+        source = self._read(name, entry, path)
+        if name.endswith(PYTHON):
+            end = "END"
+            while end in source.splitlines():
+                end += "_"
+            start = " ".join(filter(None, ["python3 -", arguments, f"<<'{end}'"]))
+            return self._command(entry, path, f"{start}\n{source}\n{end}", entry.where)
+        prefix = f"set -- {arguments}\n" if arguments else ""
+        # The entry is located so that adding a line number of the command gives that line of the file.
+        where = Where(str(Path(entry.where.file).parent / name), 0 if prefix else 1)
+        return self._command(entry, path, prefix + source, where)
+
+    def _command(self, entry: Entry, path: KeyPath, command: str, where: Where) -> Entry:
+        if command != entry.item.value and len(command.encode()) > MAX_BYTES:
+            self._report(entry, path, Text("is larger than {most} KiB", most=MAX_BYTES // 1024))
+        return Entry(entry.where, replace(entry.item, where=where, value=command))
+
+    def _read(self, name: str, entry: Entry, path: KeyPath) -> str:
+        """The content of a file, or "" after reporting an error."""
+        try:
+            file = (Path(entry.where.file).parent / name).resolve()
+        except (OSError, RuntimeError, ValueError) as error:  # a symlink loop, or a NUL in the name
+            self._report(entry, path, Text("{file}: {problem}", file=name, problem=error))
+            return ""
+        if not file.is_relative_to(self._course_dir):
+            outside = Text("{file} is outside the course directory {path}", file=name, path=self._course_dir)
+            self._report(entry, path, outside)
+            return ""
+        source, errors = read_text(file, most=MAX_BYTES)
+        problems = [error.text for error in errors]
+        if source is not None and not source.strip():
+            problems.append(Text("the file is empty"))
+        for problem in problems:
+            self._report(entry, path, Text("{file}: {problem}", file=name, problem=problem))
+        return (source or "").replace("\r\n", "\n").rstrip()
+
+    def _report(self, entry: Entry, path: KeyPath, text: str) -> None:
+        self.mistakes.append(Mistake(entry.where, path, "script", text))
+
+
+def _has_commands(entries: Mapping[str, Entry], path: KeyPath) -> bool:
+    """Whether the mapping at this path is a step, or a check that runs a command."""
+    if len(path) < 2 or not isinstance(path[-1], int):
+        return False
+    if path[-2] == "checks":
+        return "type" in entries and entries["type"].item.value in CHECKS_WITH_RUN
+    return path[-2] in STEP_LISTS
+
+
+def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
+    """Every shell command of an expanded tree, with its key path. Its location is its script file, if any."""
+    if isinstance(item.value, tuple):
+        return [found for index, child in enumerate(item.value) for found in commands(child, (*path, index))]
+    if not isinstance(item.value, Mapping):
+        return []
+    if _has_commands(item.value, path):
+        return [((*path, key), item.value[key].item) for key in COMMAND_KEYS if key in item.value]
+    return [found for key, entry in item.value.items() for found in commands(entry.item, (*path, key))]

@@ -61,6 +61,7 @@ def select(lab: Lab, request: Request, progress: Progress) -> Lab:
         raise UsageError(
             Text("The name {name} is reserved for the acceptance test.", name=lab.name),
             fix="labctl up --lab my-lab",
+            code="lab.reserved_name",
         )
     selection = Selection(lab, request, progress)
     chosen = selection.candidates()[0] if request.dry_run else selection.first_accepted(test=_enabled())
@@ -200,6 +201,7 @@ def _enabled() -> bool:
         raise UsageError(
             Text("{variable} must be skip or empty, not {value!r}.", variable=VARIABLE, value=value),
             fix=f"unset {VARIABLE}",
+            code="acceptance.invalid_variable",
         )
     return not value
 
@@ -217,4 +219,4 @@ def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
         "labctl doctor --report report.json writes a bug report; {variable}=skip starts the lab untested",
         variable=VARIABLE,
     )
-    return ActionFailed(main.line, details=error.details, fix=fix)
+    return ActionFailed(main.line, details=error.details, fix=fix, code="acceptance.failed")

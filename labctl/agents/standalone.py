@@ -1,8 +1,8 @@
-"""An OCF resource agent by itself, on one node: its file, its meta-data, its actions, and ocf-tester.
+"""Tests an OCF resource agent on one node, without Pacemaker: file, metadata, actions and ocf-tester.
 
-What agents must do, their exit codes and meta-data:
+Required actions, exit codes and metadata:
 https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
-ocf-tester ends with 0 when the agent passed, else with 1, after a line "* rc=CODE: PROBLEM" for each fault:
+ocf-tester prints "* rc=CODE: PROBLEM" for each failure and then exits with 1:
 https://github.com/ClusterLabs/resource-agents/blob/main/tools/ocf-tester.in
 """
 
@@ -22,16 +22,16 @@ from labctl.guest import scripts
 from labctl.run import Result
 from labctl.text import Joined, Text
 
-ID: Final = "labctl-agent-test"  # the resource's
+ID: Final = "labctl-agent-test"  # of the test resource
 ROOT: Final = "/usr/lib/ocf"
-DIRECTORY: Final = f"{ROOT}/resource.d/labctl"  # a provider of its own
+DIRECTORY: Final = f"{ROOT}/resource.d/labctl"  # a separate OCF provider
 RUNNER: Final = "/run/labctl-agent-test"
 SUCCESS, UNIMPLEMENTED, NOT_RUNNING, PROMOTED = 0, 3, 7, 8
 REQUIRED_ACTIONS: Final = ("start", "stop", "monitor")
-DEFAULT_TIMEOUT: Final = 20.0  # s; Pacemaker's own for an action
-GRACE: Final = 15.0  # s; what a call takes besides the action
+DEFAULT_TIMEOUT: Final = 20.0  # seconds; Pacemaker's default for an action
+GRACE: Final = 15.0  # seconds added for the overhead of a call
 TESTER_SECONDS: Final = 600.0  # it calls each action several times
-# Reads a script without running it: how its interpreter is called.
+# Interpreter arguments that check a script's syntax without running it.
 PARSERS: Final[Mapping[str, tuple[str, ...]]] = {
     **dict.fromkeys(("sh", "bash", "dash", "ksh"), ("-n",)),
     "python": ("-c", "import sys; compile(open(sys.argv[1], 'rb').read(), sys.argv[1], 'exec')"),
@@ -40,7 +40,7 @@ PARSERS: Final[Mapping[str, tuple[str, ...]]] = {
 
 @dataclass(frozen=True)
 class MetaData:
-    """actions: those that the agent names, each with its time limit in seconds."""
+    """An agent's metadata. actions: the timeout in seconds of each declared action."""
 
     actions: Mapping[str, float] = field(default_factory=dict)
     parameters: frozenset[str] = frozenset()
@@ -53,7 +53,12 @@ class MetaData:
 
 @dataclass
 class Agent:
-    """path: the file on the host.  options: the resource's parameters.  about: known from meta_data() on."""
+    """The agent under test.
+
+    path: its file on the host.
+    options: the resource's parameters.
+    metadata: set by read_meta_data().
+    """
 
     path: Path
     options: Mapping[str, str]
@@ -61,21 +66,21 @@ class Agent:
 
     @property
     def name(self) -> str:
-        """Its type in the cluster: the file's name, where Pacemaker takes that."""
+        """The resource type: the file name, restricted to characters that Pacemaker accepts."""
         return re.sub(r"[^\w.-]", "-", self.path.name)
 
     @property
     def file(self) -> str:
-        """Where the nodes have it."""
+        """The agent's path on the nodes."""
         return f"{DIRECTORY}/{self.name}"
 
     def files(self) -> list[File]:
-        """What a node needs for the test."""
+        """Return the files to install on each node."""
         runner = scripts.source("run_agent.sh").encode()
         return [File(self.file, self.path.read_bytes(), 0o755), File(RUNNER, runner, 0o755)]
 
     def command(self, *words: str) -> list[str]:
-        """A command with the environment that Pacemaker gives to the agent."""
+        """Wrap a command in the environment that Pacemaker gives to agents."""
         limits = " ".join(f"{action}={seconds:.0f}" for action, seconds in self.metadata.actions.items())
         given = {"OCF_ROOT": ROOT, "OCF_RESOURCE_INSTANCE": ID, "OCF_RESOURCE_TYPE": self.name}
         given |= {"OCF_RESOURCE_PROVIDER": "labctl", "OCF_RA_VERSION_MAJOR": "1", "OCF_RA_VERSION_MINOR": "0"}
@@ -84,23 +89,23 @@ class Agent:
         return ["env", *(f"{name}={value}" for name, value in given.items()), *words]
 
     def call(self, node: Node, action: str) -> Result:
-        """What an action of the agent answers. Raises ActionFailed when it does not end in its time."""
+        """Run an action of the agent. Raises ActionFailed if it times out."""
         limit = self.metadata.actions.get(action, DEFAULT_TIMEOUT)
         result = node.run(self.command(RUNNER, action), timeout=limit + GRACE, check=False)
         if result.rc in TIMEOUT_CODES:
             words = {"action": action, "node": node.name, "seconds": limit}
             raise ActionFailed(
-                Text("{action} on {node} did not end within {seconds:.0f} s", **words),
+                Text("{action} on {node} timed out after {seconds:.0f} s", **words),
                 details=_output(result),
             )
         return result
 
 
-# -- the steps: each gives what to say when all is well, and raises ActionFailed -------------------------
+# Each step returns its success message, or raises ActionFailed.
 
 
 def check_file(agent: Agent, node: Node) -> str:
-    """That the kernel can run it, and its interpreter can read it."""
+    """Check that the file is executable and has no syntax errors."""
     content, name = agent.path.read_bytes(), shlex.quote(str(agent.path))
     first = content.partition(b"\n")[0]
     if not agent.path.stat().st_mode & 0o111:
@@ -111,30 +116,30 @@ def check_file(agent: Agent, node: Node) -> str:
             fix=rf"sed -i '1s/^\xef\xbb\xbf//' {name}",
         )
     if first.startswith(b"\x7fELF"):
-        return Text("a program that the kernel can run")
+        return Text("the file is an ELF executable")
     interpreter = first[2:].decode(errors="replace").split() if first.startswith(b"#!") else []
     program = next((word for word in interpreter if Path(word).name != "env" and word[0] != "-"), "")
     if not program:
-        raise ActionFailed(Text("the first line names no interpreter, such as {line}", line="#!/bin/sh"))
+        raise ActionFailed(Text("the first line must name an interpreter, e.g. {line}", line="#!/bin/sh"))
     if b"\r\n" in content:
         raise ActionFailed(
-            Text("the lines end as in Windows (CR LF); Linux needs LF alone"),
+            Text("the file has Windows line endings (CR LF); Linux requires LF"),
             fix=rf"sed -i 's/\r$//' {name}",
         )
     there = ["sh", "-c", 'command -v -- "$1"', "sh", program]
     if not node.run(there, timeout=GRACE, check=False).ok:
-        raise ActionFailed(Text("its interpreter {program} is not in the nodes", program=program))
+        raise ActionFailed(Text("the interpreter {program} is not installed on the nodes", program=program))
     parser = PARSERS.get(re.sub(r"[\d.]+$", "", Path(program).name))
     if parser is None:
-        return Text("{program} is there to run it", program=program)
+        return Text("the interpreter {program} is installed", program=program)
     read = node.run([program, *parser, agent.file], timeout=GRACE, check=False)
     if not read.ok:
-        raise ActionFailed(Text("{program} cannot read it", program=program), details=_output(read))
-    return Text("{program} reads it without a mistake", program=program)
+        raise ActionFailed(Text("{program} reports a syntax error", program=program), details=_output(read))
+    return Text("{program} reports no syntax errors", program=program)
 
 
 def read_meta_data(agent: Agent, node: Node) -> str:
-    """That it describes itself, and has what it requires; fills agent.about."""
+    """Check the metadata against the given parameters, and store it in agent.metadata."""
     result = agent.call(node, "meta-data")
     if not result.ok:
         raise ActionFailed(_wrong_exit_code("meta-data", result, SUCCESS), details=_output(result))
@@ -142,25 +147,29 @@ def read_meta_data(agent: Agent, node: Node) -> str:
         agent.metadata = parse_meta_data(result.stdout)
     except ET.ParseError as error:
         if not result.stdout.strip():
-            raise ActionFailed(Text("meta-data prints nothing")) from error
-        raise ActionFailed(Text("meta-data prints no XML: {reason}", reason=str(error))) from error
+            raise ActionFailed(Text("the meta-data action prints nothing")) from error
+        raise ActionFailed(
+            Text("the meta-data action prints invalid XML: {reason}", reason=str(error))
+        ) from error
     if missing := [action for action in REQUIRED_ACTIONS if action not in agent.metadata.actions]:
-        raise ActionFailed(Text("its meta-data do not name the action {names}", names=", ".join(missing)))
+        raise ActionFailed(
+            Text("required actions are missing from the metadata: {names}", names=", ".join(missing))
+        )
     if missing := sorted(agent.metadata.required - agent.options.keys()):
         raise ActionFailed(
-            Text("it requires the parameter {names}", names=", ".join(missing)),
+            Text("required parameters are not set: {names}", names=", ".join(missing)),
             fix=shlex.join(["labctl", "agent", "test", str(agent.path), "-o", f"{missing[0]}=VALUE"]),
         )
     if unknown := sorted(agent.options.keys() - agent.metadata.parameters):
         raise ActionFailed(
-            Text("its meta-data do not name the parameter {names}", names=", ".join(unknown)),
-            details=Text("There are: {names}", names=", ".join(sorted(agent.metadata.parameters))),
+            Text("parameters are not declared in the metadata: {names}", names=", ".join(unknown)),
+            details=Text("Declared parameters: {names}", names=", ".join(sorted(agent.metadata.parameters))),
         )
-    return Text("they name {count} actions", count=len(agent.metadata.actions))
+    return Text("the metadata declares {count} actions", count=len(agent.metadata.actions))
 
 
 def parse_meta_data(xml: str) -> MetaData:
-    """Raises ParseError for what is no XML."""
+    """Parse the output of the meta-data action. Raises ParseError for invalid XML."""
     root = ET.fromstring(xml.strip())  # noqa: S314 - the user's own agent
     named = [(item.get("name", ""), item) for item in root.findall("parameters/parameter")]
     return MetaData(
@@ -175,52 +184,54 @@ def parse_meta_data(xml: str) -> MetaData:
 
 
 def seconds(text: str) -> float:
-    """A time as agents write it: 20, 20s, 20000ms, 2m; Pacemaker's own where it is none."""
+    """Parse a timeout, e.g. 20, 20s, 20000ms or 2m. An invalid one gives DEFAULT_TIMEOUT."""
     found = re.fullmatch(r"(\d+)\s*(ms|msec|s|sec|m|min|h|hr)?", text.strip())
     units = {"ms": 0.001, "msec": 0.001, "m": 60, "min": 60, "h": 3600, "hr": 3600}
     return max(1.0, int(found[1]) * units.get(found[2] or "", 1)) if found else DEFAULT_TIMEOUT
 
 
 def try_actions(agent: Agent, node: Node) -> str:
-    """One life: start, monitor and stop end with the codes by which Pacemaker judges."""
+    """Start, monitor and stop the resource once, and check the exit codes."""
     valid = agent.call(node, "validate-all")
     if valid.rc not in (SUCCESS, UNIMPLEMENTED):
         raise ActionFailed(_wrong_exit_code("validate-all", valid, SUCCESS), details=_output(valid))
     before = agent.call(node, "monitor")
-    if before.rc in (SUCCESS, PROMOTED):  # perhaps its service was running on the node already
+    if before.rc in (SUCCESS, PROMOTED):  # the service may already be running
         agent.call(node, "stop")
         before = agent.call(node, "monitor")
     if before.rc != NOT_RUNNING:
-        text = Text("monitor ends with {code}, not with 7, though nothing was started", code=before.rc)
+        text = Text("before start, monitor exited with {code}; expected 7 (not running)", code=before.rc)
         raise ActionFailed(text, details=_output(before))
     _require(agent.call(node, "start"), "start")
     if (running := agent.call(node, "monitor")).rc != SUCCESS:
         text = Text(
-            "monitor ends with {code}, not with 0, after start: start must wait for the service to run",
+            "after start, monitor exited with {code}; expected 0. start must wait until the service "
+            "is running",
             code=running.rc,
         )
         raise ActionFailed(text, details=_output(running))
     _require(agent.call(node, "stop"), "stop")
     if (after := agent.call(node, "monitor")).rc != NOT_RUNNING:
         text = Text(
-            "monitor ends with {code}, not with 7, after stop: stop must wait for the service to end",
+            "after stop, monitor exited with {code}; expected 7. stop must wait until the service has"
+            " stopped",
             code=after.rc,
         )
         raise ActionFailed(text, details=_output(after))
-    return Text("monitor ends with 7 before start, with 0 after it, and with 7 after stop")
+    return Text("monitor exits with 7 before start, 0 after start, and 7 after stop")
 
 
 def ocf_tester(agent: Agent, node: Node) -> str:
-    """What else the standard wants."""
-    # Not by its -o: that breaks a value at its spaces.
+    """Check the remaining requirements of the OCF standard."""
+    # Parameters go through the environment, because ocf-tester's -o splits values at spaces.
     tested = node.run(agent.command("ocf-tester", "-n", ID, RUNNER), timeout=TESTER_SECONDS, check=False)
     problems: list[str] = list(dict.fromkeys(re.findall(r"^\* (rc=\d+: .*)$", tested.stdout, re.MULTILINE)))
     if not tested.ok:
-        agent.call(node, "stop")  # it may have given up half-way
+        agent.call(node, "stop")  # ocf-tester may have left it running
         problems = problems or [tested.describe()]
     if (unknown := agent.call(node, "no-such-action")).rc != UNIMPLEMENTED:
         problems.append(
-            Text("an unknown action ends with {code}, not with 3 (unimplemented)", code=unknown.rc)
+            Text("an unknown action exited with {code}; expected 3 (unimplemented)", code=unknown.rc)
         )
     if problems:
         raise ActionFailed(Joined("\n", problems))
@@ -233,10 +244,12 @@ def _require(result: Result, action: str) -> None:
 
 
 def _wrong_exit_code(action: str, result: Result, wanted: int) -> Text:
-    return Text("{action} ends with {code}, not with {wanted}", action=action, code=result.rc, wanted=wanted)
+    return Text(
+        "{action} exited with {code}; expected {wanted}", action=action, code=result.rc, wanted=wanted
+    )
 
 
 def _output(result: Result) -> str:
-    """The end of what the agent said."""
+    """Return the last lines of the agent's output."""
     lines: Sequence[str] = (result.stderr + result.stdout).strip().splitlines()
     return "\n".join(lines[-10:])

@@ -1,4 +1,4 @@
-"""Tests an OCF resource agent in a lab's cluster: alone on a node, then as Pacemaker uses it."""
+"""Tests an OCF resource agent in a lab: first on a single node, then under Pacemaker."""
 
 from __future__ import annotations
 
@@ -27,16 +27,21 @@ from labctl.wait import wait_until
 MONITOR: Final = "2s"
 ANY: Final = "any"
 KILL: Final = ("python3", "-c", scripts.source("kill_service.py"), ID)
-# s, at pace 1.
+# Timeouts, before the engine's timeout factor is applied.
 COMMAND_SECONDS = 60.0
 STEP_SECONDS = 120.0
-NOTICE_SECONDS = 60.0  # many monitors, and one that times out
+NOTICE_SECONDS = 60.0  # several monitor intervals plus one monitor timeout
 FENCING_SECONDS = 240.0
 
 
 @dataclass
 class AgentTest:
-    """say: gets a line for each step.  seconds: how long each took.  members: host names, before the test."""
+    """One test run.
+
+    say: receives the id of each step.
+    seconds: the duration of each step.
+    members: the cluster's host names before the test.
+    """
 
     engine: Engine
     lab: Lab
@@ -48,7 +53,7 @@ class AgentTest:
     members: frozenset[str] = frozenset()
 
     def run(self) -> list[CheckResult]:
-        """All steps in order; after one that failed the others cannot be judged. Clears away what it made."""
+        """Run the steps in order, skip the rest after a failure, and always clean up."""
         steps = {
             "agent.file": self.file,
             "agent.meta-data": self.meta_data,
@@ -63,17 +68,17 @@ class AgentTest:
             "agent.fencing": self.fencing,
         }
         self.members = require_usable(self._view(), self.lab).healthy
-        self.clear()  # what a killed test has left
+        self.clear()  # after an interrupted test
         try:
             for node in self.lab.nodes:
                 self.engine.node(node.name).put(self.agent.files())
             for name, step in steps.items():
                 self._step(name, step)
-                # ocf-tester wants more than Pacemaker needs.
+                # ocf-tester is stricter than Pacemaker, so later steps can still pass.
                 if self.results[-1].failed and name != "agent.ocf-tester":
                     break
             for name in list(steps)[len(self.results) :]:
-                self.results.append(skipped(name, None, Text("not tried, since a step before it failed")))
+                self.results.append(skipped(name, None, Text("skipped because an earlier step failed")))
         finally:
             self._step("agent.clear", self.clear)
         return self.results
@@ -90,7 +95,7 @@ class AgentTest:
             self.results.append(failed(name, None, message, hint))
         self.seconds[name] = time.monotonic() - began
 
-    # -- alone, on the first node ---------------------------------------------------------
+    # Steps without Pacemaker, on the first node.
 
     def file(self) -> tuple[str | None, str]:
         return self._standalone(standalone.check_file)
@@ -107,7 +112,7 @@ class AgentTest:
             return skipped(
                 "agent.ocf-tester",
                 node,
-                Text("ocf-tester or its xmllint is not in the nodes of this lab; new labs have both"),
+                Text("ocf-tester or xmllint is not installed in this lab; a new lab has both"),
             )
         return self._standalone(standalone.ocf_tester)
 
@@ -115,7 +120,7 @@ class AgentTest:
         node = self.lab.nodes[0].name
         return node, check(self.agent, self.engine.node(node))
 
-    # -- in the cluster -------------------------------------------------------------------
+    # Steps under Pacemaker.
 
     def start(self) -> tuple[str | None, str]:
         values = [f"{name}={value}" for name, value in self.agent.options.items()]
@@ -127,7 +132,7 @@ class AgentTest:
     def monitor(self) -> tuple[str | None, str]:
         node = self._await_running()
         self._require_monitors(running=node)
-        return node, Text("reports 0 where it runs, and 7 elsewhere")
+        return node, Text("monitor exits with 0 on the active node and 7 on the others")
 
     def stop(self) -> tuple[str | None, str]:
         node = self._await_running()
@@ -136,25 +141,30 @@ class AgentTest:
         self._require_monitors(running=None)
         self._cluster("pcs", "resource", "enable", ID)
         self._await_running()
-        return node, Text("stopped, and started again")
+        return node, Text("stopped and restarted by the cluster")
 
     def failure(self) -> tuple[str | None, str]:
         node = self._await_running()
         killed = sorted(set(self._on(node, *KILL).stdout.split()))
-        if not killed:  # it is no process: its state goes without the cluster's knowledge
+        if not killed:  # no process to kill: stop it behind Pacemaker's back
             self.agent.call(self.engine.node(node), "stop")
         self._await(
-            Text("the cluster to notice that it failed"),
+            Text("the cluster to detect the failure"),
             lambda view, _: any(each.resource == ID for each in view.counts),
             timeout=NOTICE_SECONDS,
             tolerates="monitor",
         )
-        # Pacemaker stops it first, although nothing runs. When that fails, it fences the node.
+        # Pacemaker first stops the failed resource. If that stop fails, it fences the node.
         self._await_running(tolerates="monitor")
         self._cluster("pcs", "resource", "cleanup", ID)
         if killed:
-            return node, Text("{processes} killed: noticed, and started again", processes=", ".join(killed))
-        return node, Text("stopped without the cluster's knowledge: noticed, and started again")
+            return node, Text(
+                "killed {processes}; the cluster detected the failure and restarted the resource",
+                processes=", ".join(killed),
+            )
+        return node, Text(
+            "stopped outside the cluster; the cluster detected the failure and restarted the resource"
+        )
 
     def move(self) -> tuple[str | None, str]:
         node = self._await_running()
@@ -167,9 +177,9 @@ class AgentTest:
         return other.name, Text("moved from {node}", node=node)
 
     def promote(self) -> CheckResult | tuple[str | None, str]:
-        """As a promotable clone; it stays one, so that the next step looks at the promoted instance."""
+        """Convert the resource to a promotable clone. The next step then tests the promoted instance."""
         if not self.agent.metadata.is_promotable:
-            return skipped("agent.promote", None, Text("its meta-data name no promote and demote"))
+            return skipped("agent.promote", None, Text("the metadata does not declare promote and demote"))
         self._cluster("pcs", "resource", "promotable", ID)
         node = self._await_running()
         self._await(
@@ -180,13 +190,13 @@ class AgentTest:
             ),
         )
         self._require_monitors(running=node, codes=(PROMOTED, SUCCESS))
-        return node, Text("promoted here alone; monitor ends with 8 here, and with 0 elsewhere")
+        return node, Text("promoted on this node only; monitor exits with 8 here and 0 on the others")
 
     def fencing(self) -> CheckResult | tuple[str | None, str]:
         node = self._await_running()
         view = self._view()
         if not (view and view.stonith):
-            return skipped("agent.fencing", node, Text("fencing is off in this cluster"))
+            return skipped("agent.fencing", node, Text("fencing is disabled in this cluster"))
         host, began = self.lab.node(node).hostname, time.monotonic()
         switch(self.paths, "off", node)
         self._await(
@@ -196,21 +206,23 @@ class AgentTest:
         )
         took = time.monotonic() - began
         self._await(
-            Text("{node} to be a member again", node=node),
+            Text("{node} to rejoin the cluster", node=node),
             lambda view, _: host in view.healthy,
             timeout=FENCING_SECONDS,
         )
         other = self._await_running()
-        return other, Text("runs here {seconds:.0f} s after {node} lost its power", seconds=took, node=node)
+        return other, Text(
+            "recovered on this node {seconds:.0f} s after {node} lost power", seconds=took, node=node
+        )
 
     def clear(self) -> tuple[str | None, str]:
-        """Remove the resource, the agent from all nodes, and what a broken stop has left running."""
-        # A failed stop has its node fenced, which may still be under way.
-        self._await(Text("the cluster to answer"), lambda *_: True, tolerates=ANY)
+        """Remove the resource, the agent, and any process that a faulty stop action left running."""
+        # After a failed stop, the node may still be in the middle of being fenced.
+        self._await(Text("the cluster to respond"), lambda *_: True, tolerates=ANY)
         if self._resource(self._view()):
             self._cluster(*removal_command(ID, f"{ID}-clone"))
             self._await(
-                Text("the resource to be gone, and each node to be a member"),
+                Text("the resource to be removed and all nodes to be online"),
                 lambda view, found: found is None and self.members <= view.healthy,
                 timeout=FENCING_SECONDS,
                 tolerates=ANY,
@@ -218,9 +230,9 @@ class AgentTest:
         for node in self.lab.nodes:
             self._on(node.name, "rm", "-rf", DIRECTORY, RUNNER)
             self._on(node.name, *KILL)
-        return None, Text("nothing is left of the test")
+        return None, Text("the test resource and the agent were removed")
 
-    # -- the cluster ----------------------------------------------------------------------
+    # Access to the cluster.
 
     @property
     def _names(self) -> list[str]:
@@ -230,25 +242,25 @@ class AgentTest:
         return self.engine.node(node).run(argv, timeout=timeout, check=check)
 
     def _cluster(self, *argv: str) -> None:
-        """A command for the whole cluster, on any node that is a member."""
+        """Run a cluster-wide command on any member."""
         fix = f"labctl up{lab_flag(self.lab.name)}"
         self._on(state.require_responsive_node(self.engine, self._names, fix=fix), *argv)
 
     def _view(self) -> ClusterView | None:
-        """The cluster as a node with quorum sees it."""
+        """Return the cluster state from a node with quorum."""
         views = (view for _, view in state.cluster_views(self.engine, self._names) if view.quorate)
         return next(views, None)
 
     @staticmethod
     def _all(view: ClusterView) -> list[Resource]:
-        """The resource, or the instances of its clone."""
+        """Return the resource, or the instances of its clone."""
         return [each for each in view.resources if each.id.partition(":")[0] == ID]
 
     def _resource(self, view: ClusterView | None) -> Resource | None:
         return next(iter(self._all(view)), None) if view else None
 
     def _where(self, view: ClusterView) -> list[str]:
-        """The nodes that it runs on; of a clone, where it is promoted."""
+        """Return the nodes that run the resource; for a clone, those where it is promoted."""
         chosen = [each for each in self._all(view) if (each.is_promoted if each.parents else each.is_started)]
         return [host for each in chosen for host in each.nodes]
 
@@ -260,9 +272,9 @@ class AgentTest:
         timeout: float = STEP_SECONDS,
         tolerates: str = "",
     ) -> None:
-        """Wait for the cluster; a failed action of the resource ends that early. Raises ActionFailed.
+        """Wait for a cluster state. Raises ActionFailed at once if an action of the resource fails.
 
-        tolerates: an action that may fail, or ANY.
+        tolerates: an action that is allowed to fail, or ANY.
         """
 
         def there() -> bool:
@@ -278,7 +290,7 @@ class AgentTest:
         wait_until(what, there, timeout=timeout * self.engine.pace, every=0.5)
 
     def _await_running(self, name: str = "", *, tolerates: str = "") -> str:
-        """Wait until it runs on one node alone, on this one if it is named; that node's name."""
+        """Wait until the resource runs on exactly one node, optionally the given one, and return its name."""
         hosts = {node.hostname: node.name for node in self.lab.nodes}
         seen: list[str] = []
 
@@ -286,18 +298,18 @@ class AgentTest:
             seen[:] = [hosts.get(each, each) for each in self._where(view)]
             return len(seen) == 1 and name in ("", seen[0])
 
-        what = Text("the cluster to run it on {node}", node=name) if name else Text("the cluster to run it")
+        what = Text("the resource to run on {node}", node=name) if name else Text("the resource to run")
         self._await(what, runs, tolerates=tolerates)
         return seen[0]
 
     def _require_monitors(
         self, *, running: str | None, codes: tuple[int, int] = (SUCCESS, NOT_RUNNING)
     ) -> None:
-        """Ask the agent itself on every node. codes: there, and elsewhere.  Raises ActionFailed."""
+        """Run monitor on every node. codes: expected on the active node, and on the others."""
         for node in self.lab.nodes:
             wanted = codes[node.name != running]
             result = self.agent.call(self.engine.node(node.name), "monitor")
             if result.rc != wanted:
                 words = {"node": node.name, "code": result.rc, "wanted": wanted}
-                text = Text("monitor on {node} ends with {code}, not with {wanted}", **words)
+                text = Text("monitor on {node} exited with {code}; expected {wanted}", **words)
                 raise ActionFailed(text, details=result.stdout)

@@ -1,77 +1,89 @@
-"""Breaking a lab on purpose: fault list, inject, heal."""
+"""labctl fault: list, inject, heal."""
 
 from __future__ import annotations
 
-from contextlib import suppress
-from datetime import UTC, datetime
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, known_lab, require_root, require_running
+from labctl.cli.frame import JsonOption, LabOption, open_lab
 from labctl.cli.helping import Group, add
-from labctl.errors import OK, Busy, LabError
-from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
+from labctl.errors import OK
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.faults.base import Kind, LabConnection, Unsupported
-    from labctl.faults.record import ActiveFault
+    from labctl.api.faults import FaultInfo, FaultKind
 
-LASTING = typer.Option("--for", metavar="TIME", help="End it after 30s, 5m or 1h; else `heal` does.")
+KIND = typer.Argument(
+    metavar="KIND", help="Kind of fault, e.g. power-off. `labctl fault list` shows all kinds."
+)
+NODES = typer.Argument(metavar="NODE", help="Nodes to inject the fault into, e.g. node2.")
+DURATION = typer.Option(
+    "--for", metavar="TIME", help="Heal the fault automatically after this time, e.g. 30s, 5m or 1h."
+)
 BETWEEN = typer.Option(
-    "--between", metavar="NODES/NODES", help="Links: only between two groups, as node1,node2/node3."
+    "--between",
+    metavar="NODES/NODES",
+    help="Limit cut, loss or rate to traffic between two groups, e.g. node1,node2/node3.",
 )
-ONE_WAY = typer.Option("--one-way", help="Links: only what the node, or the first group, sends.")
-NETWORK = typer.Option("--network", metavar="NAME", help="Links: only in this network; repeatable.")
-DAEMON = typer.Option("--daemon", metavar="NAME", help="kill-daemon, hang-daemon: which, as corosync.")
-DISK = typer.Option("--disk", metavar="NAME", help="disk-gone: which, as sdb.")
+ONE_WAY = typer.Option(
+    "--one-way", help="Limit cut, loss or rate to traffic sent by the node or by the first group."
+)
+NETWORK = typer.Option("--network", metavar="NAME", help="Limit a network fault to this network. Repeatable.")
+DAEMON = typer.Option("--daemon", metavar="NAME", help="Process to kill or suspend, e.g. corosync.")
+DISK = typer.Option("--disk", metavar="NAME", help="Shared disk that disk-gone makes fail, e.g. sdb.")
 AMOUNT = typer.Option(
-    "--amount", metavar="HOW MUCH", help="How much: loss 20%, rate 1mbit, delay 100ms, clock +5m."
+    "--amount",
+    metavar="VALUE",
+    help="Size of the fault, e.g. 20% for loss, 1mbit for rate, 100ms for delay, +5m for clock.",
 )
+IDS = typer.Argument(metavar="ID", help="Ids of the faults to heal, e.g. cut-1 (default: all).")
 
 
 def register(app: typer.Typer) -> None:
-    """Add these commands to the app."""
-    description = "Break the lab on purpose, and repair it again."
-    group = typer.Typer(cls=Group, help=description, no_args_is_help=True)
-    add(group, "list", list_)
-    add(group, "inject", inject)
-    add(group, "heal", heal)
+    about = "Inject node, network and storage faults, and heal them."
+    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    add(group, "list", list_, result="labctl.api.faults:FaultList")
+    examples = [
+        "labctl fault inject power-off node2",
+        "labctl fault inject cut --between node1,node2/node3 --for 30s",
+        "labctl fault inject kill-daemon node1 --daemon corosync",
+    ]
+    add(group, "inject", inject, result="labctl.api.faults:FaultInjected", examples=examples)
+    examples = ["labctl fault heal", "labctl fault heal cut-1"]
+    add(group, "heal", heal, result="labctl.api.faults:FaultsHealed", examples=examples)
     app.add_typer(group, name="fault")
 
 
 def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
-    """Every kind of fault, what it does, and which the lab has at this moment."""
-    require_root("fault list")
-    from labctl.faults.registry import ALL
-
-    paths = lab_paths(lab)
-    current, unsupported = _there(paths), _unsupported(paths)
+    """List the kinds of fault, and the faults that are active in the lab."""
+    result = open_lab(lab).list_faults()
     if as_json:
-        kinds = [_kind_document(kind, unsupported.get(kind.name)) for kind in ALL]
-        console.document({"lab": lab, "active": [document(one) for one in current], "kinds": kinds})
+        console.document(result.document())
         return OK
+    prefix = "labctl fault inject "
     console.table(
-        [Text("kind"), Text("what happens"), "labctl fault inject …"],
-        [[kind.name, _about(kind, unsupported.get(kind.name)), kind.example] for kind in ALL],
+        [Text("kind"), Text("effect"), f"{prefix}…"],
+        [[kind.kind, _effect(kind), kind.example.removeprefix(prefix)] for kind in result.kinds],
     )
     console.line(
         Text(
-            "With --for 30s a fault ends by itself. To end all: {command}",
+            "Add --for 30s to heal a fault automatically. To heal all faults: {command}",
             command=f"labctl fault heal{lab_flag(lab)}",
         )
     )
-    if not tell(paths):
-        console.line(Text("Lab {lab} has no fault.", lab=lab))
+    for line in fault_lines(lab, result.active) or [_no_faults(lab)]:
+        console.line(line)
     return OK
 
 
 def inject(
-    kind: Annotated[str, typer.Argument(metavar="KIND", help="`labctl fault list` shows them all.")],
-    nodes: Annotated[list[str] | None, typer.Argument(metavar="NODE", help="node1, node2, …")] = None,
-    lasting: Annotated[str, LASTING] = "",
+    kind: Annotated[str, KIND],
+    nodes: Annotated[list[str] | None, NODES] = None,
+    duration: Annotated[str, DURATION] = "",
     between: Annotated[str, BETWEEN] = "",
     one_way: Annotated[bool, ONE_WAY] = False,
     networks: Annotated[list[str] | None, NETWORK] = None,
@@ -81,180 +93,81 @@ def inject(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
 ) -> int:
-    """Break something. It is broken when the command returns."""
-    require_root("fault inject")
-    from labctl.faults import client
-    from labctl.faults.amount import seconds
-    from labctl.faults.record import Fault
+    """Inject a fault, and return when it has taken effect.
 
-    wanted = Fault(
-        kind=kind,
-        nodes=tuple(nodes or ()),
+    The fault stays active until `labctl fault heal` is run or the time given with --for has passed.
+    """
+    result = open_lab(lab).inject_fault(
+        kind,
+        *nodes or (),
+        duration=duration or None,
         between=between,
         one_way=one_way,
-        networks=tuple(networks or ()),
+        networks=networks or (),
         daemon=daemon,
         disk=disk,
         amount=amount,
-        seconds=seconds(lasting) if lasting else None,
     )
-    paths, _ = require_running(lab)
-    connection = connection_of(paths)
-    with client.fault_lock(paths, connection.engine.pace):
-        require_no_drill(paths)
-        begun = client.inject(connection, wanted)
     if as_json:
-        console.document({"lab": lab, "fault": document(begun)})
+        console.document(result.document())
     else:
-        console.line(sentence(paths, begun))
+        console.line(_describe(lab, result.fault))
     return OK
 
 
 def heal(
-    ids: Annotated[
-        list[str] | None,
-        typer.Argument(metavar="ID", help="As `list` shows them; without any, all."),
-    ] = None,
-    lab: LabOption = DEFAULT_LAB,
-    as_json: JsonOption = False,
+    ids: Annotated[list[str] | None, IDS] = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False
 ) -> int:
-    """End faults: all of them, or those that are named."""
-    require_root("fault heal")
-    from labctl.faults import client
-
-    paths, _ = require_running(lab)
-    require_no_drill(paths)
-    ended = [one.id for one in client.heal(paths, ids or (), pace=connection_of(paths).engine.pace)]
-    if not ids and paths.drill.exists():
-        from labctl.drills import cleanup
-
-        if cleanup.clean_up_interrupted(lab):
-            console.note(Text("removed what a drill had left that was killed"))
+    """Heal all active faults, or only the given ones."""
+    result = open_lab(lab).heal_faults(*ids or ())
     if as_json:
-        console.document({"lab": lab, "healed": ended})
-    elif ended:
-        console.line(Text("ended: {faults}", faults=", ".join(ended)))
+        console.document(result.document())
+    elif result.healed:
+        console.line(Text("Healed: {faults}", faults=", ".join(result.healed)))
     else:
-        console.line(Text("Lab {lab} has no fault.", lab=lab))
+        console.line(_no_faults(lab))
     return OK
 
 
-def require_no_drill(paths: LabPaths) -> None:
-    """Raises Busy while a drill is under way: it would judge the cluster by faults that it does not know."""
-    if not paths.drill.exists():  # or one that was killed has left it
-        return
-    from labctl.lab import lock
-
-    try:
-        with lock.held(paths.lab, "labctl fault"):
-            pass
-    except Busy as busy:
-        raise Busy(busy.message, fix=Text("wait for it to end, or end it with Ctrl-C")) from None
+def fault_lines(lab: str, faults: Iterable[FaultInfo]) -> list[str]:
+    """Describe active faults, so that a reader of a status does not search for another cause."""
+    return [Text("injected fault: {fault}", fault=_describe(lab, fault)) for fault in faults]
 
 
-def connection_of(paths: LabPaths) -> LabConnection:
-    """A running lab as labctl.faults takes it."""
-    from labctl.faults.base import LabConnection
-    from labctl.lab.engine import engine_of
-
-    return LabConnection(paths, known_lab(paths), engine_of(paths))
-
-
-def tell(paths: LabPaths) -> bool:
-    """Name the faults that the lab has, so that nobody looks for their cause. Whether there are any."""
-    said = lines(paths)
-    for line in said:
+def tell(paths: LabPaths) -> None:
+    for line in lines(paths):
         console.line(line)
-    return bool(said)
 
 
 def lines(paths: LabPaths) -> list[str]:
-    """The same as texts."""
-    return [Text("broken on purpose: {fault}", fault=sentence(paths, one)) for one in _there(paths)]
+    from labctl.api.faults import active_faults
+
+    return fault_lines(paths.lab, active_faults(open_lab(paths.lab)))
 
 
 def documents(paths: LabPaths) -> list[dict[str, Any]]:
-    """The same for programs."""
-    return [document(one) for one in _there(paths)]
+    from labctl.api.faults import active_faults
+
+    return [one.document() for one in active_faults(open_lab(paths.lab))]
 
 
-def _there(paths: LabPaths) -> tuple[ActiveFault, ...]:
-    """The faults of a lab; with a lab that is off, they are over."""
-    from labctl.bubble import start as bubble
-    from labctl.faults.record import active
-
-    return active(paths) if paths.faults.exists() and bubble.find(paths) else ()
-
-
-def sentence(paths: LabPaths, one: ActiveFault) -> str:
-    """A fault, and how it ends."""
-    from labctl.faults.registry import KINDS
-
-    words = {"id": one.id, "fault": one.fault.words}
-    if not KINDS[one.fault.kind].lasts:
-        return Text("{fault}: done", **words)
-    if one.trouble:
-        return Text("{id}: {fault}, cannot be ended yet: {trouble}", trouble=one.trouble, **words)
-    if one.left is None:
-        command = f"labctl fault heal {one.id}{lab_flag(paths.lab)}"
-        return Text("{id}: {fault}, until {command}", command=command, **words)
-    return Text("{id}: {fault}, {seconds:.0f} s left", seconds=one.left, **words)
+def _describe(lab: str, fault: FaultInfo) -> str:
+    values = {"id": fault.id, "fault": fault.arguments}
+    if not fault.lasts:
+        return Text("{fault}: done", **values)
+    if fault.trouble:
+        return Text("{id}: {fault}, cannot be healed yet: {error}", error=fault.trouble, **values)
+    if fault.seconds_left is None:
+        command = f"labctl fault heal {fault.id}{lab_flag(lab)}"
+        return Text("{id}: {fault}, active until you run: {command}", command=command, **values)
+    return Text("{id}: {fault}, {seconds:.0f} s left", seconds=fault.seconds_left, **values)
 
 
-def document(one: ActiveFault) -> dict[str, Any]:
-    """A fault for programs."""
-    fault, left = one.fault, one.left
-    return {
-        "id": one.id,
-        "kind": fault.kind,
-        "nodes": list(fault.nodes),
-        "between": fault.between or None,
-        "one_way": fault.one_way,
-        "networks": list(fault.networks),
-        "daemon": fault.daemon or None,
-        "disk": fault.disk or None,
-        "amount": fault.amount or None,
-        "since": datetime.fromtimestamp(one.since, UTC).isoformat(timespec="milliseconds"),
-        "seconds_left": None if left is None else round(left, 1),
-        "trouble": one.trouble or None,
-    }
+def _no_faults(lab: str) -> str:
+    return Text("Lab {lab} has no active faults.", lab=lab)
 
 
-def _kind_document(kind: Kind, obstacle: Unsupported | None) -> dict[str, Any]:
-    return {
-        "kind": kind.name,
-        "about": kind.description,
-        "example": f"labctl fault inject {kind.example}",
-        "lacks": obstacle.reason if obstacle else None,
-    }
-
-
-def _about(kind: Kind, obstacle: Unsupported | None) -> str:
-    return (
-        Text("{description} Not here: {reason}.", description=kind.description, reason=obstacle.reason)
-        if obstacle
-        else kind.description
-    )
-
-
-def _unsupported(paths: LabPaths) -> dict[str, Unsupported]:
-    """Which kinds are not possible in a lab that is running, and why."""
-    from labctl.bubble import start as bubble
-    from labctl.engine.base import State
-    from labctl.faults.registry import ALL
-
-    if bubble.find(paths) is None:
-        return {}
-    connection = connection_of(paths)
-    machines = connection.engine.observe()
-    on = [
-        node
-        for node in connection.lab.nodes
-        if node.name in machines and machines[node.name].state is State.ON
-    ]
-    found = {}
-    for kind in ALL:
-        with suppress(LabError):  # that node does not answer
-            if obstacle := kind.unsupported(connection, on[:1]):
-                found[kind.name] = obstacle
-    return found
+def _effect(kind: FaultKind) -> str:
+    if kind.lacks:
+        return Text("{effect} Not supported in this lab: {reason}.", effect=kind.about, reason=kind.lacks)
+    return kind.about

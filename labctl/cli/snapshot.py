@@ -1,177 +1,134 @@
-"""Snapshots of a lab: create, list, restore, delete."""
+"""labctl snapshot: create, list, restore, delete."""
 
 from __future__ import annotations
 
-import time
+from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, WaitOption, require_lab, require_root
+from labctl.cli.frame import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 from labctl.cli.helping import Group, add
-from labctl.errors import OK, LabError
+from labctl.context import Context
+from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text, recognised
+from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.lab.snapshots.snapshot import Snapshot
+    from labctl.api.snapshots import SnapshotInfo
 
-NAME = typer.Argument(metavar="NAME", help="The snapshot.", show_default=False)
+NEW_NAME = typer.Argument(metavar="NAME", help="Name of the new snapshot (default: the date and time).")
+NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `snapshot list`.")
 
 
 def register(app: typer.Typer) -> None:
-    """Add these commands to the app."""
-    group = typer.Typer(cls=Group, help="Keep a lab as it is now, and bring it back.", no_args_is_help=True)
-    add(group, "create", create)
-    add(group, "list", list_)
-    add(group, "restore", restore)
-    add(group, "delete", delete)
+    group = typer.Typer(cls=Group, help="Save the state of a lab and restore it later.", no_args_is_help=True)
+    examples = ["labctl snapshot create before-upgrade --note 'web is running'"]
+    add(group, "create", create, result="labctl.api.snapshots:SnapshotCreated", examples=examples)
+    add(group, "list", list_, result="labctl.api.snapshots:SnapshotList")
+    examples = ["labctl snapshot restore fresh"]
+    add(group, "restore", restore, result="labctl.api.snapshots:SnapshotRestored", examples=examples)
+    add(group, "delete", delete, result="labctl.api.snapshots:SnapshotsDeleted")
     app.add_typer(group, name="snapshot")
 
 
 def create(
-    name: Annotated[str | None, NAME] = None,
+    name: Annotated[str | None, NEW_NAME] = None,
     lab: LabOption = DEFAULT_LAB,
-    note: Annotated[str, typer.Option("--note", "-m", metavar="TEXT", help="A word for the list.")] = "",
+    note: Annotated[str, NOTE] = "",
     as_json: JsonOption = False,
     wait: WaitOption = 0,
 ) -> int:
-    """Keep the lab as it is: nodes, cluster, disks. It continues to run after a short pause."""
-    require_root("snapshot create")
-    from labctl.lab.snapshots import capture, copying
-
-    paths = require_lab(lab)
-    began = time.monotonic()
-    with _steps("create", lab, quiet=as_json) as steps:
-        made = capture.create(paths, name, note=note, say=steps.say, lock_timeout=wait)
-    seconds = time.monotonic() - began
+    """Save the nodes, the cluster configuration and the shared disks. The lab pauses briefly."""
+    with _progress("create", lab, quiet=as_json) as context:
+        result = open_lab(lab, context).create_snapshot(name, note=note, lock_timeout=wait)
     if as_json:
-        console.document({"snapshot": made.document(), "seconds": round(seconds, 3)})
+        console.document(result.document())
         return OK
-    size = copying.format_size(made.size)
+    snapshot = result.snapshot
     done = Text(
-        "Snapshot {name} of lab {lab}: {size} in {seconds:.1f} s.",
-        name=made.name,
+        "Created snapshot {name} of lab {lab}: {size} in {seconds:.1f} s.",
+        name=snapshot.name,
         lab=lab,
-        size=size,
-        seconds=seconds,
+        size=snapshot.size_text,
+        seconds=result.seconds,
     )
-    if made.frozen:
-        done = Text("{done} The lab stood still for {frozen:.2f} s.", done=done, frozen=made.frozen)
+    if snapshot.frozen:
+        done = Text("{done} The lab was paused for {frozen:.2f} s.", done=done, frozen=snapshot.frozen)
     console.line(done)
-    console.line(
-        Text("  back to it  {command}", command=f"labctl snapshot restore {made.name}{lab_flag(lab)}")
-    )
+    command = f"labctl snapshot restore {snapshot.name}{lab_flag(lab)}"
+    console.line(Text("To restore it: {command}", command=command))
     return OK
 
 
 def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
-    """The lab's snapshots, the newest first."""
-    require_root("snapshot list")
-    from labctl.lab.snapshots import copying, snapshot
-
-    paths = require_lab(lab)
-    found, damaged = [], []
-    for name in snapshot.names(paths):
-        try:
-            found.append(snapshot.load(paths, name))
-        except LabError as error:
-            damaged.append({"name": name, "problem": error.message})
-    found.sort(key=lambda one: one.created, reverse=True)
+    """List the lab's snapshots, newest first."""
+    result = open_lab(lab).list_snapshots()
     if as_json:
-        documents = [one.document() | {"age": round(one.age)} for one in found]
-        console.document({"lab": lab, "snapshots": documents, "damaged": damaged})
+        console.document(result.document())
         return OK
-    for problem in damaged:
-        console.warning(problem["problem"])
-    if not found:
-        console.line(
-            Text(
-                "Lab {lab} has no snapshot. Make one: {command}",
-                lab=lab,
-                command=f"labctl snapshot create{lab_flag(lab)}",
-            )
+    for damaged in result.damaged:
+        console.warning(damaged.problem)
+    if result.snapshots:
+        rows = [[one.name, _age(one.age), one.size_text, _cluster(one), one.note] for one in result.snapshots]
+        console.table(
+            [Text("snapshot"), Text("age"), Text("size"), Text("cluster"), Text("description")], rows
         )
-        return OK
-    rows = [
-        [
-            one.name,
-            _age(one.age),
-            copying.format_size(one.size),
-            _of(one),
-            recognised(one.note, snapshot.NOTES),
-        ]
-        for one in found
-    ]
-    console.table([Text("snapshot"), Text("age"), Text("size"), Text("of"), Text("remark")], rows)
+    else:
+        command = f"labctl snapshot create{lab_flag(lab)}"
+        console.line(Text("Lab {lab} has no snapshots. To create one: {command}", lab=lab, command=command))
     return OK
 
 
 def restore(
-    name: Annotated[str, NAME],
+    name: Annotated[str, typer.Argument(metavar="NAME", help="Snapshot to restore.")],
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
 ) -> int:
-    """Bring the lab back to a snapshot and start it. What it is now is lost."""
-    require_root("snapshot restore")
-    from labctl.lab.progress import Progress
-    from labctl.lab.snapshots.restore import restore as bring_back
-
-    paths = require_lab(lab)
-    with _steps("restore", lab, quiet=as_json) as steps:
-        done = bring_back(paths, name, Progress(steps.say, steps.stage), lock_timeout=wait)
+    """Restore a snapshot and start the lab. The current state is discarded."""
+    with _progress("restore", lab, quiet=as_json) as context:
+        result = open_lab(lab, context).restore_snapshot(name, lock_timeout=wait)
+    values = {"lab": lab, "name": name, "seconds": result.seconds}
     if as_json:
-        console.document(done.document())
-        return OK
-    console.line(
-        Text(
-            "Lab {lab} is back at snapshot {name}, quorate ({seconds:.1f} s).",
-            lab=lab,
-            name=name,
-            seconds=done.seconds,
+        console.document(result.document())
+    elif result.quorate:
+        console.line(
+            Text(
+                "Restored snapshot {name} of lab {lab} in {seconds:.1f} s. The cluster has quorum.", **values
+            )
         )
-        if done.quorate
-        else Text(
-            "Lab {lab} is back at snapshot {name} ({seconds:.1f} s).",
-            lab=lab,
-            name=name,
-            seconds=done.seconds,
-        )
-    )
+    else:
+        console.line(Text("Restored snapshot {name} of lab {lab} in {seconds:.1f} s.", **values))
     return OK
 
 
 def delete(
-    name: Annotated[list[str], NAME],
+    name: Annotated[list[str], typer.Argument(metavar="NAME", help="Snapshots to delete.")],
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
 ) -> int:
-    """Remove snapshots."""
-    require_root("snapshot delete")
-    from labctl.lab.snapshots import snapshot
-
-    paths = require_lab(lab)
-    with _steps("delete", lab, quiet=as_json) as steps:
-        snapshot.delete(paths, name, say=steps.say, lock_timeout=wait)
+    """Delete snapshots."""
+    with _progress("delete", lab, quiet=as_json) as context:
+        result = open_lab(lab, context).delete_snapshot(*name, lock_timeout=wait)
     if as_json:
-        console.document({"lab": lab, "deleted": name})
+        console.document(result.document())
     else:
-        console.line(Text("Deleted: {names}.", names=", ".join(name)))
+        console.line(Text("Deleted: {names}.", names=", ".join(result.deleted)))
     return OK
 
 
-def _steps(what: str, lab: str, *, quiet: bool) -> console.Steps:
-    return console.Steps(
-        Text("{command}, lab {lab}", command=f"labctl snapshot {what}", lab=lab), quiet=quiet
+def _progress(verb: str, lab: str, *, quiet: bool) -> AbstractContextManager[Context]:
+    return showing_progress(
+        Text("{command}, lab {lab}", command=f"labctl snapshot {verb}", lab=lab), quiet=quiet
     )
 
 
-def _of(one: Snapshot) -> str:
-    quorum = Text("quorate") if one.quorate else Text("no quorum")
-    return Text("{count} nodes, {quorum}", count=len(one.nodes), quorum=quorum)
+def _cluster(snapshot: SnapshotInfo) -> str:
+    quorum = Text("quorate") if snapshot.quorate else Text("no quorum")
+    return Text("{count} nodes, {quorum}", count=len(snapshot.nodes), quorum=quorum)
 
 
 def _age(seconds: float) -> str:

@@ -1,1 +1,1 @@
-"""Drills: faults, a load and a verdict, which prove with figures what a cluster survives (docs/drills.md)."""
+"""Drills: inject faults under load, measure the recovery, and give a verdict (docs/drills.md)."""

@@ -1,7 +1,6 @@
-"""What a drill has put into a lab, written down before it is there, and how all of it goes again.
+"""Records each change of a drill before it is made, and removes the changes afterwards.
 
-The record is gone when nothing is left, so a drill that was killed is cleared by whoever finds it: the next
-`drill`, `fault heal` or `up`.
+The record is deleted last, so the next `drill`, `fault heal` or `up` can clean up after a killed drill.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ FORMAT = 1
 
 @dataclass(frozen=True)
 class Undo:
-    """A command that ends what a fault has changed; node: "" for any member of the cluster."""
+    """A command that reverts a change. node: where to run it; "" for any cluster member."""
 
     node: str
     argv: tuple[str, ...]
@@ -34,7 +33,12 @@ class Undo:
 
 @dataclass(frozen=True)
 class CleanupRecord:
-    """drill: marks its records on the disk.  disk: "" for none.  undo: what to run, in order."""
+    """The content of drill.json.
+
+    drill: the id that marks this drill's data on the disk.
+    disk: the shared disk in use, or "".
+    undo: the commands to run, in order.
+    """
 
     drill: str = ""
     disk: str = ""
@@ -45,20 +49,20 @@ class CleanupRecord:
 
 
 def load(paths: LabPaths) -> CleanupRecord | None:
-    """None where no drill has left anything."""
+    """Return the record, or None if there is nothing to clean up."""
     try:
         raw = json.loads(paths.drill.read_text())
         undo = tuple(Undo(each["node"], tuple(each["argv"])) for each in raw["undo"])
         return CleanupRecord(raw["drill"], raw["disk"], undo)
     except FileNotFoundError:
         return None
-    except (OSError, ValueError, KeyError, TypeError):  # another version's: what it made has the same names
+    except (OSError, ValueError, KeyError, TypeError):  # another format; the names to remove are the same
         return CleanupRecord()
 
 
 @contextlib.contextmanager
 def undo_on_failure(paths: LabPaths, *undo: Undo) -> Iterator[None]:
-    """The block changes something and undoes it; if it does not come to its end, these commands do."""
+    """Record commands that revert the block's changes in case the block does not complete."""
     record = load(paths) or CleanupRecord()
     replace(record, undo=(*undo, *record.undo)).save(paths)
     yield
@@ -66,7 +70,7 @@ def undo_on_failure(paths: LabPaths, *undo: Undo) -> Iterator[None]:
 
 
 def end_fault(members: Members, paths: LabPaths) -> list[str]:
-    """Undo what a fault that was interrupted has changed, first on the nodes; what went wrong."""
+    """Run the recorded undo commands, those for single nodes first. Return the error messages."""
     record = load(paths)
     undos = record.undo if record else ()
     steps: list[Callable[[], object]] = [
@@ -87,14 +91,14 @@ def end_fault(members: Members, paths: LabPaths) -> list[str]:
 
 
 def clean_up_interrupted(lab: str) -> bool:
-    """clear() after a drill that was killed; one that is under way holds the lab's lock, and is left alone.
+    """Clean up after a killed drill, and return whether there was one. Raises ActionFailed.
 
-    Raises ActionFailed.
+    A running drill holds the lab's lock and is left alone.
     """
     paths = lab_paths(lab)
     if not paths.drill.exists():
         return False
-    with contextlib.suppress(Busy), lock.held(lab, Text("labctl, clearing away after a drill")):
+    with contextlib.suppress(Busy), lock.held(lab, Text("labctl (drill cleanup)")):
         known = resolved.known(paths)
         with contextlib.closing(engine_of(paths, known)) as engine:
             return clean_up_interrupted_locked(Members(engine, known.lab), paths)
@@ -102,7 +106,7 @@ def clean_up_interrupted(lab: str) -> bool:
 
 
 def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
-    """The same; the caller must hold the lab's lock."""
+    """Like clean_up_interrupted(), for a caller that holds the lab's lock."""
     if not paths.drill.exists():
         return False
     faults.heal(paths, pace=members.engine.pace)
@@ -110,9 +114,9 @@ def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
 
 
 def clear(members: Members, paths: LabPaths) -> bool:
-    """Remove everything of a drill; False where there was nothing. The caller must hold the lab's lock.
+    """Remove everything that a drill added, and return whether there was anything.
 
-    Raises ActionFailed, naming what is still there; calling it again continues.
+    The caller must hold the lab's lock. Raises ActionFailed if something remains; the call can be repeated.
     """
     record = load(paths)
     if record is None:
@@ -130,9 +134,10 @@ def clear(members: Members, paths: LabPaths) -> bool:
             errors.append(error.text)
     if errors:
         raise ActionFailed(
-            Text("Not everything of a drill could be removed from lab {lab}.", lab=paths.lab),
+            Text("The cleanup after a drill in lab {lab} is incomplete.", lab=paths.lab),
             details=Joined("\n", errors),
             fix=f"labctl up{lab_flag(paths.lab)}",
+            code="drill.cleanup_incomplete",
         )
     paths.drill.unlink(missing_ok=True)
     return True

@@ -1,12 +1,11 @@
-"""The client of a drill, a process of its own in the lab's network, outside of the cluster.
+"""The drill's client: a separate process in the lab's network, outside the cluster.
 
-client.py ask LEDGER PACE ADDRESS PORT      sends a number at each tick; whoever has it on the disk answers
-client.py probe LEDGER PACE COMMAND [ARG]…  runs the command at each tick; it answers by exit code 0
+`client.py ask LEDGER PACE ADDRESS PORT` sends a number per tick; the service stores it, then replies.
+`client.py probe LEDGER PACE COMMAND [ARG]…` runs a command per tick; exit code 0 counts as a reply.
 
-PACE: how many times slower than others the nodes are; a service that is asked too much answers late.
-
-Writes a line for each answer to the ledger, and to its output why the first probe failed.  Ends when its
-input does, and that ends with labctl.
+PACE is the timeout factor, which slows the ticks so that slow nodes are not overloaded.
+Each reply adds a line to the ledger. If the first probe fails, its output goes to stdout. The client exits
+when its stdin is closed, which also happens if labctl dies.
 """
 
 from __future__ import annotations
@@ -24,12 +23,12 @@ from typing import IO
 ASK_SECONDS = 0.05
 PROBE_SECONDS = 0.1  # a slow command is run less often
 PROBE_LIMIT = 5.0
-# Only the end of what it says is kept: a page that it fetches may be of any size.
+# Keep only the end of the probe's output, which may be of any size.
 CAPTURE_TAIL = '{ "$@"; echo "exit code $?"; } 2>&1 | tail -c 1000'
 
 
 def ticks(every: float) -> Iterator[tuple[int, float]]:
-    """Numbers, each with the time of the next one, while there is somebody to ask for."""
+    """Yield each tick's number and the time of the next tick, until stdin is closed."""
     number, due = 0, time.monotonic()
     while not select.select([sys.stdin], [], [], 0)[0]:
         due = max(due + every, time.monotonic())
@@ -38,11 +37,11 @@ def ticks(every: float) -> Iterator[tuple[int, float]]:
 
 
 def ask(ledger: IO[str], pace: float, address: str, port: int) -> None:
-    """Datagrams: one that a dead node does not answer holds up none of the next."""
+    """Use UDP, so that an unanswered request does not delay the following ones."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as service:
         service.connect((address, port))
         for number, due in ticks(ASK_SECONDS * pace):
-            with contextlib.suppress(OSError):  # there is no way to it, or nobody at the port
+            with contextlib.suppress(OSError):  # no route, or port closed
                 service.send(b"%d" % number)
             while (left := due - time.monotonic()) > 0:
                 if select.select([service], [], [], left)[0]:
@@ -61,7 +60,7 @@ def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
                 ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=PROBE_LIMIT * pace, check=False
             ).stdout
         except TimedOut:
-            said = f"no end within {PROBE_LIMIT * pace:.0f} s"
+            said = f"timed out after {PROBE_LIMIT * pace:.0f} s"
         if said.endswith("exit code 0\n"):
             ledger.write(f"{number} {time.time():.3f}\n")
         elif number == 0:

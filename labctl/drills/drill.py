@@ -1,4 +1,4 @@
-"""A drill from beginning to end: one fault after the other, each with its figures."""
+"""Runs a drill: injects one fault after another and measures each recovery."""
 
 from __future__ import annotations
 
@@ -20,17 +20,17 @@ from labctl.errors import LabError
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
 
-VM_CLOCK_SKEW = 1.0  # s between the clocks of virtual machines
+VM_CLOCK_SKEW = 1.0  # seconds
 
-INTERRUPTED = Text("interrupted: undoing the fault, removing what the drill has made")
+INTERRUPTED = Text("interrupted; healing the fault and cleaning up")
 
 
 @dataclass(frozen=True)
 class Drill:
-    """One lab under faults.  The caller must hold the lab's lock.
+    """One drill in one lab. The caller must hold the lab's lock.
 
-    own: a resource of the user's, instead of the drill's own service.  probe: a command that succeeds while
-    that works, run in the lab's network.
+    resource_name: the user's resource to test instead of the built-in service.
+    probe: a command, run in the lab's network, that succeeds while that resource works.
     """
 
     members: Members
@@ -41,10 +41,10 @@ class Drill:
     probe: Sequence[str] = ()
 
     def run(self, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
-        """Bring each fault, wait until the cluster is whole again, and clear everything away.
+        """Inject each fault, wait until the cluster is healthy again, and finally clean up.
 
-        steps: chooses the faults, one at a time.  Ctrl-C ends the drill early, and so does a cluster that
-        does not recover; the End has the figures so far.  Raises LabError when it cannot begin.
+        steps: yields the faults. Ctrl-C, or a cluster that does not recover, ends the drill early with the
+        measurements so far. Raises LabError if the drill cannot start.
         """
         try:
             with prepared(
@@ -64,7 +64,7 @@ class Drill:
         return replace(outcome, left=self._clear())
 
     def _clear(self) -> str:
-        """Remove everything; what could not be removed."""
+        """Clean up. Return the error message, or "" on success."""
         try:
             cleanup.clear(self.members, self.paths)
         except LabError as error:
@@ -77,12 +77,12 @@ class Drill:
             for step in steps(testbed.actions):
                 try:
                     made = self._round(testbed, step, outcome)
-                except LabError as error:  # a node has gone between two faults; what is known stays known
+                except LabError as error:  # a node failed between faults; keep the earlier results
                     made = Round(step, time.time(), error=error.message)
                 outcome = replace(outcome, rounds=(*outcome.rounds, made))
                 self.say(report.line(made))
                 if made.healthy_after is None or made.unresponsive:
-                    break  # the next fault would hit something else than a cluster that serves
+                    break  # further faults would hit a cluster that is already broken
         except KeyboardInterrupt:
             self.say(INTERRUPTED)
             cleanup.end_fault(self.members, self.paths)
@@ -120,6 +120,6 @@ class Drill:
             stopped = rounds.stopped(traces, testbed.running)
             return replace(made, missing=rounds.missing(traces), stopped=stopped)
         if any(view.failed for each in traces for view in each.views[-1:]):
-            with contextlib.suppress(LabError):  # the next fault waits for every node anyway
-                self.members.run("crm_resource", "--cleanup")  # so that the next failure is a new one
+            with contextlib.suppress(LabError):  # the next round waits for every node anyway
+                self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
         return replace(made, healthy_after=max(0.0, healthy_after - began))

@@ -1,4 +1,4 @@
-"""By what a node itself can tell that it runs a resource, past the cluster's beliefs: pure, from the CIB."""
+"""Derives from the CIB how a node can detect that it runs a resource without asking Pacemaker."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ ADDRESSES = frozenset({"IPaddr", "IPaddr2"})
 
 
 def evidence(resources: str) -> Evidence:
-    """Resource → kind and value (labctl/guest/scripts/drill_watch.py), for all that may run only once.
+    """Map each single-instance resource to its kind of evidence and value (guest/scripts/drill_watch.py).
 
-    resources: the section of the CIB.
+    resources: the resources section of the CIB.
     """
     root = parse(resources)
     return dict(_primitives(root)) if root is not None else {}
@@ -40,7 +40,7 @@ def _of(item: ET.Element) -> tuple[str, str]:
 
 
 def last_of(resources: str, name: str) -> str:
-    """The resource to look at for a name: that one, or the last of a group; "" when it cannot be drilled."""
+    """Return the resource to observe: the named one, or the last of a group; "" if it is unsuitable."""
     root = parse(resources)
     groups = root.iterfind("group") if root is not None else ()
     members = {
@@ -51,14 +51,14 @@ def last_of(resources: str, name: str) -> str:
 
 
 def identifiers(resources: str) -> set[str]:
-    """Of everything that the section configures as a resource, whatever its kind."""
+    """Return the ids of all resources in the section, of any type."""
     root = parse(resources)
     kinds = ("primitive", "group", "clone", "master", "bundle")
     return {item.get("id", "") for item in root.iter() if item.tag in kinds} if root is not None else set()
 
 
 def names(resources: str) -> list[str]:
-    """What can be drilled: everything that runs once and is no fence device."""
+    """Return the names that a drill accepts: groups and primitives, except clones and fence devices."""
     root = parse(resources)
     groups = [item.get("id", "") for item in root.iterfind("group")] if root is not None else []
     return sorted([*groups, *evidence(resources)])

@@ -1,4 +1,4 @@
-"""The ledger: what the client outside of the cluster was told, and what of it is on the disk. Pure."""
+"""Compares the ledger, which lists the replies that the client received, with the data on the disk."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import NamedTuple
 
-OUTAGE_SECONDS = 1.0  # a shorter silence is a slow answer
+OUTAGE_SECONDS = 1.0  # a shorter gap counts as a slow reply
 
 
 class Answer(NamedTuple):
-    """number: of the question.  at: when the answer came, in seconds since 1970.  life: of who answered."""
+    """A reply to request `number`. at: seconds since the epoch. life: id of the service instance."""
 
     number: int
     at: float
@@ -20,7 +20,7 @@ class Answer(NamedTuple):
 
 
 class Gap(NamedTuple):
-    """The time between two answers."""
+    """The time between two replies."""
 
     begin: float
     end: float
@@ -32,7 +32,7 @@ class Gap(NamedTuple):
 
 @dataclass(frozen=True)
 class Run:
-    """Records that follow each other on the disk: numbers first to last, of one life of the service."""
+    """Consecutive records on the disk, numbered first to last, written by one service instance."""
 
     life: str
     node: str
@@ -41,7 +41,7 @@ class Run:
 
 
 def parse(text: str) -> list[Answer]:
-    """From the client's lines "NUMBER TIME LIFE NODE"; one that is still being written is left out."""
+    """Parse the client's lines "NUMBER TIME LIFE NODE", ignoring an incomplete last line."""
     found = []
     for line in text.split("\n")[:-1]:
         number, at, *who = line.split(" ")
@@ -50,13 +50,13 @@ def parse(text: str) -> list[Answer]:
 
 
 def longest_gap(answers: Iterable[Answer], begin: float, end: float) -> Gap:
-    """The longest time without an answer from begin to end, both of which count as answers."""
+    """Return the longest gap between replies. begin and end count as replies."""
     times = [begin, *sorted(each.at for each in answers if begin < each.at < end), end]
     return max((Gap(*pair) for pair in pairwise(times)), key=lambda gap: gap.seconds)
 
 
 def lost(answers: Iterable[Answer], runs: Sequence[Run]) -> list[int]:
-    """Numbers that were acknowledged and are not on the disk."""
+    """Return the numbers that were acknowledged but are not on the disk."""
     there: set[int] = set()
     for run in runs:
         there.update(range(run.first, run.last + 1))
@@ -64,7 +64,7 @@ def lost(answers: Iterable[Answer], runs: Sequence[Run]) -> list[int]:
 
 
 def interleaved(runs: Sequence[Run]) -> list[Run]:
-    """Where a life of the service wrote again after another one had begun: both were at work."""
+    """Return the runs that an instance wrote after its successor had started: both were active."""
     found, ended, current = [], set(), ""
     for run in runs:
         if run.life == current:

@@ -1,4 +1,4 @@
-"""The lab's nodes, as a drill talks to them."""
+"""Runs a drill's commands on the cluster's nodes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 COMMAND_SECONDS = 60.0
-STOP_SECONDS = 180.0  # of the cluster's daemons: their resources stop first
+STOP_SECONDS = 180.0  # cluster services stop their resources first
 FORM_SECONDS = 60.0
 
 T = TypeVar("T")
@@ -28,14 +28,14 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Members:
-    """The members of a lab's cluster; of several, those of the first.  whole: the lab with all it has."""
+    """The members of a lab's first cluster."""
 
     engine: Engine
     full_lab: Lab
 
     @cached_property
     def lab(self) -> Lab:
-        """The lab as this cluster sees it."""
+        """The lab, restricted to this cluster."""
         return self.full_lab.clusters[0]
 
     @property
@@ -43,36 +43,36 @@ class Members:
         return tuple(node.name for node in self.lab.members)
 
     def on(self, node: str, *argv: str, timeout: float = COMMAND_SECONDS, stdin: str | None = None) -> Result:
-        """A command in a node."""
+        """Run a command on a node."""
         return self.engine.node(node).run(argv, timeout=timeout, stdin=stdin)
 
     def run(
         self, *argv: str, stdin: str | None = None, timeout: float = COMMAND_SECONDS, not_on: str = ""
     ) -> Result:
-        """A command for the whole cluster, on a node whose Pacemaker answers. Raises ActionFailed."""
+        """Run a cluster-wide command on a node whose Pacemaker responds. Raises ActionFailed."""
         able = [name for name in self.names if name != not_on]
         name = state.require_responsive_node(self.engine, able, fix=f"labctl up{lab_flag(self.lab.name)}")
         return self.on(name, *argv, timeout=timeout, stdin=stdin)
 
     def view(self) -> ClusterView | None:
-        """How the cluster sees itself. Raises ActionFailed when no Pacemaker answers."""
+        """Return the cluster state. Raises ActionFailed if no Pacemaker responds."""
         return parse_crm_mon(self.run("crm_mon", "--output-as=xml").stdout)
 
     def await_cluster(self) -> None:
-        """Wait until nodes whose daemons have just been started have quorum and a DC. Raises TimedOut."""
+        """Wait until the cluster has quorum and a DC. Raises TimedOut."""
         wait_until(
-            Text("the cluster to answer"),
+            Text("the cluster to respond"),
             lambda: any(view.quorate and view.dc for _, view in state.cluster_views(self.engine, self.names)),
             timeout=FORM_SECONDS * self.engine.pace,
             every=1.0,
         )
 
     def running(self) -> list[str]:
-        """The nodes that are on, and not frozen."""
+        """Return the nodes that are powered on and not frozen."""
         return self._which_are(State.ON)
 
     def off(self) -> list[str]:
-        """The nodes without power."""
+        """Return the nodes that are powered off."""
         return self._which_are(State.OFF)
 
     def _which_are(self, wanted: State) -> list[str]:
@@ -91,10 +91,11 @@ class Members:
         timeout: float,
         on_poll: Callable[[], None] = lambda: None,
     ) -> None:
-        """A command on each of these nodes, again and again until it has succeeded: one may be booting.
+        """Retry a command on each node until it succeeds, because a node may be booting. Raises TimedOut.
 
-        what: completes the sentence "waited for …".  timeout: seconds, at pace 1.
-        meanwhile: called at every look.  Raises TimedOut.
+        what: completes "waiting for …".
+        timeout: seconds, before the timeout factor is applied.
+        on_poll: called before each attempt.
         """
         left = list(nodes)
 
@@ -103,7 +104,7 @@ class Members:
                 return self.on(node, *argv).ok
             return False
 
-        def all_done() -> bool:  # no wait in each thread: Ctrl-C would have to wait for all of them
+        def all_done() -> bool:  # a single wait for all nodes
             on_poll()
             left[:] = [node for node, done in zip(left, self.each(left, one), strict=True) if not done]
             return not left
@@ -113,6 +114,6 @@ class Members:
         )
 
     def each(self, nodes: Iterable[str], do: Callable[[str], T]) -> Sequence[T]:
-        """The same for all of them, side by side. Raises the first error when all have ended."""
+        """Call a function for each node in parallel. Raises the first error after all calls have ended."""
         with ThreadPool(len(self.names)) as pool:
             return list(pool.map(do, nodes))

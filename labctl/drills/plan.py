@@ -1,6 +1,6 @@
-"""Which faults a drill brings, in which order: pure, and the same for the same seed.
+"""Generates a drill's sequence of faults. The same seed gives the same sequence.
 
-The list of `cts` is that of ClusterLabs' own Cluster Test Suite, without its tests of Pacemaker Remote:
+`cts` uses the tests of the ClusterLabs Cluster Test Suite, except those for Pacemaker Remote:
 https://github.com/ClusterLabs/pacemaker/tree/main/python/pacemaker/_cts/tests
 """
 
@@ -19,8 +19,10 @@ from labctl.faults.daemons import DAEMONS
 class Step:
     """One fault of a drill.
 
-    nodes: whom it hits.  others: the other side of a split.  daemon: the one that is killed.
-    at_service: it hits whoever runs the service then.
+    nodes: the affected nodes.
+    others: the other side of a network split.
+    daemon: the process to kill or suspend.
+    at_service: affect the node that runs the service at that time.
     """
 
     number: int
@@ -32,7 +34,7 @@ class Step:
 
     @property
     def where(self) -> str:
-        """For a person: the nodes, the sides of a split, the daemon."""
+        """The affected nodes and daemon, for display."""
         sides = "/".join(",".join(side) for side in (self.nodes, self.others) if side)
         return " ".join(filter(None, (sides, self.daemon)))
 
@@ -46,17 +48,17 @@ def one(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
 
 
 def none(*_: object) -> tuple[Names, Names]:
-    """It hits all of them."""
+    """Choose no node, for a fault that affects the whole lab."""
     return (), ()
 
 
 def every(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
-    """All, in any order."""
+    """Choose all nodes, in random order."""
     return tuple(rng.sample(nodes, len(nodes))), ()
 
 
 def some(rng: random.Random, nodes: Sequence[str]) -> tuple[Names, Names]:
-    """At least one, not all."""
+    """Choose at least one node, but not all."""
     return tuple(sorted(rng.sample(nodes, rng.randint(1, len(nodes) - 1)))), ()
 
 
@@ -87,13 +89,13 @@ CTS: Final[Mapping[str, Choose]] = {
 
 
 def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[Step]:
-    """Without an end: every test once before any comes again, in an order of its own each time.
+    """Yield steps endlessly. Each cycle runs every test once, in a new random order.
 
-    first: begin with this one; those after it are what they would have been.
+    first: the step number to resume the sequence at.
     """
     for number in count(first):
         turn, place = divmod(number - 1, len(CTS))
-        order = random.Random(f"{seed}/{turn}").sample(list(CTS), len(CTS))  # noqa: S311 (no secret)
+        order = random.Random(f"{seed}/{turn}").sample(list(CTS), len(CTS))  # noqa: S311
         yield step(number, order[place], CTS[order[place]], nodes, seed)
 
 
@@ -104,7 +106,7 @@ def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int
     return Step(number, test, hit, others, daemon)
 
 
-# Faults of the lab (labctl.faults), each as a test of its own.
+# The fault kinds (labctl.faults) that `drill random` uses.
 FAULTS: Final[Mapping[str, Choose]] = {
     "power-off": one,
     "crash": one,
@@ -121,10 +123,7 @@ FAULTS: Final[Mapping[str, Choose]] = {
 
 
 def random_steps(nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)) -> Iterator[Step]:
-    """Without an end: tests of CTS and faults of the lab, whatever comes.
-
-    possible: those of FAULTS that this lab can have.
-    """
+    """Yield random CTS tests and faults endlessly. possible: the FAULTS that the lab supports."""
     tests = {**CTS, **{name: FAULTS[name] for name in possible}}
     rng = random.Random(f"{seed}/anything")  # noqa: S311
     for number in count(1):

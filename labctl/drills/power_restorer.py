@@ -1,4 +1,4 @@
-"""Nodes that fencing has left off, switched on again while a drill waits for them."""
+"""Powers on nodes that fencing has left off while a drill waits for them."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from labctl.drills.members import Members
 from labctl.errors import LabError
 from labctl.paths import LabPaths
 
-# At pace 1; the power supply starts a fenced node after 75 at the latest, and asks the others before.
+# Longer than the 75 s for which the power supply may delay the start of a fenced node.
 OFF_SECONDS = 80.0
 POLL_SECONDS = 5.0
 
 
 class PowerRestorer:
-    """For one wait, which calls it at every look.  switched_on: gets the names of those that it has helped.
+    """A callback for each poll of one wait. It appends the nodes that it powers on to switched_on.
 
-    A fence agent that tells its abilities too late is believed to be unable to reboot, so that Pacemaker only
-    switches off (stonith_device_execute() in daemons/fenced/fenced_commands.c).
+    If a fence agent returns its metadata too late, Pacemaker assumes that it cannot reboot and only powers
+    the node off (stonith_device_execute() in daemons/fenced/fenced_commands.c).
     """
 
     def __init__(self, members: Members, paths: LabPaths, switched_on: list[str]) -> None:
@@ -32,7 +32,7 @@ class PowerRestorer:
         if now - self._looked < POLL_SECONDS:
             return
         self._looked = now
-        with contextlib.suppress(LabError):  # then the node is missing in the end, and told as such
+        with contextlib.suppress(LabError):  # the verdict then reports the node as missing
             self._off_since = {name: self._off_since.get(name, now) for name in self._members.off()}
             for name, since in self._off_since.items():
                 if now - since >= OFF_SECONDS * self._members.engine.pace:

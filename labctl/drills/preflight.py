@@ -1,4 +1,4 @@
-"""A drill begins with a lab that is whole: it would blame its faults for what was wrong before."""
+"""Checks that a lab is healthy before a drill, so that existing problems are not blamed on its faults."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import Joined, ProgressCallback, Text
 
-# What is off, not broken: the drill shows what it costs.
+# A drill may run without fencing, to show the consequences.
 TOLERATED_FAILURES = frozenset({"fencing.enabled"})
 
 
 def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
-    """Take a lab for a drill. Raises ActionFailed for one that is not whole.
+    """Reserve the lab for a drill. Raises ActionFailed if it is not healthy.
 
-    `labctl fault inject` waits while the lab is examined, and refuses once the drill's record is there.
+    `labctl fault inject` waits during the check, and is refused once the drill's record exists.
     """
     with fault_lock(paths, members.engine.pace):
         _require_healthy(members, paths, known, say)
@@ -28,33 +28,36 @@ def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCa
 
 
 def _require_healthy(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
-    """Clear what a killed drill has left, then look."""
+    """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
     if known.until is Until.NODES:
         raise ActionFailed(
-            Text("Lab {lab} has no cluster: it is up to its nodes only.", lab=paths.lab),
+            Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),
             fix=f"labctl up{flag}",
+            code="drill.no_cluster",
         )
     if cleanup.clean_up_interrupted_locked(members, paths):
-        say(Text("removed what a drill had left that was killed"))
+        say(Text("Cleaned up after an interrupted drill."))
     if there := active(paths):
         raise ActionFailed(
             Text(
-                "Lab {lab} has a fault already: {faults}.",
+                "Lab {lab} already has active faults: {faults}.",
                 lab=paths.lab,
                 faults=", ".join(one.id for one in there),
             ),
             fix=f"labctl fault heal{flag}",
+            code="drill.faults_active",
         )
-    say(Text("looking whether the lab is whole"))
+    say(Text("checking lab health"))
     wrong = [
         one for one in examine(members.engine, known, try_it=False).wrong if one.id not in TOLERATED_FAILURES
     ]
     if wrong:
         raise ActionFailed(
-            Text("Lab {lab} is not whole, so a drill would prove nothing.", lab=paths.lab),
+            Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
             details=Joined(
                 "\n", [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in wrong]
             ),
             fix=f"labctl validate{flag}",
+            code="drill.lab_unhealthy",
         )

@@ -1,4 +1,4 @@
-"""One fault of a drill in figures: when it was noticed, fenced and over, and what it has cost. Pure."""
+"""Computes the measurements of one fault: detection, fencing, outage and recovery."""
 
 from __future__ import annotations
 
@@ -13,15 +13,19 @@ from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, overlaps, quor
 
 @dataclass(frozen=True)
 class Round:
-    """All times in seconds after the fault; None for what did not happen.
+    """The result of one fault. Times are seconds after the fault, or None if the event did not occur.
 
-    noticed: a node's Pacemaker missed a member, or saw a resource fail.  fencing: the first node was fenced.
-    fenced: all that were.  gap: the service's longest silence; recovered: when that was over.
-    whole: every node is a member again, and what ran before runs.  missing, stopped: nodes and resources
-    that did not come back.  switched_on: nodes that were fenced and stayed off, until the drill helped them.
-    lost: numbers that were acknowledged, and are not on the disk.
-    silent: everything ran again, and yet nobody answered the client.
-    trouble: what kept the fault from being brought, or from being undone.
+    noticed: Pacemaker detected a lost member or a failed resource.
+    fencing: the first node was fenced.
+    fenced: all fenced nodes.
+    gap: the duration of the longest outage.
+    recovered: the end of that outage.
+    healthy_after: all nodes and resources were back.
+    missing, stopped: the nodes and resources that did not come back.
+    switched_on: the nodes that the drill powered on because fencing left them off.
+    lost: the acknowledged writes that are not on the disk.
+    unresponsive: the service was running again but did not reply.
+    error: why the fault could not be injected or healed.
     """
 
     step: Step
@@ -44,10 +48,7 @@ class Round:
 def figures(
     step: Step, began: float, traces: Sequence[NodeTrace], outage: Gap, *, clock_skew: float
 ) -> Round:
-    """What the witnesses and the client say of a fault.
-
-    silence: the service's longest.  doubt: see doubles().
-    """
+    """Compute a round from the nodes' traces and the longest outage. clock_skew: see overlaps()."""
     views = sorted((view for each in traces for view in each.views if view.answers), key=lambda view: view.at)
     before = [view for view in views if view.at < began]
     after = [view for view in views if view.at >= began]
@@ -71,16 +72,13 @@ def figures(
 
 
 def missing(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
-    """The nodes that are not members for the node that sees most of them; all, when none has quorum."""
+    """Return the nodes outside the largest quorate partition; all nodes if there is no quorum."""
     seen = max((view.healthy for view in quorate(traces)), key=len, default=frozenset[str]())
     return tuple(each.node for each in traces if each.node not in seen)
 
 
 def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, ...]:
-    """Those of the resources that run on fewer nodes than they should, as any node with quorum sees it.
-
-    running: see is_whole().
-    """
+    """Return the resources that run on fewer nodes than expected. running: see is_healthy()."""
     most = dict.fromkeys(running, 0)
     for view in quorate(traces):
         most |= {name: max(most[name], len(view.started.get(name, ()))) for name in most}
@@ -88,9 +86,9 @@ def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, .
 
 
 def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: float) -> Gap:
-    """The longest time in which no node ran a resource, for a drill that has nobody to ask it."""
+    """Return the longest time in which no node ran the resource. Used if there is no client."""
     found = [period for each in traces for period in each.periods if period.resource == resource]
-    # Some leave no trace on a node, such as LVM-activate.
+    # Some resources, e.g. LVM-activate, cannot be detected on the node.
     found = found or [period for each in traces for period in _reported_periods(each, resource)]
     periods = sorted(found, key=lambda period: period.begin)
     longest, last = Gap(begin, begin), begin
@@ -102,7 +100,7 @@ def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: flo
 
 
 def _reported_periods(trace: NodeTrace, resource: str) -> Iterator[ActivePeriod]:
-    """When a node ran a resource, as its own Pacemaker saw it."""
+    """Yield the periods in which a node ran the resource according to its own Pacemaker."""
     ends = [view.at for view in trace.views[1:]] + [trace.updated]
     for view, end in zip(trace.views, ends, strict=False):
         if trace.node in view.started.get(resource, ()):

@@ -1,4 +1,4 @@
-"""A drill's service in the cluster, an address with a log on a shared disk; and the nodes' witnesses."""
+"""Installs a drill's node tracers and its built-in service: an IP address and a log on a shared disk."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ from labctl.wait import wait_until
 
 GROUP: Final = "labctl-drill"
 ADDRESS, LOG = f"{GROUP}-address", f"{GROUP}-log"
-DIRECTORY: Final = "/usr/lib/ocf/resource.d/labctl-drill"  # a provider of its own
-TRACE_FILE: Final = f"{DIRECTORY}/seen"  # a witness's record, on a disk that outlives the node's power
+DIRECTORY: Final = "/usr/lib/ocf/resource.d/labctl-drill"  # a separate OCF provider
+TRACE_FILE: Final = f"{DIRECTORY}/seen"  # on disk, so that it survives a power loss
 UNIT: Final = "labctl-drill.service"
 PORT = 7799
-MAX_SECONDS = 24 * 3600.0  # longer than any drill; a witness that nobody has stopped ends by itself
+MAX_SECONDS = 24 * 3600.0  # longer than any drill; an orphaned tracer then exits
 READ_SECONDS = 60.0
-ANSWER_SECONDS = 2  # an address that is used answers at once
+ANSWER_SECONDS = 2  # an address in use replies immediately
 BOOT_SECONDS = 90.0
 
 TRACER_UNIT = f"""\
 [Unit]
-Description=Witness of a labctl drill
+Description=Node tracer of a labctl drill
 [Service]
 ExecStart=/usr/bin/python3 -IS {DIRECTORY}/drill_watch.py {DIRECTORY}/watch.json {TRACE_FILE}
 Nice=-5
@@ -45,7 +45,7 @@ Nice=-5
 
 
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
-    """Put the programs into all nodes, and start their witnesses, which come back after a boot."""
+    """Copy the programs to all nodes and start the tracers, which also start at boot."""
     pace = members.engine.pace
     told = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
     files = [
@@ -65,11 +65,11 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
 
 
 def uninstall(members: Members) -> None:
-    """Remove all that from every node, also from one that boots. Raises TimedOut for one that stays off."""
-    paths = f"{DIRECTORY} {WANTS}/{UNIT} {UNITS}/{UNIT} /run/{GROUP}*"  # the last are the agent's
+    """Remove the programs from all nodes, waiting for those that are booting. Raises TimedOut."""
+    paths = f"{DIRECTORY} {WANTS}/{UNIT} {UNITS}/{UNIT} /run/{GROUP}*"  # the agent writes to /run
     gone = f"systemctl stop {UNIT} 2>/dev/null; rm -rf {paths}"
     members.until_done(
-        Text("every node to let go of the drill"),
+        Text("the drill's files to be removed from all nodes"),
         members.names,
         ["sh", "-c", f"{gone}; systemctl daemon-reload"],
         timeout=BOOT_SECONDS,
@@ -77,7 +77,7 @@ def uninstall(members: Members) -> None:
 
 
 def free_disk(members: Members) -> str:
-    """A shared disk that nobody uses, under the name that every node has for it; "" for none."""
+    """Return the stable device path of a blank shared disk, or "" if there is none."""
     lab = members.lab
     for disk in lab.storage.disks if lab.storage.driver != NONE else ():
         path = saveconfig.stable_path(lab, disk.name)
@@ -92,10 +92,10 @@ def _is_blank(members: Members, node: str, disk: str) -> bool:
 
 
 def free_address(members: Members, resources: str) -> IPv4Address:
-    """The highest address of the cluster's first link that nobody uses.
+    """Return the highest unused address on the cluster's first link.
 
-    resources: the CIB's section, which may have addresses, too. Another cluster of the lab may have more, and
-    people add some by hand: those answer.
+    resources: the CIB section, whose addresses are excluded. A ping detects addresses that another cluster
+    uses or that were added manually.
     """
     lab = members.full_lab
     network = lab.network(lab.cluster.links[0])
@@ -107,7 +107,10 @@ def free_address(members: Members, resources: str) -> IPv4Address:
     for address in islice(candidates, len(used) + 1000):
         if address not in used and f'"{address}"' not in resources and not _answers(members, address):
             return address
-    raise ActionFailed(Text("Network {network} has no free address for a drill.", network=network.name))
+    raise ActionFailed(
+        Text("Network {network} has no free address for a drill.", network=network.name),
+        code="drill.no_free_address",
+    )
 
 
 def _answers(members: Members, address: IPv4Address) -> bool:
@@ -117,7 +120,7 @@ def _answers(members: Members, address: IPv4Address) -> bool:
 
 @dataclass(frozen=True)
 class Service:
-    """disk: "" when the lab has none to spare; then nothing is kept, and no write can be judged."""
+    """The built-in service. disk: "" if the lab has no blank disk; lost writes are then not detected."""
 
     drill: str
     address: IPv4Address
@@ -125,7 +128,7 @@ class Service:
 
 
 def create(members: Members, service: Service) -> None:
-    """Let the cluster run it."""
+    """Add the service to the cluster."""
     subnet = members.lab.network(members.lab.cluster.links[0]).subnet
     group = ET.Element("group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
@@ -133,7 +136,7 @@ def create(members: Members, service: Service) -> None:
     _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, speed=speed)
     meta = ET.SubElement(group, "meta_attributes", id=f"{GROUP}-meta")
     period = {"id": f"{GROUP}-stay", "name": "resource-stickiness", "value": "100"}
-    ET.SubElement(meta, "nvpair", period)  # a node that comes back is no reason to interrupt it again
+    ET.SubElement(meta, "nvpair", period)  # no failback, which would cause a second outage
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
@@ -162,9 +165,9 @@ def _primitive(
 
 
 def remove(members: Members) -> None:
-    """Take it out of the cluster, which then stops it. Raises TimedOut when it does not.
+    """Delete the service and wait until it has stopped. Raises TimedOut.
 
-    Its agent must stay until then: a stop that fails has the node fenced.
+    Its agent must stay installed until then, because a failed stop gets the node fenced.
     """
     if GROUP in resources(members):
         members.run(*removal_command(GROUP, ADDRESS, LOG), timeout=STOP_SECONDS)
@@ -177,7 +180,7 @@ def remove(members: Members) -> None:
 
 
 def _runs(members: Members) -> bool:
-    """Whether any of it is active: crm_mon lists what was deleted until then (lib/pengine/pe_output.c)."""
+    """Whether the service is active. crm_mon lists deleted resources until they stop (pe_output.c)."""
     with contextlib.suppress(LabError):
         view = members.view()
         return view is None or any(one.id in (ADDRESS, LOG) for one in view.resources)
@@ -185,24 +188,24 @@ def _runs(members: Members) -> bool:
 
 
 def resources(members: Members) -> str:
-    """The section of the CIB."""
+    """Return the resources section of the CIB."""
     return members.run("cibadmin", "--query", "--scope=resources").stdout
 
 
 def written(members: Members, service: Service) -> list[Run]:
-    """What is on the disk, as a node reads it."""
+    """Read the service's records from the shared disk through any node."""
     argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "read", service.drill, service.disk]
     for node in members.running():
         try:
             told = json.loads(members.on(node, *argv, timeout=READ_SECONDS).stdout)
-        except LabError:  # its way to the disk may be what is broken
+        except LabError:  # this node's disk access may be broken
             continue
         return [Run(*run) for run in told]
-    raise ActionFailed(Text("No node can read {disk}.", disk=service.disk))
+    raise ActionFailed(Text("No node can read {disk}.", disk=service.disk), code="drill.disk_unreadable")
 
 
 def wipe(members: Members, drill: str, disk: str) -> None:
-    """Leave the disk as blank as it was."""
+    """Erase the drill's records, so that the disk is blank again."""
     if drill and disk and (nodes := members.running()):
         script = ["python3", "-IS", "-c", scripts.source("drill_log.py")]
         members.on(nodes[0], *script, "wipe", drill, disk, timeout=READ_SECONDS)

@@ -1,6 +1,6 @@
-"""Every fault that a drill can bring, by its name in a plan; each returns when it has undone it.
+"""The implementation of each drill step, by name. A step returns after it has undone its fault.
 
-Those of `cts` do what the tests of the same name do, with one difference: fencing stays on in a split.
+The `cts` steps follow the CTS tests of the same name, except that fencing stays enabled in a split:
 https://github.com/ClusterLabs/pacemaker/tree/main/python/pacemaker/_cts/tests
 """
 
@@ -14,21 +14,21 @@ from labctl.drills.plan import FAULTS, Step
 from labctl.faults import Fault
 from labctl.text import Text
 
-# At most so long a fault stays when the cluster does not recover from it.
+# How long a fault is kept if the cluster does not recover from it.
 HOLD_SECONDS = 60.0
-FAULT_SECONDS = 30.0  # for one that need not make any difference
-MOMENT_SECONDS = 3.0  # for what must not make a difference
+FAULT_SECONDS = 30.0  # for a fault that may have no effect on the cluster
+MOMENT_SECONDS = 3.0  # for a failure that the cluster must ignore
 CIB = "/var/lib/pacemaker/cib"
 
 
 def failover(actions: ClusterActions, _: Step) -> None:
-    """The node that runs the service loses its power."""
+    """Power off the node that runs the service."""
     with actions.fault(Fault("power-off", nodes=(actions.service_node,))):
         actions.await_recovery(timeout=HOLD_SECONDS)
 
 
 def split_brain(actions: ClusterActions, _: Step) -> None:
-    """The node that runs the service is cut off from all others."""
+    """Isolate the node that runs the service from all other nodes."""
     others = [node for node in actions.nodes if node != actions.service_node]
     with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
         actions.await_recovery(timeout=HOLD_SECONDS)
@@ -42,7 +42,7 @@ def flip(actions: ClusterActions, step: Step) -> None:
 
 
 def restart(actions: ClusterActions, step: Step) -> None:
-    """Each node for itself, one after the other."""
+    """Restart the cluster services on one node at a time."""
     with actions.stopping(*step.nodes):
         for node in step.nodes:
             actions.stop(node)
@@ -70,9 +70,9 @@ def start_one_by_one(actions: ClusterActions, step: Step) -> None:
 
 
 def partial_start(actions: ClusterActions, step: Step) -> None:
-    """Stopped while it starts, as soon as its controller answers.
+    """Stop a node's cluster services while they start, as soon as the controller responds.
 
-    One that is told to stop before that never hears of it, and systemd waits for half an hour.
+    An earlier stop request is lost, and systemd then waits for half an hour.
     """
     [node] = step.nodes
     with actions.stopping(node):
@@ -80,7 +80,9 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
         actions.members.on(node, "systemctl", "start", "--no-block", "corosync", "pacemaker")
         timeout_option = f"--timeout={5 * actions.members.engine.pace:.0f}s"
         controller = ["crmadmin", timeout_option, "--status", actions.members.hostname(node)]
-        actions.members.until_done(Text("Pacemaker's controller"), [node], controller, timeout=HOLD_SECONDS)
+        actions.members.until_done(
+            Text("the Pacemaker controller to respond"), [node], controller, timeout=HOLD_SECONDS
+        )
         actions.stop(node)
         actions.start(node)
 
@@ -88,7 +90,7 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
 def fence(actions: ClusterActions, step: Step) -> None:
     [node] = step.nodes
     host = actions.members.hostname(node)
-    timeout_option = f"--timeout={HOLD_SECONDS * actions.members.engine.pace:.0f}"  # its own is 120 s
+    timeout_option = f"--timeout={HOLD_SECONDS * actions.members.engine.pace:.0f}"  # the default is 120 s
     actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
 
 
@@ -99,7 +101,7 @@ def standby(actions: ClusterActions, step: Step) -> None:
 
 
 def maintenance(actions: ClusterActions, _: Step) -> None:
-    """What fails in it is recovered after it."""
+    """Fail the service in maintenance mode. It must be recovered afterwards."""
     with actions.maintenance():
         actions.fail(actions.service, actions.service_node)
         time.sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
@@ -110,13 +112,13 @@ def fail(actions: ClusterActions, _: Step) -> None:
 
 
 def kill_daemon(actions: ClusterActions, step: Step) -> None:
-    """Pacemaker starts its daemons again, and whoever has lost corosync is fenced: nobody helps them."""
+    """Kill a daemon. The cluster must recover unaided, by respawning it or by fencing the node."""
     with actions.fault(Fault("kill-daemon", nodes=step.nodes, daemon=step.daemon)):
         actions.reader.await_healthy([actions.service], timeout=HOLD_SECONDS)
 
 
 def any_fault(actions: ClusterActions, step: Step) -> None:
-    """A fault of the lab, until the cluster gets on without a node, or for a while."""
+    """Keep a fault until the cluster has recovered from losing a node, or for FAULT_SECONDS."""
     where = {"between": step.where} if step.others else {"nodes": step.nodes}
     with actions.fault(Fault(step.test, daemon=step.daemon, **where)):
         actions.await_recovery(timeout=FAULT_SECONDS)
@@ -128,14 +130,14 @@ def split(actions: ClusterActions, step: Step) -> None:
 
 
 def reattach(actions: ClusterActions, step: Step) -> None:
-    """The service runs on without a cluster, and is found again."""
+    """Restart the cluster while the service keeps running. The cluster must detect it again."""
     with actions.maintenance(), actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
         actions.start(*step.nodes)
 
 
 def lose_cib(actions: ClusterActions, step: Step) -> None:
-    """A node starts first, and without its configuration; it gets that of the others."""
+    """Start a node first and without its CIB. It must receive the CIB from the other nodes."""
     [node] = step.nodes
     others = [each for each in actions.nodes if each != node]
     with actions.stopping(*actions.nodes):

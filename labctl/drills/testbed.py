@@ -1,4 +1,4 @@
-"""Where a drill takes place: a service in the cluster, its client outside, a witness in every node."""
+"""Sets up a drill: a service in the cluster, a client outside it, and a tracer on every node."""
 
 from __future__ import annotations
 
@@ -22,15 +22,17 @@ from labctl.errors import ActionFailed, LabError, UsageError, unknown
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import ProgressCallback, Text
 
-FORM_SECONDS = 120.0  # until the drill's own service runs
-ANSWER_SECONDS = 30.0  # a program may take a while longer than its agent
+FORM_SECONDS = 120.0  # for the service to start
+ANSWER_SECONDS = 30.0  # a service may be ready later than its agent reports
 
 
 @dataclass(frozen=True)
 class Testbed:
-    """running: before the first fault, see is_whole().  service: None for one of the user's.
+    """A lab that is prepared for a drill.
 
-    load: None when nobody asks.
+    running: the resources before the first fault; see is_healthy().
+    service: the built-in service; None if the user's resource is tested.
+    workload: None if there is no client.
     """
 
     actions: ClusterActions
@@ -43,19 +45,19 @@ class Testbed:
         return self.workload.answers() if self.workload else ()
 
     def outage(self, begin: float, end: float) -> Gap:
-        """The service's longest, from begin to end."""
+        """Return the service's longest outage between begin and end."""
         if self.workload:
             return longest_gap(self.answers, begin, end)
         return rounds.outage_of(self.actions.reader.look(), self.actions.service, begin, end)
 
     def is_answered(self) -> bool:
-        """Whether the service answers its client at this moment; True when nobody asks."""
+        """Whether the service replies to its client; True if there is no client."""
         pace = self.actions.members.engine.pace
         return self.workload is None or self.workload.is_answered(timeout=ANSWER_SECONDS * pace)
 
     def compare(self, end: DrillOutcome) -> DrillOutcome:
-        """The same with what the ledger and the disk say of acknowledged writes."""
-        answers = tuple(self.answers)  # before the disk is read: that has all of these, and more
+        """Add the comparison of the acknowledged writes with the disk to the outcome."""
+        answers = tuple(self.answers)  # read first, so that the disk must contain all of them
         end = replace(end, asked=self.workload is not None, answered=len(answers))
         if not (self.service and self.service.disk):
             return end
@@ -76,9 +78,9 @@ def prepared(
     resource_name: str,
     probe: Sequence[str],
 ) -> Iterator[Testbed]:
-    """The service runs, is asked and is watched while the block runs. What it has put into the lab stays.
+    """Run the service, its client and the tracers during the block. cleanup.clear() removes them.
 
-    own, probe: see Drill.  Raises LabError when the service does not run.
+    resource_name, probe: see Drill. Raises LabError if the service does not run.
     """
     configured = service.resources(members)
     watched = _named(resource_name, configured, members) if resource_name else LOG
@@ -87,7 +89,7 @@ def prepared(
     address = None if resource_name else service.free_address(members, configured)
     if address:
         markers |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
-    say(Text("placing a witness in every node"))
+    say(Text("installing a tracer on every node"))
     service.install(members, markers)
     with contextlib.ExitStack() as stack:
         reader = TraceReader(members)
@@ -98,7 +100,7 @@ def prepared(
             replace(record, disk=created.disk).save(paths)
             if not created.disk:
                 say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
-            say(Text("starting a service at {address}", address=address))
+            say(Text("starting a test service at {address}", address=address))
             service.create(members, created)
             workload = Workload(paths, bubble, members.engine.pace, "ask", str(address), str(PORT))
         elif probe:
@@ -109,32 +111,41 @@ def prepared(
         fix = f"labctl why {watched}{lab_flag(paths.lab)}"
         if healthy_after is None:
             words = {"resource": watched, "lab": paths.lab}
-            raise ActionFailed(Text("{resource} does not run in lab {lab}.", **words), fix=fix)
+            raise ActionFailed(
+                Text("Resource {resource} is not running in lab {lab}.", **words),
+                fix=fix,
+                code="drill.resource_not_running",
+            )
         views = [each.view for each in reader.look() if each.view]
         started = views[0].started if views else {watched: (watched,)}
         running = tuple(name for name, nodes in started.items() for _ in nodes)
         testbed = Testbed(ClusterActions(members, paths, reader, watched), running, created, workload)
         if workload and not testbed.is_answered():
-            message = Text("{resource} runs, and nobody answers.", resource=watched)
-            raise ActionFailed(message, details=workload.output(), fix=fix)
+            message = Text("Resource {resource} is running but does not respond.", resource=watched)
+            raise ActionFailed(message, details=workload.output(), fix=fix, code="drill.no_response")
         yield testbed
 
 
 def _named(resource_name: str, configured: str, members: Members) -> str:
-    """The resource that stands for this name of the user's. Raises UsageError when a drill cannot have it."""
+    """Return the resource to observe for a name. Raises UsageError if it is unknown or unsuitable."""
     watched = last_of(configured, resource_name)
     if not watched and resource_name in identifiers(configured):
         raise UsageError(
-            Text("{resource} is not a resource that runs on one node at a time.", resource=resource_name),
-            details=Text("There are: {names}", names=", ".join(names(configured))),
+            Text(
+                "A drill needs a resource that runs on one node at a time; {resource} does not.",
+                resource=resource_name,
+            ),
+            details=Text("Suitable resources: {names}", names=", ".join(names(configured))),
+            code="drill.resource_unsuitable",
         )
     if not watched:
-        raise unknown(Text("resource"), resource_name, names(configured))
+        raise unknown(Text("resource"), resource_name, names(configured), code="resource.not_found")
     view = members.view()
     if view and any(one.id == watched and one.disabled for one in view.resources):
         flag = lab_flag(members.full_lab.name)
         raise UsageError(
-            Text("{resource} is disabled, so nobody starts it.", resource=resource_name),
+            Text("Resource {resource} is disabled.", resource=resource_name),
             fix=f"labctl exec{flag} {members.names[0]} -- pcs resource enable {resource_name}",
+            code="drill.resource_disabled",
         )
     return watched

@@ -1,4 +1,4 @@
-"""What the nodes wrote down during a drill (labctl/guest/scripts/drill_watch.py), with types: pure."""
+"""Parses and evaluates the traces that nodes record during a drill (labctl/guest/scripts/drill_watch.py)."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Any
 
-FRESH_SECONDS = 3.0  # at pace 1; a node that has not looked for so long is off, or hangs
+FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen
 
 
 @dataclass(frozen=True)
 class ActivePeriod:
-    """A time in which a node ran a resource: from the first look that found it to the last."""
+    """A period in which a node ran a resource, from the first to the last sample that detected it."""
 
     resource: str
     node: str
@@ -24,10 +24,12 @@ class ActivePeriod:
 
 @dataclass(frozen=True)
 class View:
-    """What a node's Pacemaker said, in the nodes' short names; it holds until the next one.
+    """The cluster state on one node, with short node names. It is valid until the next View.
 
-    answers: False for a Pacemaker that does not.  unclean: who must be fenced before anything else.
-    started: where each resource runs.  fenced: (target, when) of fencing that succeeded.
+    answers: whether Pacemaker responded.
+    unclean: the nodes that await fencing.
+    started: the nodes of each resource.
+    fenced: (target, time) of each successful fencing.
     """
 
     at: float
@@ -44,9 +46,11 @@ class View:
 
 @dataclass(frozen=True)
 class NodeTrace:
-    """One node's record.
+    """One node's trace.
 
-    looked: when it last wrote something.  asked: when we read it.  pace: see labctl.engine.base.Engine.
+    updated: when the node last wrote it.
+    asked: when it was read.
+    pace: the engine's timeout factor.
     """
 
     node: str
@@ -58,20 +62,20 @@ class NodeTrace:
 
     @property
     def view(self) -> View | None:
-        """How it saw the cluster when we asked; None for a node that did not look."""
+        """The latest cluster state; None if the trace is stale."""
         is_fresh = self.asked - self.updated < FRESH_SECONDS * self.pace
         return self.views[-1] if self.views and is_fresh else None
 
 
 def quorate(traces: Iterable[NodeTrace]) -> list[View]:
-    """What the nodes with quorum see."""
+    """Return the current views of the nodes that have quorum."""
     return [each.view for each in traces if each.view and each.view.quorate]
 
 
 def parse(
     node: str, text: str, names: Mapping[str, str], *, asked: float = 0.0, pace: float = 1.0
 ) -> NodeTrace:
-    """names: from Pacemaker's names of nodes to the lab's. A line that is still being written is left out."""
+    """Parse a trace, ignoring an incomplete last line. names: Pacemaker's node names to short names."""
     head, *lines = text.split("\n")
     updated = float(head or 0)
     since: dict[str, float] = {}
@@ -116,7 +120,7 @@ def _view(node: str, told: Mapping[str, Any], names: Mapping[str, str]) -> View:
 
 @dataclass(frozen=True)
 class Overlap:
-    """A resource that two nodes ran at the same time, for so many seconds at least."""
+    """A period of at least `seconds` in which two nodes ran the same resource."""
 
     resource: str
     nodes: tuple[str, ...]
@@ -125,9 +129,9 @@ class Overlap:
 
 
 def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> list[Overlap]:
-    """Every time in which a resource was active twice.
+    """Return all periods in which a resource was active on two nodes.
 
-    doubt: by how many seconds the nodes' clocks may differ; containers share one.
+    clock_skew: the possible difference between the nodes' clocks in seconds; 0 for containers.
     """
     found = []
     by_resource: dict[str, list[ActivePeriod]] = {}
@@ -142,10 +146,10 @@ def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> lis
 
 
 def is_healthy(traces: Sequence[NodeTrace], running: Iterable[str] = (), *, since: float = 0.0) -> bool:
-    """Whether every node sees every node as a member of one cluster with quorum, and these resources run.
+    """Whether all nodes agree on one quorate cluster that includes them all and runs these resources.
 
-    running: a name for each node that is to run it, so that of a clone there are several.
-    since: every node must have looked later than that.
+    running: one entry per instance, so a clone is listed several times.
+    since: every trace must be newer than this time.
     """
     everyone = frozenset(trace.node for trace in traces)
     wanted = Counter(running)
@@ -163,7 +167,7 @@ def is_healthy(traces: Sequence[NodeTrace], running: Iterable[str] = (), *, sinc
 
 
 def recovered(traces: Sequence[NodeTrace], service: str, since: float) -> bool:
-    """Whether the cluster has got on without a node since then: none is to be fenced, the service runs."""
+    """Whether, after `since`, the cluster lost a node, finished fencing, and ran the service."""
     everyone = frozenset(trace.node for trace in traces)
     return any(
         view.healthy != everyone

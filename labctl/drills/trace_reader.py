@@ -1,4 +1,4 @@
-"""Reading the nodes' witnesses, also those of nodes that are off."""
+"""Reads the nodes' traces, including those of nodes that are powered off."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 POLL_SECONDS = 0.5
-ANSWER_SECONDS = 5.0  # at pace 1; a node that hangs must not hold up the others
-READ_SECONDS = 15.0  # then it is given up, so that its disk can be read, and labctl can end
+ANSWER_SECONDS = 5.0  # a frozen node must not delay the others
+READ_SECONDS = 15.0  # then the read is abandoned, so that the disk can be read instead
 DISK_SECONDS = 60.0
-STEADY_SECONDS = 3.0  # what is so for that long is no moment between two events
+STEADY_SECONDS = 3.0  # a state must last this long to count as stable
 
 
 class TraceReader:
-    """What all nodes have written down since the last begin()."""
+    """Provides the traces of all nodes since the last begin()."""
 
     def __init__(self, members: Members) -> None:
         self._members = members
@@ -35,29 +35,28 @@ class TraceReader:
         self._pool = ThreadPool(len(members.names))
 
     def begin(self, *, timeout: float) -> None:
-        """Let every node start a new record, and wait until each has written down how it sees the cluster.
-
-        Raises ActionFailed when they do not see all of it in this time.
-        """
+        """Start a new trace on every node, and wait until all see a healthy cluster. Raises ActionFailed."""
         kill = ["systemctl", "kill", "--signal=USR1", UNIT]
         self._members.each(self._members.names, lambda node: self._members.on(node, *kill))
         since = time.time()
         seen = self.await_(
-            Text("every node to see the whole cluster"),
+            Text("all nodes to see a healthy cluster"),
             lambda traces: is_healthy(traces, since=since),
             timeout=timeout,
         )
         if seen is None:
-            raise ActionFailed(Text("The cluster was not whole before the fault."))
+            raise ActionFailed(
+                Text("The cluster was not healthy before the fault."), code="drill.lab_unhealthy"
+            )
 
     def look(self, *, from_disk: bool = False) -> Sequence[NodeTrace]:
-        """The records as they are; of a node that does not answer, the last one.
+        """Return the current traces, or the last known trace of a node that does not respond.
 
-        at_dead: also read what is on the disk of such a node, which takes seconds.
+        from_disk: read the trace of such a node from its disk, which takes seconds.
         """
         read = self._read_disk if from_disk else self._read
         for name in self._seen:
-            # Of a node that hangs one answer is waited for, and that is enough.
+            # Keep at most one pending read for a frozen node.
             if from_disk or name not in self._asked or self._asked[name].done():
                 self._asked[name] = self._pool.submit(read, name)
         longest = (DISK_SECONDS if from_disk else ANSWER_SECONDS) * self._members.engine.pace
@@ -65,18 +64,18 @@ class TraceReader:
         for name, answer in self._asked.items():
             try:
                 self._seen[name] = answer.result(max(0.0, until - time.monotonic()))
-            except (LabError, TimeoutError, ValueError):  # ValueError: it is being written
+            except (LabError, TimeoutError, ValueError):  # ValueError: an incomplete write
                 self._seen[name] = replace(self._seen[name], asked=time.time())
         return tuple(self._seen.values())
 
     def _read(self, node: str) -> NodeTrace:
-        """From the host where possible: for each command podman keeps a process for five minutes.
+        """Read from the host if possible, because podman keeps a process for five minutes after each exec.
 
-        That is exit_command_delay of containers.conf(5); a drill would have thousands.
+        That is exit_command_delay in containers.conf(5); a drill would accumulate thousands of processes.
         """
         now = time.time()
         if layer := self._layers[node]:
-            with contextlib.suppress(OSError):  # the record may be on a volume
+            with contextlib.suppress(OSError):  # the trace may be on a volume
                 return self._parsed(node, (layer / TRACE_FILE.lstrip("/")).read_text(), now)
         return self._parsed(node, self._members.on(node, "cat", TRACE_FILE, timeout=READ_SECONDS).stdout, now)
 
@@ -93,7 +92,7 @@ class TraceReader:
     def await_(
         self, what: str, condition: Callable[[Sequence[NodeTrace]], bool], *, timeout: float
     ) -> Sequence[NodeTrace] | None:
-        """The records once they meet the condition; None when they do not in this time."""
+        """Wait until the traces meet the condition and return them; None on timeout."""
         last: Sequence[NodeTrace] = ()
 
         def met() -> bool:
@@ -110,9 +109,9 @@ class TraceReader:
     def await_healthy(
         self, running: Sequence[str], *, timeout: float, on_poll: Callable[[], None] = lambda: None
     ) -> float | None:
-        """When the cluster became whole, and stayed so; None when it does not in this time.
+        """Wait until the cluster is stably healthy, and return the time of its last change.
 
-        meanwhile: called at every look.
+        Returns None on timeout. on_poll: called at each poll.
         """
         since = time.time()
         healthy_since: float | None = None
@@ -126,7 +125,7 @@ class TraceReader:
             healthy_since = healthy_since or time.time()
             return time.time() - healthy_since >= STEADY_SECONDS * self._members.engine.pace
 
-        found = self.await_(Text("the cluster to be whole"), steady, timeout=timeout)
+        found = self.await_(Text("the cluster to become healthy"), steady, timeout=timeout)
         if found is None:
             return None
         changes = [each.views[-1].at for each in found if each.views]

@@ -1,4 +1,4 @@
-"""The verdict of a drill: pure, with stable ids, as `validate` has them."""
+"""Turns the outcome of a drill into check results with stable ids."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from labctl.drills.rounds import Round
 from labctl.paths import lab_flag
 from labctl.text import Joined, Text
 
-SHOWN = 5  # of a list that may have thousands
+SHOWN = 5  # items of a list in a message
 
 
 @dataclass(frozen=True)
 class DrillOutcome:
-    """What is known when a drill is over.
+    """The raw results of a drill.
 
-    asked: whether a client asked the service.
-    answered: how many numbers were acknowledged, or probes answered.
-    kept: whether the service had a shared disk to keep them on.
-    lost: of the whole drill: what a later fault has overwritten counts, too.
-    interleaved: where two lives of the service wrote at the same time.
-    unread: why the disk could not be compared.
-    left: what could not be removed of the drill itself.
+    asked: whether a client used the service.
+    answered: the number of acknowledged writes or successful probes.
+    kept: whether the service stored its writes on a shared disk.
+    lost: all lost writes, including those that a later fault overwrote.
+    interleaved: where two service instances wrote at the same time.
+    read_error: why the disk could not be read.
+    left: why the cleanup failed.
     """
 
     lab: str
@@ -40,7 +40,7 @@ class DrillOutcome:
 
 
 def verdict(outcome: DrillOutcome) -> list[CheckResult]:
-    """Every question that a drill answers, in a fixed order."""
+    """Return all checks of a drill, in a fixed order."""
     after_faults = [
         _faults(outcome),
         _twice(outcome),
@@ -49,21 +49,21 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
         _answers(outcome),
     ]
     if not outcome.rounds:
-        none = Text("no fault was brought")
+        none = Text("no fault was injected")
         after_faults = [skipped(result.id, None, none) for result in after_faults]
-        if not outcome.interrupted:  # it proves nothing
+        if not outcome.interrupted:  # a drill without faults proves nothing
             after_faults[0] = failed("drill.faults", None, none, "labctl drill --help")
     return [*after_faults, _writes(outcome), _left(outcome)]
 
 
 def _faults(outcome: DrillOutcome) -> CheckResult:
-    """Whether what was to be tried was tried."""
+    """Check that every fault was injected and healed."""
     errors = [
         Text("{number} {test}: {error}", **_which(each), error=each.error)
         for each in outcome.rounds
         if each.error
     ]
-    good = Text("{count} brought, and undone", count=len(outcome.rounds))
+    good = Text("faults injected and healed: {count}", count=len(outcome.rounds))
     return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
 
 
@@ -71,7 +71,7 @@ def _writes(outcome: DrillOutcome) -> CheckResult:
     if outcome.read_error:
         return failed("drill.writes", None, outcome.read_error, f"labctl validate{lab_flag(outcome.lab)}")
     if not outcome.kept:
-        return skipped("drill.writes", None, Text("there is no log on a shared disk to compare with"))
+        return skipped("drill.writes", None, Text("writes were not recorded on a shared disk"))
     if outcome.lost:
         message = Text(
             "{count} of {answered} acknowledged writes are not on the disk: {numbers}",
@@ -92,7 +92,7 @@ def _writes(outcome: DrillOutcome) -> CheckResult:
 def _twice(outcome: DrillOutcome) -> CheckResult:
     problems: list[str] = [
         Text(
-            "{resource} ran on {nodes} together for {seconds:.1f} s ({number} {test})",
+            "{resource} ran on {nodes} at the same time for {seconds:.1f} s ({number} {test})",
             resource=overlap.resource,
             nodes=_some(overlap.nodes),
             seconds=overlap.seconds,
@@ -102,7 +102,8 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
         for overlap in each.overlaps
     ]
     problems += [
-        Text("{node} wrote to the disk while another node did", node=run.node) for run in outcome.interleaved
+        Text("{node} wrote to the disk at the same time as another node", node=run.node)
+        for run in outcome.interleaved
     ]
     good = Text("no resource was active on two nodes at a time")
     return judged(
@@ -113,18 +114,18 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
 def _members(outcome: DrillOutcome) -> CheckResult:
     gone = {node: each for each in outcome.rounds for node in each.missing}
     problems = [
-        Text("{node} did not come back ({number} {test})", node=node, **_which(each))
+        Text("{node} did not rejoin the cluster ({number} {test})", node=node, **_which(each))
         for node, each in gone.items()
     ]
     problems += [
-        Text("the cluster did not become whole again ({number} {test})", **_which(each))
+        Text("the cluster did not recover ({number} {test})", **_which(each))
         for each in outcome.rounds
         if each.healthy_after is None and not (each.missing or each.stopped)
     ]
-    good = Text("every node is a member again")
+    good = Text("all nodes rejoined the cluster")
     if helped := sorted({node for each in outcome.rounds for node in each.switched_on}):
         good = Text(
-            "every node is a member again; the drill switched on {nodes}, which fencing had left off",
+            "all nodes rejoined the cluster; the drill powered on {nodes}, which fencing had left off",
             nodes=_some(helped),
         )
     return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(outcome.lab)}")
@@ -133,34 +134,38 @@ def _members(outcome: DrillOutcome) -> CheckResult:
 def _resources(outcome: DrillOutcome) -> CheckResult:
     gone = {name: each for each in outcome.rounds for name in each.stopped}
     problems = [
-        Text("{resource} does not run as before ({number} {test})", resource=name, **_which(each))
+        Text("{resource} did not recover ({number} {test})", resource=name, **_which(each))
         for name, each in gone.items()
     ]
     hint = f"labctl why {next(iter(gone), '')}{lab_flag(outcome.lab)}"
-    return judged("drill.resources", None, problems, good=Text("all resources run as before"), hint=hint)
+    return judged("drill.resources", None, problems, good=Text("all resources recovered"), hint=hint)
 
 
 def _answers(outcome: DrillOutcome) -> CheckResult:
-    """Past what the cluster believes: a resource that runs may be of no use to anybody."""
+    """Check the service from outside: Pacemaker may report a resource as running that does not work."""
     if not outcome.asked:
-        return skipped("drill.answers", None, Text("the service was not asked: there was no --probe"))
+        return skipped(
+            "drill.answers", None, Text("the service was not tested because --probe was not given")
+        )
     problems = [
-        Text("the service runs and does not answer ({number} {test})", **_which(each))
+        Text("the service is running but does not respond ({number} {test})", **_which(each))
         for each in outcome.rounds
         if each.unresponsive
     ]
-    good = Text("the service answered again after every fault")
+    good = Text("the service responded again after every fault")
     return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
 
 
 def _left(outcome: DrillOutcome) -> CheckResult:
     problems = [outcome.left] if outcome.left else []
     hint = f"labctl up{lab_flag(outcome.lab)}"
-    return judged("drill.clear", None, problems, good=Text("nothing is left of the drill"), hint=hint)
+    return judged(
+        "drill.clear", None, problems, good=Text("the drill's resources and files were removed"), hint=hint
+    )
 
 
 def _which(each: Round) -> dict[str, object]:
-    """The fault, for a sentence."""
+    """Return the template values that identify a round."""
     return {"number": each.step.number, "test": each.step.test}
 
 

@@ -1,4 +1,4 @@
-"""The load of a drill: a client outside of the cluster, and the ledger of the answers that it gets."""
+"""Runs a drill's client (labctl.drills.client) and reads its ledger."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from labctl.text import Text
 from labctl.wait import wait_until
 
 CLIENT = "labctl.drills.client"
-END_SECONDS = 10.0  # at pace 1
+END_SECONDS = 10.0
 
 
 class Workload:
-    """words: what the client is to do, after its ledger and the pace (labctl.drills.client)."""
+    """A running client. action and arguments: its command line, without the ledger and the pace."""
 
     def __init__(self, paths: LabPaths, bubble: Bubble, pace: float, action: str, *arguments: str) -> None:
         self._pace = pace
@@ -32,7 +32,7 @@ class Workload:
         for old in (self._ledger, self._log):
             old.unlink(missing_ok=True)
         reader, self._writer = os.pipe()
-        # In the lab's network, as a machine next to the nodes; its programs are the host's.
+        # The client uses the lab's network and the host's programs.
         python = [*bubble.enter("--net"), sys.executable, "-m", CLIENT]
         argv = [*python, action, str(self._ledger), str(pace), *arguments]
         package = str(Path(labctl.__file__).resolve().parent.parent)
@@ -44,7 +44,7 @@ class Workload:
         self._answers: list[Answer] = []
 
     def answers(self) -> Sequence[Answer]:
-        """All that have come so far."""
+        """Return all replies received so far."""
         with contextlib.suppress(FileNotFoundError), self._ledger.open("rb") as file:
             file.seek(self._read)
             text = file.read()
@@ -54,26 +54,26 @@ class Workload:
         return self._answers
 
     def is_answered(self, *, timeout: float) -> bool:
-        """Whether an answer comes from this moment on, within so many seconds."""
+        """Whether a new reply arrives within the timeout."""
         since = time.time()
 
         def came() -> bool:
             return any(answer.at > since for answer in self.answers()[-1:])
 
         with contextlib.suppress(TimedOut):
-            awaited = Text("an answer of the service")
+            awaited = Text("a reply from the service")
             wait_until(awaited, lambda: came() or self._client.poll() is not None, timeout=timeout)
         return came()
 
     def output(self) -> str:
-        """What went wrong with the client."""
+        """Return the end of the client's error output."""
         return self._log.read_text(errors="replace")[-2000:]
 
     def end(self) -> None:
-        """The client ends with its input."""
+        """Stop the client by closing its stdin."""
         os.close(self._writer)
         with contextlib.suppress(TimedOut):
-            ended = Text("the drill's client to end")
+            ended = Text("the drill's client to exit")
             wait_until(ended, lambda: self._client.poll() is not None, timeout=END_SECONDS * self._pace)
         kill_group(self._client)
         self._client.wait(timeout=END_SECONDS)
@@ -82,7 +82,7 @@ class Workload:
 
 
 def in_caller_environment(command: Sequence[str]) -> list[str]:
-    """A command of the user's in the folder that labctl was called in, without what our client needs."""
+    """Wrap the user's command to run in the current directory and with the caller's PYTHONPATH."""
     path = os.environ.get("PYTHONPATH")
     own = ["--unset=PYTHONPATH"] if path is None else [f"PYTHONPATH={path}"]
     return ["env", f"--chdir={Path.cwd()}", *own, *command]

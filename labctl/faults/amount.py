@@ -1,4 +1,4 @@
-"""How much of a fault: the words of --amount and --for. Pure."""
+"""Parses the values of --amount and --for. Every parser raises UsageError for an invalid value."""
 
 from __future__ import annotations
 
@@ -13,34 +13,34 @@ BITS = {"kbit": 1000, "mbit": 1000**2, "gbit": 1000**3}
 
 
 def seconds(text: str) -> float:
-    """From 200ms, 30s, 30, 5m, 1h. Raises UsageError, also for no time at all."""
+    """Parse a positive duration, e.g. 200ms, 30s, 30, 5m or 1h."""
     match = re.fullmatch(f"{NUMBER}(ms|s|m|h|)", text)
     if match and (value := float(match[1]) * TIMES[match[2]]) > 0:
         return value
-    raise _invalid(text, Text("a time"), "200ms, 30s, 5m, 1h")
+    raise _invalid(text, Text("a valid duration"), "200ms, 30s, 5m, 1h")
 
 
 def shift(text: str) -> float:
-    """Seconds forward or back, from +5m or -1h. Raises UsageError."""
+    """Parse a signed duration, e.g. +5m or -1h, into seconds."""
     if text[:1] in {"+", "-"}:
         return seconds(text[1:]) * (1 if text[0] == "+" else -1)
-    raise _invalid(text, Text("a clock offset"), "+5m, -1h")
+    raise _invalid(text, Text("a valid clock offset"), "+5m, -1h")
 
 
 def percent(text: str) -> float:
-    """From 20% or 0.5%. Raises UsageError outside of 0 to 100."""
+    """Parse a percentage above 0 and up to 100, e.g. 20% or 0.5%."""
     match = re.fullmatch(f"{NUMBER}%?", text)
     if match and 0 < float(match[1]) <= 100:
         return float(match[1])
-    raise _invalid(text, Text("a percentage"), "5%, 20%")
+    raise _invalid(text, Text("a valid percentage"), "5%, 20%")
 
 
 def bytes_per_second(text: str) -> int:
-    """From 100kbit, 1mbit, 1gbit. Raises UsageError."""
+    """Parse a bit rate, e.g. 100kbit, 1mbit or 1gbit."""
     match = re.fullmatch(f"{NUMBER}({'|'.join(BITS)})", text.lower())
     if match and (value := int(float(match[1]) * BITS[match[2]] / 8)) > 0:
         return value
-    raise _invalid(text, Text("a rate"), "100kbit, 10mbit")
+    raise _invalid(text, Text("a valid bit rate"), "100kbit, 10mbit")
 
 
 def _invalid(text: str, expected: str, examples: str) -> UsageError:
@@ -48,4 +48,5 @@ def _invalid(text: str, expected: str, examples: str) -> UsageError:
         Text("{text!r} is not {expected}.", text=text, expected=expected),
         details=Text("Examples: {examples}", examples=examples),
         fix="labctl fault list",
+        code="fault.invalid_amount",
     )

@@ -1,4 +1,4 @@
-"""What a kind of fault is: a small class that can set it up and undo it."""
+"""The base class of fault kinds, and the interfaces through which they act on a lab."""
 
 from __future__ import annotations
 
@@ -18,49 +18,49 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class LabConnection:
-    """The lab that a fault is for. engine: a connection to its machines."""
+    """A running lab, as seen by the process that requests a fault."""
 
     paths: LabPaths
     lab: Lab
     engine: Engine
 
     def command(self, words: str) -> str:
-        """`labctl fault` with these words, for this lab."""
+        """Build a `labctl fault` command line for this lab."""
         return f"labctl fault {words}{lab_flag(self.paths.lab)}"
 
     def needs_vm(self, reason: str) -> Unsupported:
-        """Containers cannot have the fault; virtual machines can."""
+        """Report that the fault requires virtual machines."""
         return Unsupported(reason, f"labctl up --lab {self.paths.lab}-vm --mode vm")
 
 
 @dataclass(frozen=True)
 class Unsupported:
-    """Why a kind is not possible here, and what makes it possible."""
+    """Why a fault kind is not supported in a lab, and the command that fixes it."""
 
     reason: str
     fix: str
 
 
 class Power(Protocol):
-    """The nodes' power (labctl.bubble.power.PowerSupply)."""
+    """Controls the nodes' power (labctl.bubble.power.PowerSupply)."""
 
     def power_off(self, name: str) -> None: ...
     def power_on(self, name: str) -> None: ...
 
     def hold(self, name: str) -> None:
-        """Keep the node from booting, even when it is switched on."""
+        """Prevent the node from booting, even if it is powered on."""
         ...
 
     def release(self, name: str) -> None:
-        """Let it boot again."""
+        """Allow the node to boot again."""
         ...
 
 
 class Sessions(Protocol):
-    """The nodes' sessions with the target where the host holds them (labctl.storage.lio_daemon.LioKeeper)."""
+    """Controls the iSCSI sessions that the host keeps for the nodes with the lio driver."""
 
     def take_away(self) -> None:
-        """Disconnect them so that their I/O waits, and let none begin. Raises OSError."""
+        """Disconnect all sessions so that their I/O blocks, and refuse new ones. Raises OSError."""
         ...
 
     def give_back(self) -> None: ...
@@ -68,7 +68,7 @@ class Sessions(Protocol):
 
 @dataclass(frozen=True)
 class DaemonAccess:
-    """What the lab's daemon can do, in the lab's own namespaces."""
+    """The controls available to the lab's daemon, inside the lab's namespaces."""
 
     engine: Engine
     power: Power
@@ -82,10 +82,11 @@ class DaemonAccess:
 class Kind(ABC):
     """One kind of fault.
 
-    about: what it does, a sentence.  example: words after `labctl fault inject`.
-    takes: the fields of Fault that it has a use for, beyond kind and seconds.
-    needs_running: its nodes must be on.
-    lasts: there is something to undo; else it is over once it has begun.
+    description: one sentence for `fault list`.
+    example: the arguments of a typical `labctl fault inject`.
+    options: the fields of Fault that it accepts, besides kind and seconds.
+    needs_running: its nodes must be powered on.
+    lasts: it stays active until it is healed. Otherwise it is a single event.
     """
 
     name: ClassVar[str]
@@ -95,36 +96,36 @@ class Kind(ABC):
     needs_running: ClassVar[bool] = True
     lasts: ClassVar[bool] = True
 
-    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:  # noqa: ARG002 (mostly nothing)
-        """Why it is not possible with these nodes, which are on. Changes nothing."""
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:  # noqa: ARG002
+        """Return why the fault is not supported on these running nodes, or None. Changes nothing."""
         return None
 
-    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (often nothing)
-        """What inject() and heal() need to know of the lab, as JSON has it. Raises UsageError."""
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
+        """Return the JSON data that inject() and heal() need. Raises UsageError."""
         return {}
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:
-        """Whether there is no room for the fault next to another one of this kind."""
+        """Whether the fault cannot be active together with another one of this kind."""
         return set(fault.nodes) == set(other.nodes) or bool(set(fault.nodes) & set(other.nodes))
 
     @abstractmethod
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        """Set it up. Raises LabError; heal() is called then, too."""
+        """Inject the fault. If this raises LabError, heal() is called."""
 
     @abstractmethod
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        """Undo it, or what there is of it: can be repeated. Raises LabError when that is not possible yet."""
+        """Undo the fault, even a partial one. Idempotent. Raises LabError if it must be retried later."""
 
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002 (the same for most)
-        """Whether nothing is left of it in a node that was switched on since."""
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
+        """Whether a reboot of the node ends the fault."""
         return False
 
-    def survives_lab_restart(self, fault: ActiveFault) -> bool:  # noqa: ARG002 (only what is on a disk does)
-        """Whether something is left of it when all of the lab has been off."""
+    def survives_lab_restart(self, fault: ActiveFault) -> bool:  # noqa: ARG002
+        """Whether the fault's effect remains after the whole lab was stopped."""
         return False
 
-    def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (mostly nothing)
-        """The lab's daemon was started again while the fault is active."""
+    def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (optional hook)
+        """Called if the lab's daemon restarts while the fault is active."""
 
-    def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (mostly nothing)
+    def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (optional hook)
         """Called every second while the fault is active. Raises LabError."""

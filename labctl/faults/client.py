@@ -1,30 +1,34 @@
-"""Asking the lab's daemon for a fault, and for its end: what `labctl fault` and drills call."""
+"""Validates fault requests and sends them to the lab's daemon."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager, suppress
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
 from labctl import daemon_socket, files
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, HostLacks, UsageError, unknown
+from labctl.errors import ActionFailed, HostLacks, LabError, UsageError, unknown
 from labctl.faults.base import Kind, LabConnection
 from labctl.faults.network import sides
 from labctl.faults.record import ActiveFault, Fault, active
 from labctl.faults.registry import kind_of
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import Text
+from labctl.wait import wait_until
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec
 
-# At pace 1. Cutting a node's power waits until nothing of it can reach a disk.
+# Powering a node off waits until none of its I/O can reach a shared disk.
 ANSWER_SECONDS = 180.0
 LOCK_SECONDS = 200.0
-OPTIONS = {  # of `labctl fault inject`, for the fields of Fault
+RECORD_SECONDS = 3.0  # for the daemon to record a requested fault
+HEAL_SECONDS = 240.0  # for a fenced node to boot
+HEAL_PENDING = "fault.heal_pending"
+OPTIONS = {  # field of Fault: option of `labctl fault inject`
     "nodes": "NODE",
     "between": "--between",
     "one_way": "--one-way",
@@ -36,15 +40,17 @@ OPTIONS = {  # of `labctl fault inject`, for the fields of Fault
 
 
 def fault_lock(paths: LabPaths, pace: float) -> AbstractContextManager[object]:
-    """No other `labctl fault inject` changes the lab while the block runs. Raises TimedOut."""
-    return files.locked(paths.conf, Text("the other `labctl fault`"), timeout=LOCK_SECONDS * pace)
+    """Hold the lock that serializes fault injection and the start of drills. Raises TimedOut."""
+    return files.locked(
+        paths.conf, Text("another `labctl fault` command to finish"), timeout=LOCK_SECONDS * pace
+    )
 
 
 def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
-    """Set a fault up; it has its effect when this returns. The caller must have the turn(), or be a drill.
+    """Inject a fault and return when it has taken effect.
 
-    Raises UsageError, HostLacks or ActionFailed before anything is changed, ActionFailed when it could not
-    be set up: then it is undone.
+    The caller must hold fault_lock() or be a drill. An invalid or unsupported fault raises UsageError or
+    HostLacks before anything changes. A failed or interrupted injection is rolled back.
     """
     kind = kind_of(fault.kind)
     try:
@@ -54,53 +60,120 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         error.fix = error.fix or connection.command(f"inject {kind.example}")
         raise
     _require_no_conflict(connection, kind, fault)
-    return _request(
-        connection.paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, connection.engine.pace
-    )[0]
+    paths, pace = connection.paths, connection.engine.pace
+    earlier = {one.id for one in active(paths)}
+    try:
+        return _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, pace)[0]
+    except KeyboardInterrupt:
+        _roll_back(paths, earlier, pace)
+        raise
+
+
+def _roll_back(paths: LabPaths, earlier: set[str], pace: float) -> None:
+    """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply."""
+    with suppress(LabError):
+        ids = wait_until(
+            Text("the fault to be recorded"),
+            lambda: [one.id for one in active(paths) if one.id not in earlier],
+            timeout=RECORD_SECONDS,
+        )
+        heal(paths, ids, pace=pace)
 
 
 def heal(paths: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[ActiveFault, ...]:
-    """End these faults, all when none is named; those that were there.
+    """Heal the given faults, or all of them, and return those that were healed.
 
-    pace: of the lab's engine: emulated nodes take minutes to start a daemon again.
-    Raises UsageError for an unknown id, ActionFailed for a fault that cannot be undone at this moment: the
-    lab's daemon tries that again.
+    pace: the engine's timeout factor; emulated nodes take minutes to restart a daemon.
+    Raises UsageError for an unknown id, and ActionFailed if a fault cannot be healed yet. The daemon then
+    keeps retrying.
     """
     current, wanted = active(paths), tuple(ids)
     known = [one.id for one in current]
     for name in wanted:
         if name not in known:
-            raise unknown(Text("active fault"), name, known, fix=f"labctl fault list{lab_flag(paths.lab)}")
+            raise unknown(
+                Text("active fault"),
+                name,
+                known,
+                fix=f"labctl fault list{lab_flag(paths.lab)}",
+                code="fault.not_found",
+            )
     if not current:
         return ()
     return _request(paths, {"do": "heal", "ids": list(wanted or known)}, pace)
 
 
+def ensure_healed(
+    paths: LabPaths, ids: Iterable[str], *, pace: float, on_poll: Callable[[], None] = lambda: None
+) -> None:
+    """Heal those of these faults that are still active, and wait until they are gone. Raises TimedOut.
+
+    Healing may have to wait for a fenced node to boot. on_poll: called regularly during the wait.
+    """
+    wanted = set(ids)
+
+    def remaining() -> list[ActiveFault]:
+        return [one for one in active(paths) if one.id in wanted]
+
+    def is_healed() -> bool:
+        on_poll()
+        return not remaining()
+
+    if not remaining():
+        return
+    try:
+        _request(paths, {"do": "heal", "ids": sorted(wanted)}, pace)
+    except ActionFailed as error:
+        if error.code != HEAL_PENDING:
+            raise
+        wait_until(
+            Text("the fault to be healed"),
+            is_healed,
+            timeout=HEAL_SECONDS * pace,
+            every=0.5,
+            last_seen=lambda: "; ".join(f"{one.id}: {one.trouble}" for one in remaining()),
+            fix=f"labctl fault list{lab_flag(paths.lab)}",
+            code=HEAL_PENDING,
+        )
+
+
 def _validated(connection: LabConnection, kind: Kind, fault: Fault) -> Fault:
-    """The fault with its nodes' short names, if it is possible. Raises UsageError, HostLacks."""
+    """Validate the fault and normalize its node names. Raises UsageError, HostLacks."""
     lab, command = connection.lab, connection.command(f"inject {kind.example}")
     given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
     for name in sorted(given - kind.options):
         raise UsageError(
-            Text("{kind} does not take {option}.", kind=kind.name, option=OPTIONS[name]), fix=command
+            Text("Fault {kind} does not accept {option}.", kind=kind.name, option=OPTIONS[name]),
+            fix=command,
+            code="fault.option_not_accepted",
         )
     if fault.nodes and fault.between:
         raise UsageError(
-            Text("{option} cannot be combined with node names.", option=OPTIONS["between"]), fix=command
+            Text("{option} cannot be combined with node names.", option=OPTIONS["between"]),
+            fix=command,
+            code="fault.conflicting_options",
         )
     if fault.seconds is not None and not kind.lasts:
         raise UsageError(
-            Text("{kind} ends immediately; it does not take --for.", kind=kind.name), fix=command
+            Text("Fault {kind} is a single event and does not accept --for.", kind=kind.name),
+            fix=command,
+            code="fault.option_not_accepted",
         )
     nodes = [lab.node(name) for name in fault.nodes]
     if not nodes and kind.options >= {"nodes"} and not fault.between:
-        raise UsageError(Text("{kind} needs the name of a node.", kind=kind.name), fix=command)
+        raise UsageError(
+            Text("Fault {kind} requires a node name.", kind=kind.name),
+            fix=command,
+            code="fault.node_required",
+        )
     if kind.needs_running:
         affected = [*nodes, *(lab.node(name) for side in sides(connection, fault) for name in side)]
         _require_on(connection, kind, affected)
         if obstacle := kind.unsupported(connection, affected):
-            what = Text("{kind} is not possible here: {reason}.", kind=kind.name, reason=obstacle.reason)
-            raise HostLacks(what, fix=obstacle.fix)
+            what = Text(
+                "Fault {kind} is not supported in this lab: {reason}.", kind=kind.name, reason=obstacle.reason
+            )
+            raise HostLacks(what, fix=obstacle.fix, code="fault.unsupported")
     return replace(fault, nodes=tuple(dict.fromkeys(node.name for node in nodes)))
 
 
@@ -109,41 +182,52 @@ def _require_on(connection: LabConnection, kind: Kind, nodes: Sequence[NodeSpec]
     for node in nodes:
         state = machines[node.name].state if node.name in machines else State.MISSING
         if state is not State.ON:
+            message = Text(
+                "Fault {kind} requires a running node, but {node} is {state}.",
+                kind=kind.name,
+                node=node.name,
+                state=str(state),
+            )
             raise UsageError(
-                Text("{kind} needs a node that is on; {node} is {state}.", kind=kind.name, node=node.name,
-                     state=str(state)),
-                fix=f"labctl up{lab_flag(connection.paths.lab)}",
-            )  # fmt: skip
+                message, fix=f"labctl up{lab_flag(connection.paths.lab)}", code="fault.node_not_running"
+            )
 
 
 def _require_no_conflict(connection: LabConnection, kind: Kind, fault: Fault) -> None:
-    """Raises UsageError when the lab has a fault that leaves no room for this one."""
+    """Raise UsageError if a conflicting fault is active."""
     for other in active(connection.paths):
         if other.fault.kind == kind.name and kind.conflicts(fault, other.fault):
             raise UsageError(
                 Text("This fault is already active: {id}.", id=other.id),
                 fix=connection.command(f"heal {other.id}"),
+                code="fault.already_active",
             )
 
 
 def _request(paths: LabPaths, request: Mapping[str, Any], pace: float) -> tuple[ActiveFault, ...]:
-    """The daemon's answer to a request. Raises ActionFailed."""
+    """Send a request and return the faults in the reply. Raises ActionFailed, HostLacks."""
     reply = daemon_socket.ask(
         paths,
         paths.fault_socket,
         json.dumps(request),
         read=json.loads,
         timeout=ANSWER_SECONDS * pace,
-        silent=Text("The daemon of lab {lab} does not accept faults.", lab=paths.lab),
+        silent=Text("The daemon of lab {lab} does not answer fault requests.", lab=paths.lab),
     )
     if reply.get("lacks"):
-        raise HostLacks(Text("This host cannot do that."), details=reply["error"], fix="labctl doctor")
+        raise HostLacks(
+            Text("This host does not support the fault."),
+            details=reply["error"],
+            fix="labctl doctor",
+            code="fault.unsupported",
+        )
     if "error" in reply:
         raise ActionFailed(
-            Text("The fault could not be injected; it was undone.")
+            Text("The fault could not be injected and was rolled back.")
             if request["do"] == "inject"
-            else Text("The fault cannot be healed yet; the lab keeps trying."),
+            else Text("The fault cannot be healed yet. The lab keeps retrying in the background."),
             details=reply["error"],
             fix=f"labctl fault list{lab_flag(paths.lab)}",
+            code="fault.inject_failed" if request["do"] == "inject" else HEAL_PENDING,
         )
     return tuple(ActiveFault.of(each) for each in reply["faults"])

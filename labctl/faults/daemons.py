@@ -1,4 +1,4 @@
-"""Faults of one program in a node: kill-daemon, hang-daemon."""
+"""Faults of a process on a node: kill-daemon, hang-daemon."""
 
 from __future__ import annotations
 
@@ -25,20 +25,21 @@ DAEMONS = (
 
 class KillDaemon(Kind):
     name = "kill-daemon"
-    description = Text("A program on the node is killed (SIGKILL).")
+    description = Text("Kill a process on the node (SIGKILL).")
     example = "kill-daemon node2 --daemon corosync"
     options = frozenset({"nodes", "daemon"})
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        """The units to start again: the daemon's, and those that systemd stops with it."""
+        """Find the units to restart: the daemon's own, and those that systemd stops with it."""
         if not fault.daemon:
             raise UsageError(
-                Text("{kind} needs the name of a daemon.", kind=self.name),
+                Text("Fault {kind} requires --daemon with a process name.", kind=self.name),
                 details=Text(
-                    "Any program on the node can be named, for example: {names}",
+                    "Any process name is accepted, e.g. {names}",
                     names=", ".join((*DAEMONS, "pcsd")),
                 ),
                 fix=connection.command(f"inject {self.example}"),
+                code="fault.daemon_required",
             )
         units = {}
         for name in fault.nodes:
@@ -48,6 +49,7 @@ class KillDaemon(Kind):
                 raise UsageError(
                     Text("{daemon} is not running on {node}.", daemon=fault.daemon, node=name),
                     fix=f"labctl exec {name} --lab {connection.paths.lab} -- ps -e",
+                    code="fault.daemon_not_running",
                 )
             own = [unit for unit in found.stdout.split() if unit != "-"]
             units[name] = [*_dependents(node, own), *own]
@@ -71,7 +73,7 @@ class KillDaemon(Kind):
 
 class HangDaemon(KillDaemon):
     name = "hang-daemon"
-    description = Text("A program on the node hangs (SIGSTOP).")
+    description = Text("Suspend a process on the node (SIGSTOP).")
     example = "hang-daemon node2 --daemon corosync"
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
@@ -90,7 +92,7 @@ def _signal(node: Node, number: int, daemon: str) -> Result:
 
 
 def _dependents(node: Node, units: list[str]) -> list[str]:
-    """The active units that need these: when corosync ends, Pacemaker does, too."""
+    """Return the active units that require these units, e.g. pacemaker for corosync."""
     if not units:
         return []
     asked = ["systemctl", "show", "--property=RequiredBy", "--value", *units]

@@ -25,7 +25,7 @@ SECONDS = 60.0
 
 class DiskGone(Kind):
     name = "disk-gone"
-    description = Text("A shared disk gives errors.")
+    description = Text("Make all I/O on one shared disk fail.")
     example = "disk-gone --disk sdb"
     options = frozenset({"disk"})
 
@@ -34,7 +34,11 @@ class DiskGone(Kind):
         names = [disk.name for disk in connection.lab.storage.disks]
         if fault.disk not in names:
             raise unknown(
-                Text("shared disk"), fault.disk, names, fix=connection.command(f"inject {self.example}")
+                Text("shared disk"),
+                fault.disk,
+                names,
+                fix=connection.command(f"inject {self.example}"),
+                code="fault.unknown_disk",
             )
         return {}
 
@@ -44,19 +48,19 @@ class DiskGone(Kind):
         target.put([File(REDUCED_CONFIG, json.dumps(document).encode(), mode=0o600)])
         target.run([PROGRAM, "apply", "--force", REDUCED_CONFIG], timeout=SECONDS)
 
-    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (all that the lab's file has comes back)
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (restores every disk)
         if lab.engine.is_on(TARGET):
             lab.engine.node(TARGET).run([PROGRAM, "apply", CONFIG], timeout=SECONDS)
 
 
 class TargetGone(Cut):
     name = "target-gone"
-    description = Text("None of the shared disks can be reached.")
+    description = Text("Make the iSCSI target and all its disks unreachable.")
     example = "target-gone"
     options = frozenset()
 
-    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (there is one)
-        """With the lio driver containers' sessions are the host's, and do not pass the lab's network."""
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
+        """With the lio driver, the host keeps the containers' sessions, which bypass the lab's network."""
         _require_target(connection)
         if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
             return {"sessions": True}
@@ -84,7 +88,7 @@ class TargetGone(Cut):
 
 
 def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
-    """A target's configuration (labctl.storage.saveconfig) without one disk. Pure."""
+    """Return a copy of a target configuration (labctl.storage.saveconfig) without one disk."""
     changed: dict[str, Any] = json.loads(json.dumps(document))
     for portals in (tpg for target in changed["targets"] for tpg in target["tpgs"]):
         gone = {lun["index"] for lun in portals["luns"] if lun["storage_object"].endswith(f"/{disk}")}
@@ -99,4 +103,5 @@ def _require_target(connection: LabConnection) -> None:
         raise UsageError(
             Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
             fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
+            code="fault.no_shared_disks",
         )

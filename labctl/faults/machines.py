@@ -14,7 +14,7 @@ from labctl.text import Text
 
 class PowerOff(Kind):
     name = "power-off"
-    description = Text("The node loses its power and stays off.")
+    description = Text("Cut the node's power and keep it off.")
     example = "power-off node2"
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
@@ -34,7 +34,7 @@ class PowerOff(Kind):
 
 class Crash(Kind):
     name = "crash"
-    description = Text("The node dies on the spot, and boots again.")
+    description = Text("Crash the node; it then reboots.")
     example = "crash node2"
     lasts = False
 
@@ -50,7 +50,7 @@ class Crash(Kind):
 
 class Freeze(Kind):
     name = "freeze"
-    description = Text("The node hangs; its power stays on.")
+    description = Text("Freeze the node; its power stays on.")
     example = "freeze node2"
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
@@ -63,20 +63,20 @@ class Freeze(Kind):
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
             machine = lab.engine.observe().get(node)
-            if machine is not None and machine.state is State.FROZEN:  # else it was fenced meanwhile
+            if machine is not None and machine.state is State.FROZEN:  # it may have been fenced
                 lab.engine.thaw(node)
 
 
 class BmcGone(Kind):
     name = "bmc-gone"
-    description = Text("The node's BMC does not answer, so that nobody can fence the node.")
+    description = Text("Make the node's BMC unreachable, so that fencing the node fails.")
     example = "bmc-gone node2"
     needs_running = False
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
         return {"ports": [connection.lab.node(node).bmc_port for node in fault.nodes]}
 
-    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
         nft.put(nft.closed_ports(fault.id, fault.plan["ports"]))
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002

@@ -1,6 +1,6 @@
-"""Faults of links: cut, loss, rate, delay.
+"""Network faults: cut, loss, rate, delay.
 
-All but the last work outside of the nodes, whose own firewalls stay as they are.
+All except delay are applied outside the nodes and leave the nodes' firewalls unchanged.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from labctl.description.model import Interface, NodeSpec
 
 SECONDS = 15.0
-# In a network of its own, so that nothing is delayed by the attempt, which also loads the module.
+# The test runs in its own network namespace, so it delays no real traffic. It also loads the module.
 TRY_NETEM = """\
 command -v tc >/dev/null || exit 127
 ip netns add labctl-try || exit
@@ -31,18 +31,18 @@ tried=$?
 ip netns delete labctl-try
 exit $tried
 """
-NO_NETEM = Text("the kernel cannot delay packets (netem)")
+NO_NETEM = Text("the kernel lacks netem, which is needed to delay packets")
 LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
 
 
 class Cut(Kind):
     name = "cut"
-    description = Text("Nothing gets through, to and from a node or between two groups.")
+    description = Text("Drop all traffic of a node, or between two groups of nodes.")
     example = "cut --between node1,node2/node3"
     options = LINK_OPTIONS
 
     def __init__(self) -> None:
-        self._interfaces: dict[str, list[tuple[int, str]]] = {}  # when each fault's rules were installed
+        self._interfaces: dict[str, list[tuple[int, str]]] = {}  # as of each fault's last rule update
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
         return {
@@ -51,24 +51,24 @@ class Cut(Kind):
         }
 
     def action(self, fault: Fault) -> str:
-        """What happens to the frames, in nft's words.
+        """Return the nft statements that apply to the affected frames.
 
-        One way only, addresses are still resolved: without ARP (RFC 826) the other way fails within a minute.
+        A one-way cut lets ARP (RFC 826) pass; otherwise the other direction would fail within a minute.
         """
         return f"ether type arp return\n{nft.DROP}" if fault.one_way else nft.DROP
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:
-        """Links may be broken in several ways together, though not twice in the same."""
+        """Different network faults can be combined; only an identical one conflicts."""
         return replace(other, seconds=fault.seconds) == fault
 
-    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002 (the daemon is in the lab's network)
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
         broken = [Flow(tuple(flow["senders"]), tuple(flow["receivers"])) for flow in fault.plan["flows"]]
         interfaces = socket.if_nameindex()
         nft.break_links(fault.id, broken, fault.plan["action"])
         self._interfaces[fault.id] = interfaces
 
     def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        """Rules of the netdev family are bound to ports, and a node gets new ones when it starts."""
+        """Reinstall netdev rules, which are bound to bridge ports: a restarted node has new ports."""
         on_ports = "flows" in fault.plan and nft.link_family() == "netdev"
         if on_ports and self._interfaces.get(fault.id) != socket.if_nameindex():
             self.inject(fault, lab)
@@ -80,7 +80,7 @@ class Cut(Kind):
 
 class Loss(Cut):
     name = "loss"
-    description = Text("Packets get lost.")
+    description = Text("Drop a percentage of the packets.")
     example = "loss node2 --amount 20%"
     options = LINK_OPTIONS | {"amount"}
 
@@ -91,24 +91,24 @@ class Loss(Cut):
 
 class Rate(Cut):
     name = "rate"
-    description = Text("The link is slow; what is too much for it gets lost.")
+    description = Text("Limit the bandwidth; excess packets are dropped.")
     example = "rate node2 --amount 1mbit"
     options = LINK_OPTIONS | {"amount"}
 
     def action(self, fault: Fault) -> str:
         size = amount.bytes_per_second(fault.amount or "1mbit")
-        # Between containers a frame can have 64 KiB, which the kernel cuts later (segmentation-offloads.rst).
+        # Frames between containers can be 64 KiB, due to segmentation offload (segmentation-offloads.rst).
         return f"limit rate over {size} bytes/second burst {max(size // 10, 2**17)} bytes drop"
 
 
 class Delay(Kind):
     name = "delay"
-    description = Text("What the node sends arrives late.")
+    description = Text("Delay the packets that the node sends.")
     example = "delay node2 --amount 100ms"
     options = frozenset({"nodes", "networks", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
-        """CentOS has tc and the module in packages of their own, iproute-tc and kernel-modules-extra."""
+        """CentOS ships tc and netem separately, in iproute-tc and kernel-modules-extra."""
         for node in nodes:
             done = connection.engine.node(node.name).run(
                 ["sh", "-c", TRY_NETEM], timeout=SECONDS, check=False
@@ -116,7 +116,7 @@ class Delay(Kind):
             install = f"labctl exec {node.name} --lab {connection.paths.lab} -- dnf install -y"
             if done.rc == 127:
                 return Unsupported(
-                    Text("{node} lacks the program tc", node=node.name), f"{install} iproute-tc"
+                    Text("tc is not installed on {node}", node=node.name), f"{install} iproute-tc"
                 )
             if not done.ok and node.mode == "vm":
                 return Unsupported(NO_NETEM, f"{install} kernel-modules-extra")
@@ -146,11 +146,11 @@ class Delay(Kind):
         for node, interfaces in fault.plan["legs"].items():
             for interface in interfaces if lab.is_running(node) else ():
                 argv = ["tc", "qdisc", "delete", "dev", interface, "root"]
-                lab.engine.node(node).run(argv, timeout=SECONDS, check=False)  # there may be none
+                lab.engine.node(node).run(argv, timeout=SECONDS, check=False)  # may not exist
 
 
 def flows(connection: LabConnection, fault: Fault) -> list[Flow]:
-    """What the fault concerns. Raises UsageError."""
+    """Return the traffic flows that the fault affects. Raises UsageError."""
     if fault.between:
         left, right = (_mac_addresses(connection, fault, side) for side in sides(connection, fault))
         current = Flow(left, right)
@@ -160,7 +160,7 @@ def flows(connection: LabConnection, fault: Fault) -> list[Flow]:
 
 
 def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
-    """The two groups of nodes of `between`, none without it. Raises UsageError."""
+    """Parse `between` into two groups of nodes; empty if it is not set. Raises UsageError."""
     if not fault.between:
         return []
     found = [
@@ -169,21 +169,22 @@ def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
     ]
     if len(found) != 2 or not all(found) or set(found[0]) & set(found[1]):
         raise UsageError(
-            Text("{between!r} does not name two groups of nodes.", between=fault.between),
+            Text("--between needs two separate groups of nodes, not {between!r}.", between=fault.between),
             fix=connection.command(f"inject {fault.kind} --between node1,node2/node3"),
+            code="fault.invalid_groups",
         )
     return found
 
 
 def _mac_addresses(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tuple[str, ...]:
-    """The hardware addresses of these nodes in the fault's networks. Raises UsageError."""
+    """Return the MAC addresses of the nodes in the fault's networks. Raises UsageError."""
     return tuple(
         mac(node, interface.name) for node in nodes for interface in _interfaces(connection, fault, node)
     )
 
 
 def _interfaces(connection: LabConnection, fault: Fault, node: str) -> list[Interface]:
-    """A node's interfaces in the fault's networks. Raises UsageError when it has none there."""
+    """Return the node's interfaces in the fault's networks. Raises UsageError if one is missing."""
     own = connection.lab.node(node)
     for name in fault.networks:
         own.address(connection.lab.network(name).name)

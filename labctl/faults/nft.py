@@ -1,10 +1,10 @@
-"""The rules that break links, in the lab's own network: a table for each fault, so that it goes in one step.
+"""nftables rules for network faults. Each fault has its own table, so it can be removed atomically.
 
-Frames are told apart by the hardware address of a machine's card, which stays when the machine starts again
-(labctl.engine.container.mac). Only what goes to all machines of a network needs the port of the bridge, which
-does not stay: the rules note it from the frames that arrive there (nft(8), set statement).
+Frames are matched by MAC address, which survives a restart of the machine (labctl.engine.container.mac).
+Broadcast and multicast frames must be matched by bridge port, which changes on restart, so the rules learn
+the ports from incoming frames (nft(8), set statement).
 
-A kernel without the bridge family (WSL2) gets the same rules in the netdev family, on the bridges' ports.
+A kernel without the bridge family (WSL2) gets the same rules in the netdev family, on the bridge ports.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ NETDEV_HOOKS = {"prerouting": "ingress", "forward": "egress", "postrouting": "eg
 
 @dataclass(frozen=True)
 class Flow:
-    """What goes from some cards to others, by their hardware addresses; none: whoever is not named."""
+    """Traffic between two sets of MAC addresses. An empty set matches every address."""
 
     senders: tuple[str, ...]
     receivers: tuple[str, ...]
@@ -34,7 +34,7 @@ class Flow:
 
 @functools.cache
 def link_family() -> str:
-    """The family of the rules for links: bridge, or netdev if the kernel lacks CONFIG_NF_TABLES_BRIDGE."""
+    """Return bridge, or netdev if the kernel lacks CONFIG_NF_TABLES_BRIDGE."""
     trial = f"table bridge {_table('trial')} {{\n{_hook('forward', [])}}}\n"
     accepted = run(["nft", "--check", "-f", "-"], stdin=trial, timeout=SECONDS, check=False).ok
     return "bridge" if accepted else "netdev"
@@ -52,16 +52,18 @@ def _ports() -> list[str]:
 
 
 def put(ruleset: str) -> None:
-    """Raises HostLacks when the kernel does not take one of the rules; none is in force then."""
+    """Load a ruleset atomically. Raises HostLacks if the kernel rejects any rule."""
     done = run(["nft", "-f", "-"], stdin=ruleset, timeout=SECONDS, check=False)
     if not done.ok:
         raise HostLacks(
-            Text("The kernel does not accept the rules of nft that this takes."), details=done.describe()
+            Text("The kernel rejected the nftables rules for this fault."),
+            details=done.describe(),
+            code="fault.unsupported",
         )
 
 
 def remove(family: str, name: str) -> None:
-    """Remove a fault's table. No error when there is none."""
+    """Remove a fault's table, if it exists."""
     run(["nft", "-f", "-"], stdin=_deletion(family, name), timeout=SECONDS)
 
 
@@ -71,19 +73,20 @@ def _deletion(family: str, name: str) -> str:
 
 
 def closed_ports(name: str, ports: Sequence[int]) -> str:
-    """Nothing that is sent to these UDP ports of the lab's bridges arrives."""
+    """Build a ruleset that drops all packets to these UDP ports of the lab's bridges."""
     rule = f"udp dport {{ {', '.join(map(str, ports))} }} drop"
     return f"table inet {_table(name)} {{\n{_hook('input', [rule])}}}\n"
 
 
 def links(name: str, flows: Sequence[Flow], action: str = DROP, devices: Sequence[str] = ()) -> str:
-    """action: what happens to the frames of each flow; a statement, or several, of nft(8).
+    """Build the ruleset of a network fault.
 
-    devices: the ports, for the netdev family; none for the bridge family.
+    action: the nft(8) statements to apply to each flow.
+    devices: the bridge ports for the netdev family; empty for the bridge family.
     """
     parts: list[str] = []
     learn: list[str] = []
-    dropped: list[str] = []  # what is not to reach the bridge at all, once its port is noted
+    dropped: list[str] = []  # applied on ingress, after the port has been learned
     hooks: dict[str, list[str]] = {"prerouting": learn, "forward": [], "postrouting": []}
     for number, flow in enumerate(flows):
         own, ports = f"flow{number}", f"ports{number}"
@@ -94,7 +97,7 @@ def links(name: str, flows: Sequence[Flow], action: str = DROP, devices: Sequenc
             continue
         parts.append(f"set {ports} {{\ntype iface_index\nsize 4096\nflags dynamic\n}}\n")
         learn.append(f"ether saddr {_set(flow.receivers)} add @{ports} {{ iif }}")
-        # What the bridge itself sends passes the last hook alone.
+        # Frames sent by the bridge itself only pass postrouting.
         hook = hooks["forward" if flow.senders else "postrouting"]
         hook += [
             f"{sent}ether daddr {_set(flow.receivers)} jump {own}",

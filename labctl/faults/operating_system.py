@@ -1,4 +1,4 @@
-"""Faults of a node's own system: full-disk, clock."""
+"""Faults of a node's operating system: full-disk, clock."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 SECONDS = 60.0
 DIRECTORIES = ("/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var")
 FILE = "/var/labctl-full"
-# Unwritten blocks: the host's disk stays as empty as it is (fallocate(1)).
+# Fills the disk of a VM with unwritten blocks, which use no space on the host (fallocate(1)).
 FILL = """\
 at=0
 for step in 1073741824 16777216 262144 4096; do
@@ -31,7 +31,7 @@ done
 
 class FullDisk(Kind):
     name = "full-disk"
-    description = Text("The node's own disk has no space left.")
+    description = Text("Fill the node's local disk.")
     example = "full-disk node2"
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
@@ -58,28 +58,31 @@ class FullDisk(Kind):
                 program = f"rm -f {FILE}" if machine else scripts.source("free_disk.sh")
                 lab.engine.node(name).run(["sh", "-s"], stdin=program, timeout=SECONDS)
             elif machine and name in lab.engine.observe():
-                raise ActionFailed(Text("The disk of {node} can be freed when the node is on.", node=name))
+                raise ActionFailed(
+                    Text("The disk of {node} cannot be freed until the node is running.", node=name),
+                    code="fault.node_not_running",
+                )
 
 
 class Clock(Kind):
     name = "clock"
-    description = Text("The node's clock is wrong.")
+    description = Text("Shift the node's clock.")
     example = "clock node2 --amount +5m"
     options = frozenset({"nodes", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
         if all(node.mode == "vm" for node in nodes):
             return None
-        return connection.needs_vm(Text("containers have the host's clock"))
+        return connection.needs_vm(Text("containers share the host's clock"))
 
-    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002 (it is the same in all labs)
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
         return {"step": amount.shift(fault.amount or "+5m")}
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        """Without chrony, which would bring it back."""
+        """Stop chrony first, or it would correct the clock."""
         for name in fault.fault.nodes:
             node = lab.engine.node(name)
             node.run(["systemctl", "stop", "chronyd.service"], timeout=SECONDS)
@@ -87,7 +90,7 @@ class Clock(Kind):
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:
-            if lab.is_running(name):  # else it takes the host's time when it boots
+            if lab.is_running(name):  # a booting node gets the host's time
                 node = lab.engine.node(name)
                 node.run(["date", "--set", f"@{time.time():.3f}"], timeout=SECONDS)
                 node.run(["systemctl", "start", "chronyd.service"], timeout=SECONDS)

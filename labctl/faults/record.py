@@ -1,6 +1,6 @@
-"""What a fault is, and the records of those that a lab has: one file each, in its folder `faults`.
+"""Fault specifications, and the records of active faults: one file each in the lab's directory `faults`.
 
-The lab's daemon alone writes them, each before its fault is set up.
+Only the lab's daemon writes records. The field names are part of the stored format and of its protocol.
 """
 
 from __future__ import annotations
@@ -22,12 +22,13 @@ Phase = Literal["beginning", "active", "ending"]
 
 @dataclass(frozen=True)
 class Fault:
-    """What to break; which of these a kind takes is told by `labctl fault list`.
+    """A fault to inject. `labctl fault list` shows the kinds.
 
-    nodes: by name.  between: two groups of nodes, "node1,node2/node3": only what goes from one to the other.
-    one_way: only what the nodes, or the first group, send.  networks: by name; all when empty.
-    daemon, disk: by name.  amount: "200ms", "20%", "1mbit", "+5m".
-    seconds: after these it ends by itself; None: it stays until heal().
+    between: two groups of nodes, e.g. "node1,node2/node3"; only traffic between them is affected.
+    one_way: affect only traffic sent by the nodes, or by the first group.
+    networks: the affected networks; all if empty.
+    amount: e.g. "200ms", "20%", "1mbit" or "+5m".
+    seconds: heal automatically after this time; None keeps the fault until heal().
     """
 
     kind: str
@@ -42,7 +43,7 @@ class Fault:
 
     @property
     def words(self) -> str:
-        """As `labctl fault inject` takes it, without its time."""
+        """The arguments of the equivalent `labctl fault inject`, without --for."""
         options = {
             "--daemon": self.daemon,
             "--disk": self.disk,
@@ -56,11 +57,14 @@ class Fault:
 
 @dataclass(frozen=True)
 class ActiveFault:
-    """A fault that a lab has.
+    """An injected fault.
 
-    id: names it to heal().  since: seconds since the epoch.  ends: on the host's monotonic clock, or None.
-    plan: what its kind needs to set it up and to undo it.  boot: of the lab itself: most faults do not
-    survive its end.  machines: when its nodes were switched on.  trouble: why it could not be undone yet.
+    since: start time in seconds since the epoch.
+    ends: end time on the host's monotonic clock, or None.
+    plan: the result of Kind.plan().
+    boot: identifies the run of the lab; most faults end when the lab stops.
+    machines: the start time of each affected node.
+    trouble: the error of the last attempt to heal it.
     """
 
     id: str
@@ -75,17 +79,17 @@ class ActiveFault:
 
     @property
     def left(self) -> float | None:
-        """Seconds until it ends by itself; None when it does not."""
+        """Seconds until the fault is healed automatically; None if it has no time limit."""
         return None if self.ends is None else max(0.0, self.ends - time.monotonic())
 
     @classmethod
     def of(cls, raw: Mapping[str, Any]) -> ActiveFault:
-        """From JSON. Raises TypeError, KeyError for something else."""
+        """Convert from parsed JSON. Raises TypeError or KeyError for invalid data."""
         return cls(**{**raw, "fault": fault_of(raw["fault"])})
 
 
 def fault_of(raw: Mapping[str, Any]) -> Fault:
-    """From JSON, which has lists in place of tuples. Raises TypeError for something else."""
+    """Convert from parsed JSON. Raises TypeError for invalid data."""
     values: dict[str, Any] = {
         key: tuple(value) if isinstance(value, list) else value for key, value in raw.items()
     }
@@ -93,13 +97,13 @@ def fault_of(raw: Mapping[str, Any]) -> Fault:
 
 
 def active(paths: LabPaths) -> tuple[ActiveFault, ...]:
-    """The faults that a lab has, the oldest first; none for one that is not there."""
+    """Return the lab's active faults, oldest first; empty if the lab does not exist."""
     found = [each for path in paths.faults.glob("*.json") if (each := _read(path))]
     return tuple(sorted(found, key=lambda each: (each.since, each.id)))
 
 
 def names_of(faults: Sequence[ActiveFault]) -> str:
-    """For a message: each with its id."""
+    """List the faults with their ids, for a message."""
     return ", ".join(f"{one.id} ({one.fault.words})" for one in faults)
 
 
@@ -117,7 +121,7 @@ def _path(paths: LabPaths, name: str) -> Path:
 
 
 def _read(path: Path) -> ActiveFault | None:
-    """None for one that has ended at this moment, and for another version's."""
+    """Return None if the record has just been removed, or has another format."""
     try:
         raw = json.loads(path.read_text())
         if raw.pop("format") != FORMAT:
@@ -128,7 +132,7 @@ def _read(path: Path) -> ActiveFault | None:
 
 
 def next_number(paths: LabPaths) -> int:
-    """For the next id: each is used once in a lab's life."""
+    """Allocate the number for a new fault id. Numbers are never reused in a lab."""
     paths.faults.mkdir(mode=0o700, exist_ok=True)
     file = paths.faults / "last"
     number = int(file.read_text()) + 1 if file.exists() else 1

@@ -1,4 +1,4 @@
-"""Every kind of fault by its name."""
+"""All fault kinds, by name."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ KINDS: Mapping[str, Kind] = {kind.name: kind for kind in ALL}
 
 
 def kind_of(name: str) -> Kind:
-    """Raises UsageError, which names the nearest."""
+    """Look up a fault kind. Raises UsageError."""
     if name not in KINDS:
-        raise unknown(Text("kind of fault"), name, KINDS, fix="labctl fault list")
+        raise unknown(Text("fault kind"), name, KINDS, fix="labctl fault list", code="fault.unknown_kind")
     return KINDS[name]

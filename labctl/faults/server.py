@@ -1,10 +1,10 @@
-"""Sets faults up and ends them: a part of the lab's daemon, so that no fault outlives its time.
+"""Injects and heals faults. It runs in the lab's daemon, so timed faults end even if labctl is killed.
 
-A fault has its record before it has its effect, and loses it after the last of its effect is gone. So a
-daemon that starts again finds all there is to undo.
+A record is written before its fault is injected and removed after it is healed, so a restarted daemon finds
+everything that it has to undo.
 
-A request is a line of JSON on a unix socket (labctl.faults.client), and so is the answer: {"faults": […]} or
-{"error": "…", "lacks": whether it is the host that cannot do it}.
+Requests (labctl.faults.client) and replies are JSON lines on a Unix socket. A reply is {"faults": […]} or
+{"error": "…", "lacks": true if the host does not support the fault}.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ POLL_SECONDS = 1.0
 
 
 class FaultServer:
-    """The faults of one lab. One request at a time."""
+    """Manages the faults of one lab, one request at a time."""
 
     def __init__(self, paths: LabPaths, access: DaemonAccess) -> None:
         self._paths = paths
@@ -41,20 +41,20 @@ class FaultServer:
         self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]  # starttime, proc(5)
 
     def serve(self) -> None:
-        """Answer for as long as the process lives."""
+        """Serve requests until the process exits."""
         daemon_socket.serve(self._paths.fault_socket, self._answer)
 
     def _answer(self, line: str) -> str:
         try:
             found = self.handle(json.loads(line))
             answer: Mapping[str, Any] = {"faults": [asdict(record) for record in found]}
-        except Exception as error:  # noqa: BLE001 (the caller is to hear it, whatever it is)
+        except Exception as error:  # noqa: BLE001 (every error goes to the client)
             log.info("%s", error)
             answer = {"error": str(error) or repr(error), "lacks": isinstance(error, HostLacks)}
         return json.dumps(answer)
 
     def watch(self, stop: threading.Event) -> None:
-        """Take over what a former daemon left, and end every fault at its time, until stop is set."""
+        """Recover the records of a previous daemon, then heal faults as they expire, until stop is set."""
         with self._lock:
             for record in active(self._paths):
                 self._recover(record)
@@ -72,7 +72,7 @@ class FaultServer:
         try:
             action(record, self._access)
         except (LabError, OSError) as error:
-            log.info("%s may have lost its effect: %s", record.id, error)
+            log.info("could not maintain %s: %s", record.id, error)
 
     def _recover(self, record: ActiveFault) -> None:
         kind, here = KINDS.get(record.fault.kind), record.boot == self._boot
@@ -84,7 +84,7 @@ class FaultServer:
             self._try_heal(record)
 
     def _poll_interval(self) -> float:
-        """Until the next fault ends, and never long."""
+        """Return the seconds until the next fault expires, at most POLL_SECONDS."""
         ending = [
             record.left
             for record in active(self._paths)
@@ -93,12 +93,12 @@ class FaultServer:
         return max(0.05, min([POLL_SECONDS, *ending]))
 
     def _is_cleared(self, record: ActiveFault) -> bool:
-        """Whether all its nodes were switched on since, and nothing is left of it."""
+        """Whether a reboot of all affected nodes has ended the fault."""
         if not record.machines or not KINDS[record.fault.kind].cleared_by_reboot(record):
             return False
         try:
             return not set(self._start_times(record.fault).items()) & set(record.machines.items())
-        except LabError:  # podman is being started again
+        except LabError:  # podman is restarting
             return False
 
     def _start_times(self, fault: Fault) -> dict[str, str]:
@@ -106,18 +106,18 @@ class FaultServer:
         return {name: machines[name].started for name in fault.nodes if name in machines}
 
     def handle(self, request: Mapping[str, Any]) -> tuple[ActiveFault, ...]:
-        """What a request is about. Raises LabError."""
+        """Execute a request and return the faults that it affected. Raises LabError."""
         with self._lock:
             if request["do"] == "inject":
                 return (self._inject(fault_of(request["fault"]), request["plan"]),)
             ended = [record for record in active(self._paths) if record.id in request["ids"]]
             errors = [trouble for record in ended if (trouble := self._try_heal(record))]
         if errors:
-            raise ActionFailed(errors[0], details="\n".join(errors[1:]))
+            raise ActionFailed(errors[0], details="\n".join(errors[1:]), code="fault.heal_pending")
         return tuple(ended)
 
     def _inject(self, fault: Fault, plan: Mapping[str, Any]) -> ActiveFault:
-        """Set it up, or leave nothing of it. Raises LabError."""
+        """Inject the fault, and roll it back on failure. Raises LabError."""
         kind = KINDS[fault.kind]
         record = ActiveFault(
             f"{fault.kind}-{next_number(self._paths)}",
@@ -129,7 +129,7 @@ class FaultServer:
             self._start_times(fault) if fault.nodes else {},
         )
         save(self._paths, record)
-        log.info("%s begins", record.id)
+        log.info("injecting %s", record.id)
         try:
             kind.inject(record, self._access)
         except Exception:
@@ -144,19 +144,19 @@ class FaultServer:
         return record
 
     def _try_heal(self, record: ActiveFault) -> str:
-        """Undo a fault; why that is not possible yet, "" when it is done."""
+        """Try to heal a fault. Return the error message, or "" on success."""
         if record.stage != "ending":
-            with contextlib.suppress(OSError):  # the host's disk is full: it has a record already
+            with contextlib.suppress(OSError):  # disk full; the old record is sufficient
                 save(self._paths, replace(record, stage="ending"))
         try:
             KINDS[record.fault.kind].heal(record, self._access)
-        except Exception as error:  # noqa: BLE001 (whatever it is, this thread has other faults to end)
+        except Exception as error:  # noqa: BLE001 (this thread must go on healing other faults)
             trouble = str(error) or repr(error)
-            if trouble != record.trouble:  # it is tried every second, perhaps for days
-                log.info("%s cannot be ended yet: %s", record.id, error)
+            if trouble != record.trouble:  # log once: it is retried every second
+                log.info("%s cannot be healed yet: %s", record.id, error)
                 with contextlib.suppress(OSError):
                     save(self._paths, replace(record, stage="ending", trouble=trouble))
             return trouble
         remove_record(self._paths, record)
-        log.info("%s has ended", record.id)
+        log.info("healed %s", record.id)
         return ""

@@ -29,38 +29,38 @@ FAULTS: dict[str, tuple[Edit, str, str]] = {
     "CRLF": (lambda agent: agent.replace("\n", "\r\n"), "agent.file", "CR LF"),
     "syntax error": (having("*) exit 3 ;;\nesac", "*) exit 3 ;;"), "agent.file", "nexpected"),
     "no interpreter": (having("#!/bin/sh", "#!/usr/bin/tclsh9"), "agent.file", "/usr/bin/tclsh9"),
-    "no meta-data": (having("meta-data) meta_data ;;", ""), "agent.meta-data", "ends with 3"),
-    "broken meta-data": (having("</actions>", ""), "agent.meta-data", "no XML"),
+    "no meta-data": (having("meta-data) meta_data ;;", ""), "agent.meta-data", "exited with 3"),
+    "broken meta-data": (having("</actions>", ""), "agent.meta-data", "invalid XML"),
     "no stop in the meta-data": (
         having('<action name="stop" timeout="20s"/>', ""),
         "agent.meta-data",
-        "the action stop",
+        "metadata: stop",
     ),
     "start that hangs": (
         lambda agent: having('"start" timeout="20s"', '"start" timeout="4s"')(
             having("        runs && exit 0", "        sleep 100")(agent)
         ),
         "agent.actions",
-        "start on node1 did not end within 4 s",
+        "start on node1 timed out after 4 s",
     ),
     "start that is early": (
         having("        setsid sleep", "        exec sleep 2 & exit 0\n        setsid sleep"),
         "agent.actions",
-        "monitor ends with 7, not with 0, after start",
+        "after start, monitor exited with 7",
     ),
     "stop that does nothing": (
         having('if runs; then kill "$(cat "$pidfile")"; fi\n        rm -f "$pidfile"', ":"),
         "agent.actions",
-        "monitor ends with 0, not with 7, after stop",
+        "after stop, monitor exited with 0",
     ),
-    "stop that fails": (having('rm -f "$pidfile"', "exit 1"), "agent.actions", "stop ends with 1"),
+    "stop that fails": (having('rm -f "$pidfile"', "exit 1"), "agent.actions", "stop exited with 1"),
     "monitor that is always content": (
         having("monitor) runs || exit 7 ;;", "monitor) ;;"),
         "agent.actions",
-        "though nothing was started",
+        "before start, monitor exited with 0",
     ),
-    "monitor with another code": (having("|| exit 7", "|| exit 1"), "agent.actions", "ends with 1,"),
-    "no code for unknown actions": (having("*) exit 3 ;;", "*) ;;"), "agent.ocf-tester", "not with 3"),
+    "monitor with another code": (having("|| exit 7", "|| exit 1"), "agent.actions", "monitor exited with 1"),
+    "no code for unknown actions": (having("*) exit 3 ;;", "*) ;;"), "agent.ocf-tester", "expected 3"),
 }  # fmt: skip
 
 

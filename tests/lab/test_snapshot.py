@@ -203,11 +203,11 @@ def test_two_at_once(kept: Driver) -> None:
 
 
 @pytest.mark.parametrize(
-    ("options", "words"),
-    [("size=4m", "It needs"), ("size=900m,nr_inodes=100", "no room left for snapshot full")],
+    ("options", "code"),
+    [("size=4m", "snapshot.no_space"), ("size=900m,nr_inodes=100", "snapshot.disk_full")],
     ids=["seen-before", "meanwhile"],
 )
-def test_a_full_disk(kept: Driver, options: str, words: str) -> None:
+def test_a_full_disk(kept: Driver, options: str, code: str) -> None:
     """The folder of snapshots on a small file system, in a mount namespace of this command alone."""
     script = 'mount -t tmpfs -o "$1" tmpfs "$2" && shift 2 && exec "$@"'
     command = [sys.executable, "-m", "labctl", "snapshot", "create", "full", "--lab", NAME]
@@ -216,17 +216,24 @@ def test_a_full_disk(kept: Driver, options: str, words: str) -> None:
          kept.paths.snapshots, *command],
         timeout=PATIENCE, check=False, cwd=ROOT,
     )  # fmt: skip
-    refused(result, HOST_LACKS, words, fix="labctl snapshot delete")
+    refused(result, HOST_LACKS, error=code, fix="labctl snapshot delete")
     assert not is_frozen(kept)
     assert kept.snapshots() == [BASE]
 
 
 def test_what_is_no_snapshot(kept: Driver) -> None:
-    refused(kept.snapshot("restore", "bace", check=False), USAGE, "did you mean base")
-    refused(kept.snapshot("delete", BASE, "nothing", check=False), USAGE, "nothing")
-    refused(kept.snapshot("create", BASE, check=False), USAGE, "already", fix="snapshot delete base")
-    refused(kept.snapshot("create", "A b", check=False), USAGE, "not a snapshot's name")
-    refused(labctl("snapshot", "list", "--lab", "t-nowhere", check=False), USAGE, "no lab", fix="labctl up")
+    refused(kept.snapshot("restore", "bace", check=False), USAGE, BASE, error="snapshot.not_found")
+    refused(kept.snapshot("delete", BASE, "nothing", check=False), USAGE, error="snapshot.not_found")
+    refused(
+        kept.snapshot("create", BASE, check=False), USAGE, error="snapshot.exists", fix="snapshot delete base"
+    )
+    refused(kept.snapshot("create", "A b", check=False), USAGE, error="snapshot.invalid_name")
+    refused(
+        labctl("snapshot", "list", "--lab", "t-nowhere", check=False),
+        USAGE,
+        error="lab.not_found",
+        fix="labctl up",
+    )
     assert kept.snapshots() == [BASE]
 
 
@@ -237,7 +244,7 @@ def test_a_snapshot_of_other_nodes_is_refused(kept: Driver) -> None:
     del changed["nodes"]["node4"]
     meta.write_text(json.dumps(changed))
     try:
-        refused(kept.snapshot("restore", BASE, check=False), USAGE, "other nodes")
+        refused(kept.snapshot("restore", BASE, check=False), USAGE, error="snapshot.other_nodes")
         assert kept.state("node1") is State.ON
     finally:
         meta.write_text(before)

@@ -269,7 +269,7 @@ def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
     with file.open("r+b") as held:
         held.write(bytes(4096))  # libvirt's header of it
     told = vm.snapshot("restore", "held", timeout=UP_SECONDS)
-    assert "they cannot, so they boot" in told.stderr
+    assert "booting them instead" in told.stderr
     assert set(said(vm, *BOOT_ID).values()).isdisjoint(boots.values())
     assert vm.on("node1", "cat", "/root/held").stdout == "disk\n"
     assert whole(vm)

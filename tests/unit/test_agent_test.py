@@ -174,9 +174,9 @@ def test_a_step_that_fails_leaves_out_those_that_need_it(
         ((b"#!/bin/sh\n", 0o644), "not executable"),
         ((b"#!/bin/sh\r\ntrue\r\n", 0o755), "CR LF"),
         ((b"\xef\xbb\xbf#!/bin/sh\n", 0o755), "byte-order"),
-        ((b"true\n", 0o755), "no interpreter"),
-        ((b"", 0o755), "no interpreter"),
-        ((b"#!\n", 0o755), "no interpreter"),
+        ((b"true\n", 0o755), "interpreter"),
+        ((b"", 0o755), "interpreter"),
+        ((b"#!\n", 0o755), "interpreter"),
     ],
 )
 def test_a_file_that_the_kernel_cannot_run(

@@ -11,20 +11,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl import faults
-from labctl.cli import fault
+from labctl import daemon_socket, faults
 from labctl.description.load import load_lab
 from labctl.drills import actions, drill, plan, steps
 from labctl.drills.actions import ClusterActions
-from labctl.drills.cleanup import CleanupRecord
 from labctl.drills.ledger import Gap
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
 from labctl.drills.verdict import DrillOutcome, verdict
-from labctl.errors import ActionFailed, Busy
+from labctl.errors import ActionFailed
 from labctl.faults import client
-from labctl.faults.record import ActiveFault, Fault, remove_record, save
-from labctl.lab import lock
+from labctl.faults.record import ActiveFault, Fault
 from labctl.paths import LabPaths
 from labctl.run import run
 from tests.fakes import fault_daemon
@@ -74,13 +71,10 @@ def test_times_count_from_the_fault_itself(made: ClusterActions, daemon: None, m
         assert made.began >= begun + 0.3
 
 
-def test_a_fault_that_ends_while_it_is_ended_is_no_trouble(
-    made: ClusterActions, daemon: None, monkeypatch
-) -> None:
-    """A frozen node that is fenced is over with its next boot."""
+def test_a_fault_that_has_already_ended_is_no_error(made: ClusterActions, daemon: None) -> None:
+    """A freeze ends when the fenced node reboots."""
     with made.fault(Fault("freeze", ("node1",))):
-        ids = [["freeze-99"], []]
-        monkeypatch.setattr(made, "_ids_of", lambda _: ids.pop(0))
+        assert len(client.heal(made.paths)) == 1
 
 
 def test_a_fault_that_cannot_end_yet_is_waited_for(
@@ -101,24 +95,19 @@ def test_a_fault_that_cannot_end_yet_is_waited_for(
     assert faults.active(made.paths) == ()
 
 
-def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made: ClusterActions, monkeypatch) -> None:
-    """It cuts a node's power all the same, which takes seconds."""
-    healed: list[str] = []
+def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made, daemon, engine, monkeypatch) -> None:
+    ask = daemon_socket.ask
 
-    def interrupted(_: object, fault: Fault) -> ActiveFault:
-        save(made.paths, ActiveFault("power-off-1", fault, time.time(), None))
+    def interrupted(*args, **kwargs):
+        monkeypatch.setattr(daemon_socket, "ask", ask)
+        ask(*args, **kwargs)
         raise KeyboardInterrupt
 
-    def heal(_: LabPaths, ids: list[str], **__: object) -> None:
-        healed.extend(ids)
-        for one in faults.active(made.paths):
-            remove_record(made.paths, one)
-
-    monkeypatch.setattr(client, "inject", interrupted)
-    monkeypatch.setattr(client, "heal", heal)
-    with pytest.raises(KeyboardInterrupt), made.fault(Fault("power-off", ("node1",))):
+    monkeypatch.setattr(daemon_socket, "ask", interrupted)
+    with pytest.raises(KeyboardInterrupt), made.fault(Fault("freeze", ("node1",))):
         pass
-    assert healed == ["power-off-1"]
+    assert engine.called("freeze", "thaw") == [("freeze", "node1"), ("thaw", "node1")]
+    assert faults.active(made.paths) == ()
 
 
 def test_waits_for_the_daemon_follow_the_pace(
@@ -161,14 +150,6 @@ def test_a_node_gets_its_quorum_device_back(enabled: bool, tmp_path) -> None:
     run(actions.START, timeout=60, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
     started = [line for line in said.read_text().splitlines() if line.startswith("start")]
     assert started == ["start corosync pacemaker", *(["start corosync-qdevice"] if enabled else [])]
-
-
-def test_faults_of_others_would_count_as_the_drills_own(paths: LabPaths) -> None:
-    fault.require_no_drill(paths)
-    CleanupRecord("x").save(paths)
-    fault.require_no_drill(paths)  # that drill was killed
-    with lock.held(paths.lab, "labctl drill failover"), pytest.raises(Busy, match="labctl drill failover"):
-        fault.require_no_drill(paths)
 
 
 # -- one fault after the other -------------------------------------------------------------

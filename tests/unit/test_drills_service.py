@@ -18,6 +18,7 @@ from labctl.guest import scripts
 from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
 NODES = ("node1", "node2")
 CLUSTER = """<pacemaker-result><summary>
@@ -80,13 +81,13 @@ def test_a_cluster_forms_before_its_settings_are_undone(
 
 def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
     engine.script(["cibadmin", "--query"], said(CLONE))
-    for name, words in (
-        ("locks", "one node at a time"),
-        ("dlm", "one node at a time"),
-        ("lokcs", "no resource"),
+    for name, code in (
+        ("locks", "drill.resource_unsuitable"),
+        ("dlm", "drill.resource_unsuitable"),
+        ("lokcs", "resource.not_found"),
     ):
         with (
-            pytest.raises(UsageError, match=words),
+            raises_code(code, UsageError),
             testbed.prepared(members, paths, SimpleNamespace(), lambda _: None, resource_name=name, probe=()),
         ):
             pass

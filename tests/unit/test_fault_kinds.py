@@ -70,29 +70,32 @@ def refused(connection: LabConnection, fault: Fault, code: int = USAGE) -> LabEr
 
 
 @pytest.mark.parametrize(
-    "fault",
+    ("fault", "code"),
     [
-        Fault("frieze", ("node1",)),
-        Fault("freeze"),
-        Fault("freeze", ("node9",)),
-        Fault("freeze", ("node1",), disk="sdb"),
-        Fault("crash", ("node1",), seconds=5),
-        Fault("kill-daemon", ("node1",)),
-        Fault("cut"),
-        Fault("cut", ("node1",), between="node1/node2"),
-        Fault("cut", between="node1,node2"),
-        Fault("cut", between="node1/node1,node2"),
-        Fault("cut", between="node1/"),
-        Fault("cut", ("node1",), networks=("internel",)),
-        Fault("loss", ("node1",), amount="a lot"),
-        Fault("disk-gone", disk="sdz"),
-        Fault("disk-gone"),
+        (Fault("frieze", ("node1",)), "fault.unknown_kind"),
+        (Fault("freeze"), "fault.node_required"),
+        (Fault("freeze", ("node1",), disk="sdb"), "fault.option_not_accepted"),
+        (Fault("crash", ("node1",), seconds=5), "fault.option_not_accepted"),
+        (Fault("kill-daemon", ("node1",)), "fault.daemon_required"),
+        (Fault("cut"), "fault.node_required"),
+        (Fault("cut", ("node1",), between="node1/node2"), "fault.conflicting_options"),
+        (Fault("cut", between="node1,node2"), "fault.invalid_groups"),
+        (Fault("cut", between="node1/node1,node2"), "fault.invalid_groups"),
+        (Fault("cut", between="node1/"), "fault.invalid_groups"),
+        (Fault("loss", ("node1",), amount="a lot"), "fault.invalid_amount"),
+        (Fault("disk-gone", disk="sdz"), "fault.unknown_disk"),
+        (Fault("disk-gone"), "fault.unknown_disk"),
     ],
     ids=str,
 )  # fmt: skip
-def test_what_makes_no_sense(connection: LabConnection, engine: FakeEngine, fault: Fault) -> None:
-    refused(connection, fault)
+def test_what_makes_no_sense(connection: LabConnection, engine: FakeEngine, fault: Fault, code: str) -> None:
+    assert refused(connection, fault).code == code
     assert not engine.called("freeze", "power_off", "put")
+
+
+def test_unknown_nodes_and_networks(connection: LabConnection) -> None:
+    assert "node9" in refused(connection, Fault("freeze", ("node9",))).message
+    assert "internel" in refused(connection, Fault("cut", ("node1",), networks=("internel",))).message
 
 
 def test_a_node_that_is_off_has_no_faults(connection: LabConnection, engine: FakeEngine) -> None:
@@ -228,7 +231,7 @@ def test_what_cannot_be_ended_is_told_once(
         wait_until("several attempts", lambda: len(tried) > 2, timeout=20)
         assert [one.trouble for one in faults.active(connection.paths)] == ["no"]
     wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
-    assert len([line for line in caplog.messages if "cannot be ended" in line]) == 1
+    assert len([line for line in caplog.messages if "cannot be healed" in line]) == 1
 
 
 def test_a_power_failure_lasts(connection: LabConnection, power: Power, server: FaultServer) -> None:

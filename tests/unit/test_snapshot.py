@@ -32,6 +32,7 @@ from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.paths import LabPaths, lab_paths
 from labctl.run import run
 from labctl.wait import wait_until
+from tests.rig.errors import raises_code
 
 NAME = "unit"
 IMAGE = "0123abcd"
@@ -94,10 +95,10 @@ def test_a_snapshot_holds_the_lab_and_not_its_noise(lab: Lab, paths: LabPaths) -
 
 def test_names(lab: Lab, paths: LabPaths) -> None:
     for bad in ("", ".x", "-x", "A", "a/b", "x" * 64, "a b"):
-        with pytest.raises(UsageError, match="not a snapshot's name"):
+        with raises_code("snapshot.invalid_name", UsageError):
             take(paths, bad)
     take(paths, "a.b_c-1")
-    with pytest.raises(UsageError, match="already"):
+    with raises_code("snapshot.exists", UsageError):
         take(paths, "a.b_c-1")
     dated = take(paths, None)
     assert dated.name.startswith("2")
@@ -109,7 +110,7 @@ def test_a_full_disk_is_seen_before_anything_is_copied(
 ) -> None:
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     monkeypatch.setattr(os, "statvfs", lambda _: SimpleNamespace(f_bavail=1, f_frsize=4096))
-    with pytest.raises(HostLacks, match="no room") as refused:
+    with raises_code("snapshot.no_space", HostLacks) as refused:
         take(paths)
     assert "MiB" in refused.value.details
     assert "snapshot delete" in refused.value.fix
@@ -123,7 +124,7 @@ def test_a_disk_that_fills_up_meanwhile(lab: Lab, paths: LabPaths, monkeypatch: 
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(copying, "copy_all", full)
-    with pytest.raises(HostLacks, match="no room left for snapshot one"):
+    with raises_code("snapshot.disk_full", HostLacks):
         take(paths)
     assert list(paths.snapshots.iterdir()) == []
     assert state_of(paths) == before
@@ -159,7 +160,7 @@ def test_an_end_state_is_labelled_once_and_never_fails_up(
         )
         is None
     )
-    assert "no room" in said[0]
+    assert "disk space" in said[0]
 
 
 def test_delete(lab: Lab, paths: LabPaths) -> None:
@@ -209,25 +210,25 @@ def test_a_sound_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
 
 @pytest.mark.usefixtures("stored")
 @pytest.mark.parametrize(
-    ("changes", "error", "words"),
+    ("changes", "error", "code"),
     [
-        ({"nodes": {"node1": "", "node2": ""}}, UsageError, "other nodes"),
-        ({"nodes": {f"node{n}": "00" for n in range(1, 5)}}, UsageError, "has changed since"),
-        ({"format": 99, "version": "9.9"}, BadFile, "made by labctl 9.9"),
+        ({"nodes": {"node1": "", "node2": ""}}, UsageError, "other_nodes"),
+        ({"nodes": {f"node{n}": "00" for n in range(1, 5)}}, UsageError, "definition_changed"),
+        ({"format": 99, "version": "9.9"}, BadFile, "other_version"),
         ({"family": "centos"}, BadFile, "damaged"),
-        ({"lab": "another"}, UsageError, "is of lab another"),
-        ({"images": ["feed"]}, HostLacks, "not in the store"),
-        ({"bytes": 1}, BadFile, "not whole"),
+        ({"lab": "another"}, UsageError, "other_lab"),
+        ({"images": ["feed"]}, HostLacks, "image_missing"),
+        ({"bytes": 1}, BadFile, "damaged"),
         ({"surprise": 1}, BadFile, "damaged"),
     ],
     ids=["nodes", "description", "format", "family", "lab", "image", "tree", "key"],
 )
 def test_what_is_refused(
-    lab: Lab, paths: LabPaths, changes: dict[str, Any], error: type[LabError], words: str
+    lab: Lab, paths: LabPaths, changes: dict[str, Any], error: type[LabError], code: str
 ) -> None:
     take(paths)
     before = state_of(paths)
-    with pytest.raises(error, match=words) as refused:
+    with raises_code(f"snapshot.{code}", error) as refused:
         restore.verify(paths, edit(paths, **changes))
     assert refused.value.fix
     assert state_of(paths) == before
@@ -239,7 +240,7 @@ def test_a_tree_with_a_part_missing_is_refused(lab: Lab, paths: LabPaths, part: 
     made = take(paths)
     lost = snapshot.folder(paths, "one") / TREE / part
     copying.remove_tree(lost) if lost.is_dir() else lost.unlink()
-    with pytest.raises(BadFile, match="not whole"):
+    with raises_code("snapshot.damaged", BadFile):
         restore.verify(paths, made)
 
 
@@ -247,7 +248,7 @@ def test_a_tree_with_a_part_missing_is_refused(lab: Lab, paths: LabPaths, part: 
 def test_a_damaged_meta_file(lab: Lab, paths: LabPaths, text: str) -> None:
     take(paths)
     (snapshot.folder(paths, "one") / META).write_text(text)
-    with pytest.raises(BadFile, match="damaged"):
+    with raises_code("snapshot.damaged", BadFile):
         snapshot.load(paths, "one")
 
 
@@ -335,10 +336,10 @@ def test_without_room_for_both_a_restore_is_refused(
     room(monkeypatch, copying.MARGIN)
     before = state_of(paths)
     assert before != spoilt
-    with pytest.raises(HostLacks, match="no room") as refused:
+    with raises_code("snapshot.no_space", HostLacks) as refused:
         restore.restore(paths, "one", Progress(say=quiet))
     assert "snapshot delete" in refused.value.fix
-    assert "nodes' disks" in refused.value.fix
+    assert "files on the nodes" in refused.value.fix
     assert state_of(paths) == before
 
 
@@ -350,7 +351,7 @@ def test_without_room_for_both_the_old_content_gives_way(
     said: list[str] = []
     restore.restore(paths, "one", Progress(say=said.append), discard_first=True)
     assert state_of(paths) == spoilt
-    assert any("goes first" in line for line in said)
+    assert any("current state first" in line for line in said)
     assert (paths.logs / "podman.log").exists()
     assert swap.last(paths)[0] == "one"
 
@@ -361,7 +362,7 @@ def test_what_the_lab_holds_is_not_lost_for_nothing(
 ) -> None:
     """Another's file fills the disk: even without the old content there would be no room."""
     room(monkeypatch, 0)
-    with pytest.raises(HostLacks, match="no room"):
+    with raises_code("snapshot.no_space", HostLacks):
         restore.restore(paths, "one", Progress(say=quiet), discard_first=True)
     assert state_of(paths) != spoilt
     assert (paths.storage / "diff" / "filler").exists()
@@ -412,11 +413,11 @@ def test_a_copy_that_finds_no_room_is_finished_later(
 
     with monkeypatch.context() as patched:
         patched.setattr(copying, "copy_all", full)
-        with pytest.raises(HostLacks, match="no room left to bring lab unit back") as told:
+        with raises_code("snapshot.disk_full", HostLacks) as told:
             swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     assert "labctl up" in told.value.fix
     assert swap.source(paths) == "one"
-    with pytest.raises(UsageError, match="not finished"):
+    with raises_code("snapshot.in_use", UsageError):
         snapshot.delete(paths, ["one"], say=quiet)
     assert swap.finish_interrupted(paths)
     assert state_of(paths) == spoilt
@@ -430,7 +431,7 @@ def test_a_snapshot_that_was_taken_away_meanwhile(
         patched.setattr(swap, "finish_interrupted", lambda _: None)
         swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     copying.remove_tree(snapshot.folder(paths, "one"))
-    with pytest.raises(ActionFailed, match="not there any more") as told:
+    with raises_code("snapshot.restore_source_missing", ActionFailed) as told:
         swap.finish_interrupted(paths)
     assert "labctl down" in told.value.fix
     assert (paths.storage / "diff" / "filler").exists(), "nothing is lost for nothing"
@@ -455,7 +456,7 @@ def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
     first = before.lab.nodes[0].model_copy(update={"hostname": "node1.example.org"})
     other = before.lab.model_copy(update={"nodes": (first, *before.lab.nodes[1:])})
     resolved.save(paths, before.model_copy(update={"lab": other}))
-    with pytest.raises(UsageError, match="description of node1 has changed since"):
+    with raises_code("snapshot.definition_changed", UsageError):
         restore.restore(paths, "one", Progress(say=quiet), for_start=True)
 
 
@@ -559,7 +560,7 @@ def test_no_room_even_for_a_new_lab_is_told(paths: LabPaths, monkeypatch: pytest
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(starts, "bring_up_locked", full)
-    with pytest.raises(HostLacks, match="no room left to make lab unit from scratch") as told:
+    with raises_code("snapshot.disk_full", HostLacks) as told:
         starts.go_to(paths, "nodes", Progress(say=quiet))
     assert "snapshot delete" in told.value.fix
 

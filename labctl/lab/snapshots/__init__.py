@@ -1,1 +1,1 @@
-"""Keeping a whole lab and bringing it back (docs/snapshots.md)."""
+"""Creates and restores snapshots of a whole lab (docs/snapshots.md)."""

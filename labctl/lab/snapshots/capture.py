@@ -1,7 +1,7 @@
-"""Taking a snapshot: copy most of a lab while it runs, stop it for a moment, copy the rest.
+"""Creates a snapshot: copies most of the lab while it runs, then freezes it briefly to copy the rest.
 
-A lab is one folder and the processes below one cgroup. A snapshot is a copy of the folder, finished
-while the processes stand still: docs/adr/0012-snapshots.md.
+A lab is one directory and the processes of one cgroup. A snapshot is a copy of that directory, completed
+while the processes are frozen (docs/adr/0012-snapshots.md).
 """
 
 from __future__ import annotations
@@ -41,15 +41,15 @@ from labctl.lab.snapshots.snapshot import (
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import ProgressCallback, Text
 
-# The states that `up` reaches from nothing, by how far it went.
+# The snapshot that `up` takes of a new lab, for each value of --until.
 INITIAL_SNAPSHOTS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}
-# So much is copied while the lab stands still, without much ado: a tenth of a second or two.
+# This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2
 ROUNDS = 3
 FLUSH_SECONDS = 20.0
-# The kernel's coarse clock, which files get their times from, is a tick behind.
+# File timestamps come from the kernel's coarse clock, which lags by up to one tick.
 TICK = 0.1
-# First the file systems on the shared disks, then the disks: what the kernel holds is in no image.
+# Flush the file systems on shared disks, then the disks: cached data is not in the image files.
 FLUSH = """
 while read -r device folder rest; do
   case $device in
@@ -63,7 +63,7 @@ PARTIAL = ".partial"
 
 @dataclass(frozen=True)
 class _Observed:
-    """A lab while it was copied: its machines, whether it had quorum, the seconds it stood still."""
+    """The lab's state during the copy. frozen: how many seconds it was frozen."""
 
     machines: Mapping[str, Machine] = field(default_factory=dict)
     quorate: bool = False
@@ -73,9 +73,9 @@ class _Observed:
 def create(
     paths: LabPaths, wanted: str | None, *, note: str = "", say: ProgressCallback, lock_timeout: float = 0.0
 ) -> Snapshot:
-    """Take a snapshot of a lab, running or not; wanted: its name.
+    """Create a snapshot of a running or stopped lab. wanted: its name; None for the current time.
 
-    Raises UsageError, Busy, HostLacks (no room), ActionFailed; then there is no new snapshot.
+    Raises UsageError, Busy, HostLacks (disk full) or ActionFailed, and then leaves no new snapshot.
     """
     what = f"labctl snapshot create --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
@@ -86,30 +86,35 @@ def create(
         known = resolved.load(paths)
         if known is None:
             raise ActionFailed(
-                Text("Lab {lab} never came up; there is nothing to keep.", lab=paths.lab),
+                Text("Cannot create a snapshot because lab {lab} has never been started.", lab=paths.lab),
                 fix=f"labctl up --lab {paths.lab}",
+                code="lab.never_started",
             )
         if bubble.find(paths) and (broken := active(paths)):
             raise ActionFailed(
-                Text("Lab {lab} is broken on purpose: {faults}.", lab=paths.lab, faults=names_of(broken)),
+                Text(
+                    "Cannot create a snapshot while lab {lab} has active faults: {faults}.",
+                    lab=paths.lab,
+                    faults=names_of(broken),
+                ),
                 fix=f"labctl fault heal{lab_flag(paths.lab)}",
+                code="snapshot.faults_active",
             )
         return _take(known, paths, name, note, say, fast=False)
 
 
 def resume_if_frozen(paths: LabPaths, say: ProgressCallback) -> None:
-    """Let a lab continue that a killed create() left standing still. The caller must hold the lab's lock."""
+    """Resume a lab that a killed create() left frozen. The caller must hold the lab's lock."""
     if freeze.thaw_if_left(paths):
-        say(Text("the lab was left frozen by a snapshot that was killed; it continues"))
+        say(Text("resumed the lab, which an interrupted snapshot had left frozen"))
     if bubble.find(paths) and memory.resume_if_paused(paths):
-        say(Text("the machines were held still by a snapshot that was killed; they continue"))
+        say(Text("resumed the VMs, which an interrupted snapshot had left paused"))
 
 
 def snapshot_initial_state(paths: LabPaths, known: ResolvedLab, *, say: ProgressCallback) -> Snapshot | None:
-    """Label the state that `up` has reached from nothing, so that it is a restore away.
+    """Create the snapshot of a lab that `up` has just created. The caller must hold the lab's lock.
 
-    The caller must hold the lab's lock and have made every machine of it just now. None when there is such a
-    label already, or when it cannot be made: a lab without it is as good.
+    Returns None if the snapshot exists or cannot be created; the lab works without it.
     """
     name = INITIAL_SNAPSHOTS.get(known.until)
     if name is None or name in names(paths):
@@ -120,7 +125,7 @@ def snapshot_initial_state(paths: LabPaths, known: ResolvedLab, *, say: Progress
     except (LabError, OSError) as error:
         say(
             Text(
-                "no snapshot {name}: {refused}",
+                "could not create snapshot {name}: {refused}",
                 name=name,
                 refused=error.message if isinstance(error, LabError) else error,
             )
@@ -131,15 +136,17 @@ def snapshot_initial_state(paths: LabPaths, known: ResolvedLab, *, say: Progress
 def _take(
     known: ResolvedLab, paths: LabPaths, name: str, note: str, say: ProgressCallback, *, fast: bool
 ) -> Snapshot:
-    """fast: leave out what a lab that has just come up does not need: looks, and a flush at the end."""
+    """Copy the lab. fast: skip the cluster query and the disk flushes, which a new lab does not need."""
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
-    fix = Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab)
+    fix = Text(
+        "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
+    )
     copying.require_space(paths.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
     partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.on_disk_full(
-        Text("There was no room left for snapshot {name}; nothing of it was kept.", name=name),
-        Text("The lab takes {size}.", size=copying.format_size(used.disk)),
+        Text("The disk became full while creating snapshot {name}; the partial copy was removed.", name=name),
+        Text("The lab uses {size}.", size=copying.format_size(used.disk)),
         fix,
     ):
         try:
@@ -152,7 +159,7 @@ def _take(
             made = _metadata(known, partial, seen, note)
             (partial / META).write_text(json.dumps(asdict(made), indent=1) + "\n")
             if not fast:
-                say(Text("writing it to disk"))
+                say(Text("writing the snapshot to disk"))
                 copying.flush(partial)
             if name in names(paths):
                 folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
@@ -174,7 +181,7 @@ def _copy(
     used: copying.Usage,
     fast: bool,
 ) -> _Observed:
-    """Copy the lab's content, and see what it is."""
+    """Copy the lab's files and record its state."""
     if bubble.find(paths) is None:
         say(Text("copying {amount}", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
@@ -186,7 +193,7 @@ def _copy(
             _sync_vms(engine, virtual, say)
             used = copying.usage(paths.root, swap.content(paths))
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
-        say(Text("the lab stands still for a moment"))
+        say(Text("pausing the lab briefly"))
         began = time.monotonic()
         with memory.saved(engine, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
@@ -198,31 +205,33 @@ def _copy(
     if not throughout:
         raise ActionFailed(
             Text(
-                "The lab changes faster than it can be copied within {seconds:.0f} s; it runs on.",
+                "The snapshot failed: the lab's files change too fast to be copied within {seconds:.0f} "
+                "s. The lab is still running.",
                 seconds=longest,
             ),
-            fix=Text("end what writes so much in the nodes and call again"),
+            fix=Text("stop the heavy disk writes on the nodes, then retry"),
+            code="snapshot.too_many_writes",
         )
-    say(Text("the lab continues; it stood still for {seconds:.2f} s", seconds=frozen))
+    say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen))
     return _Observed(machines, quorate, frozen)
 
 
 def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
-    """Have virtual machines write to their disks what they hold in memory: only disks are copied."""
-    say(Text("the machines write out what they hold in memory"))
+    """Make virtual machines flush their caches, so that their disk images are complete."""
+    say(Text("flushing the disk caches of the VMs"))
 
     def one(name: str) -> None:
         try:
             if engine.is_on(name):
                 engine.node(name).run(["sync"], timeout=FLUSH_SECONDS)
         except LabError as error:
-            say(Text("{node}: its memory is not written out: {refused}", node=name, refused=error.message))
+            say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
 
     memory.together(one, names)
 
 
 def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCallback) -> float | None:
-    """Copy while the lab runs until little is left to do; the time of the last flush, None for all left."""
+    """Copy while the lab runs, until little remains. Return the time of the last flush, or None."""
     left, since = used.disk, None
     found: copying.Changes | None = None
     for _ in range(ROUNDS):
@@ -248,7 +257,7 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
     else:
         left = copying.changes(paths.root, content, tree, since=since)
         copying.apply_changes(paths.root, content, tree, left, moving=False)
-    # A kernel target still writes what had reached it; then the images stand still, too.
+    # A kernel target may still complete writes that it had received before the freeze.
     for _ in range(ROUNDS):
         left = copying.changes(paths.root, content, tree, since=None)
         if not left:
@@ -257,23 +266,24 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
     left = copying.changes(paths.root, content, tree, since=None)
     if left:
         raise ActionFailed(
-            Text("Files of the lab change while all its processes are stopped."),
+            Text("The snapshot failed: files kept changing while the lab was paused."),
             details="\n".join([*left.files, *left.folders, *left.gone][:10]),
             fix=Text("try again"),
+            code="snapshot.files_changing",
         )
 
 
 def _observe(
     engine: Engine, paths: LabPaths, say: ProgressCallback, *, fast: bool
 ) -> tuple[Mapping[str, Machine], bool]:
-    """The machines, and whether one of them sees a quorate cluster; flushes the shared disks.
+    """Flush the shared disks. Return the machines, and whether any node has quorum.
 
-    A lab in any state can be kept: what does not answer is left out.
+    Nodes that do not respond are skipped, so that a lab in any state can be copied.
     """
     try:
         machines = engine.observe()
     except LabError as error:
-        say(Text("the lab's machines are not known: {refused}", refused=error.message))
+        say(Text("could not query the lab's machines: {refused}", refused=error.message))
         return {}, False
     on = [name for name, machine in machines.items() if machine.state is State.ON]
     disks = paths.root / "disks"
@@ -286,7 +296,13 @@ def _observe(
             try:
                 engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
             except LabError as error:
-                say(Text("{node}: its disks are not flushed: {refused}", node=name, refused=error.message))
+                say(
+                    Text(
+                        "{node}: could not flush the shared disks: {refused}",
+                        node=name,
+                        refused=error.message,
+                    )
+                )
         return Member() if fast else state.ask(engine.node(name))
 
     return machines, any(member.view and member.view.quorate for member in memory.together(one, on))

@@ -1,8 +1,7 @@
-"""Copy a tree that is in use: most of it while it changes, the rest while it stands still.
+"""Copies a directory tree that is in use, incrementally.
 
-cp(1) of GNU coreutils does the copying: it knows reflinks, holes, hard links, devices and extended
-attributes (an overlay's upper layer is made of all of them).  Here stands what it cannot know: what has
-changed since.
+GNU cp(1) does the copying, because it handles reflinks, holes, hard links, devices and extended attributes,
+all of which occur in an overlay's upper layer. This module finds what changed between two passes.
 """
 
 from __future__ import annotations
@@ -24,11 +23,11 @@ from labctl.wait import wait_until
 
 COPY_SECONDS = 1800.0
 SYNC_SECONDS = 60.0
-BATCH = 500  # paths of one cp, to stay below ARG_MAX
+BATCH = 500  # paths per cp call, to stay below ARG_MAX
 FICLONE = 0x40049409  # ioctl_ficlone(2)
-MARGIN = 64 * 1024**2  # what must stay free next to the copy
-# Ended by the kernel with whoever started it: an orphan must not write on into a folder being removed.
-# The signal is not sent for a parent that was dead already (prctl(2)), so that is looked at afterwards.
+MARGIN = 64 * 1024**2  # bytes that must remain free after the copy
+# An orphaned cp must not keep writing to a directory that is being removed. The parent-death signal is not
+# sent if the parent has already exited (prctl(2)), so the shell checks that case.
 DIE_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "sh", "-c", '[ "$PPID" = "$0" ] && exec "$@"')
 CP = ("cp", "-a", "--reflink=auto", "--sparse=auto")
 REMOVE_SECONDS = 10.0
@@ -37,7 +36,7 @@ FULL = "No space left on device"
 
 @dataclass(frozen=True)
 class Usage:
-    """What a tree holds: bytes on disk, sum of file sizes, number of entries."""
+    """The size of a tree: allocated bytes, sum of file sizes, and number of entries."""
 
     disk: int
     size: int
@@ -46,9 +45,9 @@ class Usage:
 
 @dataclass(frozen=True)
 class Changes:
-    """What sets a tree apart from its copy; paths relative to it.
+    """The differences between a tree and its copy, as relative paths.
 
-    folders and files are to be brought over, gone is to be removed.  disk: bytes that files take.
+    folders and files must be copied, gone must be removed. disk: the allocated bytes of files.
     """
 
     folders: tuple[str, ...]
@@ -61,7 +60,7 @@ class Changes:
 
 
 def usage(top: Path, names: Collection[str]) -> Usage:
-    """What these entries of the folder take; what vanishes meanwhile does not count."""
+    """Measure these entries of a directory, ignoring files that disappear meanwhile."""
     disk = size = entries = 0
     seen: set[int] = set()
     for _, info in _walk(top, names):
@@ -76,9 +75,9 @@ def usage(top: Path, names: Collection[str]) -> Usage:
 
 
 def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int = 0) -> None:
-    """Raises HostLacks, with the figures, unless so many bytes can be written below the folder.
+    """Raise HostLacks unless `needed` bytes can be written to the directory.
 
-    freed: bytes that go before that.
+    freed: bytes that will be deleted first.
     """
     if can_clone(folder):
         needed = 0
@@ -86,30 +85,31 @@ def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int 
     free = info.f_bavail * info.f_frsize + freed
     if free < needed + MARGIN:
         raise HostLacks(
-            Text("There is no room for {what}.", what=what),
+            Text("There is not enough disk space for {what}.", what=what),
             details=Text(
-                "It needs {needed}, and {free} are free for {folder}.",
+                "Required: {needed}. Available in {folder}: {free}.",
                 needed=format_size(needed + MARGIN),
                 free=format_size(free),
                 folder=folder,
             ),
             fix=fix,
+            code="snapshot.no_space",
         )
 
 
 @contextlib.contextmanager
 def on_disk_full(message: str, details: str, fix: str) -> Iterator[None]:
-    """Raises HostLacks with these words when the disk runs full in the block."""
+    """Turn a disk-full error in the block into HostLacks with these texts."""
     try:
         yield
     except OSError as error:
         if not is_full(error):
             raise
-        raise HostLacks(message, details=details, fix=fix) from None
+        raise HostLacks(message, details=details, fix=fix, code="snapshot.disk_full") from None
 
 
 def can_clone(folder: Path) -> bool:
-    """Whether files of this folder can share their blocks (Btrfs, XFS, bcachefs)."""
+    """Whether the directory's file system supports reflinks (Btrfs, XFS, bcachefs)."""
     one, two = folder / ".clone-1", folder / ".clone-2"
     try:
         one.write_bytes(b"x" * 4096)
@@ -125,24 +125,24 @@ def can_clone(folder: Path) -> bool:
 
 
 def flush(folder: Path) -> None:
-    """Write the folder's file system to disk (syncfs(2)). Raises TimedOut."""
+    """Flush the directory's file system to disk (syncfs(2)). Raises TimedOut."""
     run(["sync", "-f", folder], timeout=SYNC_SECONDS)
 
 
 def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = False) -> None:
-    """Copy these entries of a folder. moving: it may change meanwhile; what vanishes is left out.
+    """Copy these entries of a directory. Raises OSError (ENOSPC), ActionFailed.
 
-    Raises OSError (ENOSPC), ActionFailed.
+    moving: the source may change during the copy; files that disappear are skipped.
     """
     _cp(["-t", copy, "--", *names], top, copy, moving=moving)
 
 
 def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> Changes:
-    """How the entries differ from the copy, by kind, size, owner, mode and time.
+    """Compare the entries with their copy by type, size, owner, mode and modification time.
 
-    since: seconds since the epoch of a flush() before the copy was made: a file that was changed later is
-    to be copied again, whatever it looks like. A write through mmap(2) leaves no other trace: it moves
-    the file's times only when it first touches a page after that was written to disk. None: trust looks.
+    since: the time of a flush() before the last copy. Files changed after it count as different even if their
+    attributes match, because a write through mmap(2) only updates the timestamps when it first dirties a
+    clean page. None compares attributes only.
     """
     folders, files, disk = [], [], 0
     wanted = set()
@@ -158,14 +158,14 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
             disk += info.st_blocks * 512
     there = {path for path, _ in _walk(copy, [path.name for path in copy.iterdir()])}
     gone = sorted(there - wanted, key=len, reverse=True)
-    # Names of one file stand side by side, so that they go into one cp and stay one file.
+    # Sorting by inode puts hard links into the same cp call, which preserves them.
     return Changes(tuple(sorted(folders)), tuple(path for _, path in sorted(files)), tuple(gone), disk)
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: Changes, *, moving: bool) -> None:
-    """Make the copy equal in what differs. moving: the tree may change meanwhile.
+    """Apply the changes to the copy. Raises OSError (ENOSPC), ActionFailed.
 
-    Raises OSError (ENOSPC), ActionFailed.
+    moving: the source may change during the copy.
     """
     for path in found.gone:
         remove(copy / path)
@@ -175,10 +175,10 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: Changes,
             (copy / path).mkdir(mode=0o700)
     for path in found.files:
         if _is_directory(copy / path):
-            remove(copy / path)  # a folder made way for a file, or for an overlay's whiteout
+            remove(copy / path)  # replaced by a file or an overlay whiteout
     for batch in _batches(top, found.files):
         _cp(["--parents", "--remove-destination", "-t", copy, "--", *batch], top, copy, moving=moving)
-    # Last and from the bottom up: every entry made in a folder changes the folder's time.
+    # Directories come last and bottom-up, because creating an entry changes its directory's mtime.
     for path, info in sorted(_walk(top, names), reverse=True):
         if stat.S_ISDIR(info.st_mode):
             with contextlib.suppress(FileNotFoundError):
@@ -187,7 +187,7 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: Changes,
 
 
 def remove_tree(top: Path) -> None:
-    """Remove a folder; no error when there is none. Waits for a cp that was killed just now to end."""
+    """Remove a directory if it exists, retrying while a killed cp is still writing to it."""
 
     def removed() -> bool:
         try:
@@ -204,7 +204,7 @@ def remove_tree(top: Path) -> None:
 
 
 def force_remove(top: Path) -> None:
-    """Remove a folder, also with files that somebody in a node made immutable (chattr(1)). Raises OSError."""
+    """Remove a directory, including files made immutable on a node (chattr(1)). Raises OSError."""
     try:
         shutil.rmtree(top)
     except PermissionError:
@@ -213,14 +213,14 @@ def force_remove(top: Path) -> None:
 
 
 def format_size(amount: int) -> str:
-    """A number of bytes for people."""
+    """Format a number of bytes as MiB or GiB."""
     if amount < 1024**3:
         return f"{amount / 1024**2:.0f} MiB"
     return f"{amount / 1024**3:.1f} GiB"
 
 
 def _walk(top: Path, names: Iterable[str]) -> Iterator[tuple[str, os.stat_result]]:
-    """Every entry below, folders before what they hold; paths relative to top."""
+    """Yield all entries with paths relative to top, each directory before its content."""
     for name in sorted(names):
         with contextlib.suppress(FileNotFoundError):
             info = (top / name).lstat()
@@ -256,7 +256,7 @@ def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequ
 
 
 def _batches(top: Path, files: Sequence[str]) -> Iterator[list[str]]:
-    """The paths in portions; the names of one file are never parted."""
+    """Split the paths into batches, keeping hard links to one file together."""
     batch, last = list[str](), -1
     for path in files:
         number = _inode(top / path)
@@ -281,7 +281,7 @@ def _is_directory(path: Path) -> bool:
 
 
 def remove(path: Path) -> None:
-    """Remove an entry of whatever kind; no error when there is none."""
+    """Remove a file or directory if it exists."""
     with contextlib.suppress(FileNotFoundError, NotADirectoryError):
         if _is_directory(path):
             force_remove(path)
@@ -290,7 +290,7 @@ def remove(path: Path) -> None:
 
 
 def _copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
-    """Give a folder the owner, mode, extended attributes and times of another."""
+    """Copy a directory's owner, mode, extended attributes and timestamps."""
     os.chown(copy, info.st_uid, info.st_gid)
     copy.chmod(stat.S_IMODE(info.st_mode))
     wanted = {name: os.getxattr(source, name) for name in os.listxattr(source)}
@@ -303,10 +303,14 @@ def _copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
 
 
 def _cp(words: Sequence[str | Path], folder: Path, copy: Path, *, moving: bool) -> None:
-    """Only for the main thread: the kernel ends cp with the thread that started it (prctl(2))."""
+    """Run cp. The kernel kills it if the calling thread exits (prctl(2))."""
     whole = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *words]
     result = run(whole, timeout=COPY_SECONDS, cwd=folder, check=False)
     if FULL in result.stderr:
         raise OSError(errno.ENOSPC, FULL, str(copy))
     if not (result.ok or moving):
-        raise ActionFailed(Text("A part of the lab could not be copied."), details=result.describe())
+        raise ActionFailed(
+            Text("Some files of the lab could not be copied."),
+            details=result.describe(),
+            code="snapshot.copy_failed",
+        )

@@ -1,8 +1,7 @@
-"""What virtual machines hold in memory, kept next to a snapshot's disks: they continue where they were.
+"""Saves the memory of virtual machines with a snapshot, so that a restore resumes them.
 
-A machine that boots again takes minutes under emulation; one that gets its memory back takes a second.
-Only for labs of virtual machines alone: a container's memory is the host kernel's, and stays with it
-(docs/adr/0012-snapshots.md).
+Booting takes minutes under emulation; resuming takes a second. This applies only to labs without containers,
+whose memory cannot be saved (docs/adr/0012-snapshots.md).
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
 from labctl.threads import ThreadPool
 
-MEMORY = "memory"  # the folder in a snapshot: one file for each machine that was on
+MEMORY = "memory"  # directory in a snapshot, with one file per running VM
 CLOCK_SECONDS = 20.0
 
 T = TypeVar("T")
@@ -32,10 +31,10 @@ T = TypeVar("T")
 
 @contextlib.contextmanager
 def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -> Iterator[None]:
-    """Hold the machines still, and write what is in their memory to the folder; they continue afterwards.
+    """Keep the VMs paused during the block, and save their memory to the directory.
 
-    Their clocks stand still, too, so that no cluster notices. Where the memory cannot be written the
-    folder is missing afterwards, and nothing else is.
+    Their clocks are paused too, so the cluster notices nothing. If the memory cannot be saved, the directory
+    is removed and the snapshot has only the disks.
     """
     if not isinstance(engine, LibvirtEngine):
         yield
@@ -49,28 +48,30 @@ def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) 
         folder.mkdir(mode=0o700)
         try:
             needed = sum(engine.held_in_memory(name) for name in there)
-            copying.require_space(
-                folder, needed, Text("what the machines of {lab} hold in memory", lab=paths.lab), ""
-            )
+            copying.require_space(folder, needed, Text("the VM memory of lab {lab}", lab=paths.lab), "")
             say(
                 Text(
-                    "keeping what the machines hold in memory, {amount} at most",
+                    "saving VM memory (up to {amount})",
                     amount=copying.format_size(needed),
                 )
             )
             together(lambda name: engine.keep_memory(name, folder / name), there)
         except LabError as error:
             shutil.rmtree(folder)
-            say(Text("their memory is not kept, so a restore boots them: {refused}", refused=error.text))
+            say(
+                Text(
+                    "could not save VM memory, so a restore will boot the VMs: {refused}", refused=error.text
+                )
+            )
         yield
     finally:
         _resume(engine, paths)
 
 
 def resume_if_paused(paths: LabPaths) -> bool:
-    """Let machines continue that a killed labctl left standing still. True when there were some.
+    """Resume VMs that a killed labctl left paused, and return whether there were any.
 
-    The caller must hold the lab's lock, and its libvirt must be running.
+    The caller must hold the lab's lock, and libvirt must be running.
     """
     if not _marker(paths).exists():
         return False
@@ -80,19 +81,18 @@ def resume_if_paused(paths: LabPaths) -> bool:
 
 
 def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
-    """Have the machines continue where they were when the folder was written; those of no file stay off.
+    """Resume the VMs from their saved memory and set their clocks. VMs without a file stay off.
 
-    All of them wake before the first continues, and get today's time. When one does not wake, all are
-    switched off again, to be booted.
+    All VMs are loaded before any is resumed. If one fails to load, all are powered off to be booted instead.
     """
     if not isinstance(engine, LibvirtEngine):
         return
     names = sorted(path.name for path in folder.iterdir())
-    say(Text("the machines continue where they were"))
+    say(Text("resuming the VMs from their saved memory"))
     try:
         together(lambda name: engine.wake(name, folder / name), names)
     except LabError as error:
-        say(Text("they cannot, so they boot: {refused}", refused=error.text))
+        say(Text("could not resume the VMs; booting them instead: {refused}", refused=error.text))
         together(engine.power_off, names)
         return
     together(engine.thaw, names)
@@ -101,21 +101,18 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
         try:
             engine.node(name).run(["date", "--set", f"@{time.time():.3f}"], timeout=CLOCK_SECONDS)
         except LabError as error:
-            say(Text("{node}: its clock is late: {refused}", node=name, refused=error.message))
+            say(Text("{node}: could not set the clock: {refused}", node=name, refused=error.message))
 
     together(set_clock, names)
 
 
 def size(folder: Path) -> int:
-    """Bytes in the folder's files; 0 without one."""
+    """Return the total size of the directory's files; 0 if it does not exist."""
     return sum(path.stat().st_size for path in folder.iterdir()) if folder.is_dir() else 0
 
 
 def together(act: Callable[[str], T], names: Sequence[str]) -> list[T]:
-    """What this gives for each name, all at the same time; raises the first error when all have ended.
-
-    Not apply's: that gives up every wait at Ctrl-C, and here machines must still be let go.
-    """
+    """Call a function for each name in parallel. Raises the first error after all calls have ended."""
     with ThreadPool(max_workers=max(1, min(len(names), 16))) as pool:
         return list(pool.map(act, names))
 

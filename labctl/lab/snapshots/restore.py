@@ -1,7 +1,6 @@
-"""Bringing a lab back to a snapshot: verify, copy aside, swap, start.
+"""Restores a snapshot: verify it, copy it next to the lab, swap the two, start the lab.
 
-Until the swap nothing of the lab is touched; from then on any next call finishes it (swap.py).
-The course, which throws the lab's state away, goes back even where there is no room for two.
+The lab is unchanged until the swap. If the swap is interrupted, the next command completes it (swap.py).
 """
 
 from __future__ import annotations
@@ -37,22 +36,12 @@ PODMAN_SECONDS = 60.0
 
 @dataclass(frozen=True)
 class Restored:
-    """What restore() did. quorate: whether a cluster has quorum now; seconds: of all of it."""
+    """The result of restore(). quorate: whether the cluster has quorum. seconds: the total duration."""
 
     snapshot: Snapshot
     quorate: bool
     seconds: float
     stages: Mapping[str, float]
-
-    def document(self) -> dict[str, object]:
-        """`snapshot restore --json`."""
-        return {
-            "lab": self.snapshot.lab,
-            "snapshot": self.snapshot.name,
-            "seconds": round(self.seconds, 3),
-            "stages": [{"name": name, "seconds": round(seconds, 3)} for name, seconds in self.stages.items()],
-            "quorate": self.quorate,
-        }
 
 
 def restore(
@@ -65,13 +54,12 @@ def restore(
     fencing: bool = True,
     lock_timeout: float = 0.0,
 ) -> Restored:
-    """Make the lab what it was when the snapshot was taken, and start it. The state of today is lost.
+    """Restore a snapshot and start the lab, discarding its current state, whatever that is.
 
-    for_start: the lab's description stays that of today, which must ask for the same machines.
-    discard_first: where there is no room for the copy alongside the state of today, that goes first.
-    fencing: wait until the fence devices run, too.
-    Whatever state the lab is in, and whether it runs. Raises UsageError, BadFile, HostLacks, Busy, and
-    then the lab is untouched; and what bring_up() raises.
+    for_start: keep the current lab description, which must describe the same machines.
+    discard_first: delete the current state first if there is no space for both.
+    fencing: also wait until the fence devices are running.
+    UsageError, BadFile, HostLacks and Busy leave the lab unchanged. Errors of bring_up() are passed on.
     """
     began = time.monotonic()
     what = f"labctl snapshot restore {name} --lab {paths.lab}"
@@ -86,7 +74,7 @@ def restore(
                 today = {"options": now.options, "described": now.described, "lab": now.lab}
                 known = known.model_copy(update=today)
             put = _copied(paths, chosen, progress, discard_first=discard_first)
-            progress.say(Text("ending the lab and putting the snapshot in its place"))
+            progress.say(Text("stopping the lab and replacing its files with the snapshot"))
             freeze.thaw_if_left(paths)
             ran = bubble.find(paths) is not None
             put(paths, chosen.names, name)
@@ -94,7 +82,7 @@ def restore(
         woken = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = Request(paths.lab, options=None, until=known.until, fencing=fencing, replaces=ran)
         bring_up_locked(request, progress, memory_in=woken)
-        quorate = chosen.quorate  # beyond "nodes", `up` has waited for it
+        quorate = chosen.quorate  # `up` has waited for it, unless until is "nodes"
         if quorate and known.until == Until.NODES:
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(known.lab, paths, progress)
@@ -102,57 +90,61 @@ def restore(
 
 
 def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
-    """The lab as the snapshot has it.
+    """Check that the snapshot can be restored, and return its lab record.
 
-    Raises UsageError, BadFile or HostLacks when this snapshot cannot become this lab.
+    Raises UsageError, BadFile, HostLacks.
     """
     own = f"labctl snapshot list --lab {paths.lab}"
     if chosen.lab != paths.lab:
         raise UsageError(
             Text(
-                "Snapshot {name} is of lab {lab}, not of {here}.",
+                "Snapshot {name} belongs to lab {lab}, not {here}.",
                 name=chosen.name,
                 lab=chosen.lab,
                 here=paths.lab,
             ),
-            details=Text("Machines bear addresses, names and keys of their lab."),
+            details=Text("A snapshot contains the addresses, names and keys of its own lab."),
             fix=own,
+            code="snapshot.other_lab",
         )
     tree = snapshot.folder(paths, chosen.name) / TREE
     kept = resolved.load(paths, tree)
     if kept is None:
         raise BadFile(
-            Text("Snapshot {name} is not whole: the lab's record is missing.", name=chosen.name),
+            Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name),
             fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
+            code="snapshot.damaged",
         )
     require_same_machines(paths, chosen, kept.lab)
     there = copying.usage(tree, chosen.names)
     if (there.entries, there.size) != (chosen.entries, chosen.bytes):
         raise BadFile(
-            Text("Snapshot {name} is not whole.", name=chosen.name),
+            Text("Snapshot {name} is incomplete.", name=chosen.name),
             details=Text(
-                "It holds {entries} entries with {size} bytes; {kept} with {bytes} were kept.",
+                "Expected {kept} files with {bytes} bytes; found {entries} files with {size} bytes.",
                 entries=there.entries,
                 size=there.size,
                 kept=chosen.entries,
                 bytes=chosen.bytes,
             ),
             fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
+            code="snapshot.damaged",
         )
     if memory.size(snapshot.folder(paths, chosen.name) / memory.MEMORY) != chosen.memory:
         raise BadFile(
             Text(
-                "Snapshot {name} is not whole: what its machines held in memory was changed.",
+                "Snapshot {name} is damaged: its saved VM memory has changed.",
                 name=chosen.name,
             ),
             fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
+            code="snapshot.damaged",
         )
     _verify_images(paths, chosen, kept.machines)
     return kept
 
 
 def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None) -> None:
-    """What the machines' file systems lie upon must still be there. Raises HostLacks."""
+    """Check that the base images of the machines still exist. Raises HostLacks."""
     store = ImageStore(image_store())
     for image in chosen.images:
         if hardware is not None and image == hardware.image:
@@ -160,50 +152,63 @@ def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None)
             continue
         if not store.podman("image", "exists", image, timeout=PODMAN_SECONDS, check=False).ok:
             raise HostLacks(
-                Text("The node image of snapshot {name} is not in the store any more.", name=chosen.name),
+                Text(
+                    "The node image of snapshot {name} has been removed from the image store.",
+                    name=chosen.name,
+                ),
                 details=Text(
-                    "Image {image} in {path}: the nodes' file systems lie upon it.",
+                    "The nodes' file systems are based on image {image} in {path}.",
                     image=image,
                     path=store.graph_root,
                 ),
                 fix=f"labctl down --lab {paths.lab} && labctl up --lab {paths.lab}",
+                code="snapshot.image_missing",
             )
 
 
 def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
-    """The lab must ask for the machines that are in the snapshot. Raises UsageError, BadFile.
+    """Check that the lab describes the machines in the snapshot. Raises UsageError, BadFile.
 
-    `up` makes a machine again that differs from its description: what was in it would be lost.
+    Otherwise `up` would recreate the machines that differ, and their content would be lost.
     """
     today = [node.name for node in lab.nodes]
     if sorted(chosen.nodes) != sorted(today):
         raise UsageError(
-            Text("Snapshot {name} is of a lab with other nodes.", name=chosen.name),
+            Text("Snapshot {name} has different nodes than the lab.", name=chosen.name),
             details=Text(
-                "It has {kept}; the lab has {nodes}.", kept=", ".join(chosen.nodes), nodes=", ".join(today)
+                "Snapshot: {kept}. Lab: {nodes}.", kept=", ".join(chosen.nodes), nodes=", ".join(today)
             ),
             fix=f"labctl snapshot list --lab {paths.lab}",
+            code="snapshot.other_nodes",
         )
     if chosen.family != lab.family:
         raise BadFile(
             Text("Snapshot {name} is damaged.", name=chosen.name),
-            details=Text("It says {family}, and its lab {other}.", family=chosen.family, other=lab.family),
+            details=Text(
+                "Its metadata names family {family}, but its lab record names {other}.",
+                family=chosen.family,
+                other=lab.family,
+            ),
             fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
+            code="snapshot.damaged",
         )
     changed = [node.name for node in lab.nodes if chosen.nodes[node.name] not in ("", node.spec_hash(lab))]
     if changed:
         raise UsageError(
             Text(
-                "The description of {nodes} has changed since snapshot {name} was made.",
+                "The definition of {nodes} has changed since snapshot {name} was created.",
                 nodes=", ".join(changed),
                 name=chosen.name,
             ),
-            details=Text("Networks, addresses or sizes in {file} must be as they were.", file=lab.source),
+            details=Text(
+                "The networks, addresses and sizes in {file} must match the snapshot.", file=lab.source
+            ),
             fix=Text(
-                "put the description back, or: labctl snapshot delete {chosen} --lab {lab}",
+                "revert the lab file, or delete the snapshot: labctl snapshot delete {chosen} --lab {lab}",
                 chosen=chosen.name,
                 lab=paths.lab,
             ),
+            code="snapshot.definition_changed",
         )
 
 
@@ -211,17 +216,21 @@ Put = Callable[[LabPaths, Sequence[str], str], None]
 
 
 def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Put:
-    """Copy the snapshot aside; what puts it in place. discard_first: see restore()."""
+    """Copy the snapshot next to the lab, and return the function that swaps it in."""
     needed = chosen.size - chosen.memory  # memory is read in place
-    what = Text("restoring snapshot {name} alongside what the lab holds now", name=chosen.name)
+    what = Text("a working copy of snapshot {name}", name=chosen.name)
     lab = paths.lab
-    fix = Text("remove what fills the nodes' disks, or: labctl snapshot delete … --lab {lab}", lab=lab)
-    full = Text("There was no room left to restore snapshot {name}; the lab is as it was.", name=chosen.name)
+    fix = Text(
+        "delete large files on the nodes, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=lab
+    )
+    full = Text(
+        "The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name
+    )
     try:
         copying.require_space(paths.root, needed, what, fix)
         progress.say(Text("copying {amount}", amount=copying.format_size(needed)))
         with copying.on_disk_full(
-            full, Text("Its disks take {size}.", size=copying.format_size(needed)), fix
+            full, Text("The snapshot's disks use {size}.", size=copying.format_size(needed)), fix
         ):
             try:
                 tree = swap.prepare(paths)
@@ -237,7 +246,7 @@ def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_fi
     copying.require_space(paths.root, needed, what, fix, freed=old)
     progress.say(
         Text(
-            "there is no room for both, so what the lab holds now goes first ({amount})",
+            "not enough disk space for both; deleting the lab's current state first ({amount})",
             amount=copying.format_size(old),
         )
     )
@@ -245,11 +254,8 @@ def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_fi
 
 
 def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
-    """Wait for the cluster that had quorum; False when it is not one that starts at boot.
-
-    For a cluster that was made by hand, which is no concern of `up`.
-    """
-    last: str = Text("no node answers")
+    """Wait for quorum in a manually built cluster. Return False if it is not enabled at boot."""
+    last: str = Text("no node responds")
 
     def settled() -> str:
         nonlocal last
@@ -273,5 +279,5 @@ def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
             fix=f"labctl status --lab {paths.lab}",
         )
     if found == "asleep":
-        progress.say(Text("the cluster does not start at boot: pcs cluster start --all"))
+        progress.say(Text("the cluster is not enabled at boot; start it with: pcs cluster start --all"))
     return found == "yes"

@@ -1,8 +1,4 @@
-"""Snapshots of a whole lab: all nodes' file systems, the cluster's configuration, disks and target.
-
-What a snapshot is, which there are, and how one goes. capture.py makes them, restore.py
-brings them back.
-"""
+"""Snapshot metadata, and the listing, naming and deletion of snapshots."""
 
 from __future__ import annotations
 
@@ -10,7 +6,7 @@ import datetime as dt
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
 
 import labctl
@@ -20,21 +16,23 @@ from labctl.lab.snapshots import copying, swap
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
 
-FORMAT = 1  # raised whenever older snapshots cannot be restored any more
+FORMAT = 1  # increase it if older snapshots can no longer be restored
 NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,62}")
 META, TREE = "meta.json", "tree"
 
 
 @dataclass(frozen=True)
 class Snapshot:
-    """One snapshot, as its meta.json says.
+    """The content of a snapshot's meta.json.
 
-    created: UTC, ISO 8601.  image: of the lab's record; images: of its machines.  nodes: name to the
-    hash of the description that its machine was made from, "" when it had none.  until, storage: as in
-    the lab's record.  size: bytes on disk, with memory; bytes and entries: of the tree, to see that it is
-    whole.
-    memory: bytes of what virtual machines held, 0 when they boot at a restore.
-    frozen: seconds that the lab stood still.
+    created: UTC, ISO 8601.
+    image, until, storage: as in the lab's record.
+    images: the images of its machines.
+    nodes: the hash of each node's definition; "" if its machine did not exist.
+    size: allocated bytes, including saved memory.
+    bytes, entries: the size of the tree, to detect damage.
+    memory: bytes of saved VM memory; 0 if a restore boots the VMs.
+    frozen: seconds for which the lab was paused.
     """
 
     name: str
@@ -58,17 +56,12 @@ class Snapshot:
     format: int = FORMAT
 
     @property
-    def age(self) -> float:
-        """Seconds since it was made."""
-        return (dt.datetime.now(dt.UTC) - dt.datetime.fromisoformat(self.created)).total_seconds()
-
-    def document(self) -> dict[str, object]:
-        """For --json."""
-        hidden = ("names", "bytes", "entries", "images")
-        return {key: value for key, value in asdict(self).items() if key not in hidden}
+    def age(self) -> int:
+        """Seconds since the snapshot was created."""
+        return round((dt.datetime.now(dt.UTC) - dt.datetime.fromisoformat(self.created)).total_seconds())
 
 
-# What labctl notes of the snapshots that it takes itself, as meta.json has it.
+# The notes of automatic snapshots. They are stored in meta.json and compared, so they must not be reworded.
 BY_UP = Text("made by labctl up")
 BY_COURSE = Text("made by labctl exercise")
 NOTES = (BY_UP, BY_COURSE, Text("the lab before the course"), Text("the start of {exercise}"))
@@ -79,14 +72,14 @@ def folder(paths: LabPaths, name: str) -> Path:
 
 
 def names(paths: LabPaths) -> list[str]:
-    """Every snapshot of the lab, sorted; what is half made or half removed does not count."""
+    """Return the names of the lab's complete snapshots, sorted."""
     if not paths.snapshots.is_dir():
         return []
     return sorted(path.name for path in paths.snapshots.iterdir() if not path.name.startswith("."))
 
 
 def load(paths: LabPaths, name: str) -> Snapshot:
-    """One snapshot. Raises UsageError when there is none, BadFile when it is damaged or of another format."""
+    """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if it is unreadable."""
     path = require(paths, name) / META
     away = f"labctl snapshot delete {name} --lab {paths.lab}"
     try:
@@ -94,26 +87,30 @@ def load(paths: LabPaths, name: str) -> Snapshot:
         if raw["format"] != FORMAT:
             raise BadFile(
                 Text(
-                    "Snapshot {name} was made by labctl {version}.",
+                    "Snapshot {name} was created by labctl {version}.",
                     name=name,
                     version=raw.get("version", "of an unknown version"),
                 ),
                 details=Text(
-                    "This labctl ({version}) cannot restore the snapshots of that version.",
+                    "labctl {version} cannot restore snapshots of that version.",
                     version=labctl.__version__,
                 ),
                 fix=away,
+                code="snapshot.other_version",
             )
         raw["images"], raw["names"] = tuple(raw["images"]), tuple(raw["names"])
         return Snapshot(**raw)
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise BadFile(
-            Text("Snapshot {name} is damaged.", name=name), details=f"{path}: {error!r}", fix=away
+            Text("Snapshot {name} is damaged.", name=name),
+            details=f"{path}: {error!r}",
+            fix=away,
+            code="snapshot.damaged",
         ) from None
 
 
 def require(paths: LabPaths, name: str) -> Path:
-    """The folder of a snapshot that is there. Raises UsageError, naming the nearest."""
+    """Return the directory of an existing snapshot. Raises UsageError."""
     known = names(paths)
     if name not in known:
         raise UsageError(
@@ -123,59 +120,61 @@ def require(paths: LabPaths, name: str) -> Path:
                 name=name,
                 nearest=did_you_mean(name, known),
             ),
-            details=Text("There are: {names}", names=", ".join(known))
+            details=Text("Snapshots: {names}", names=", ".join(known))
             if known
-            else Text("It has none at all."),
+            else Text("The lab has no snapshots."),
             fix=f"labctl snapshot list --lab {paths.lab}",
+            code="snapshot.not_found",
         )
     return folder(paths, name)
 
 
 def new_name(paths: LabPaths, wanted: str | None) -> str:
-    """The name for a new snapshot, of today's date when none is wanted. Raises UsageError."""
+    """Validate the name of a new snapshot; the default is the current time. Raises UsageError."""
     name = wanted if wanted is not None else f"{dt.datetime.now().astimezone():%Y-%m-%d-%H%M%S}"
     if not NAME.fullmatch(name):
         raise UsageError(
-            Text("{name!r} is not a snapshot's name.", name=name),
+            Text("{name!r} is not a valid snapshot name.", name=name),
             details=Text(
-                "Lower-case letters, digits, dots, dashes and underscores; a letter or digit first; 63 at"
-                " most."
+                "Use up to 63 lower-case letters, digits, dots, dashes and underscores, starting with a "
+                "letter or digit."
             ),
             fix="labctl snapshot create before-the-exercise",
+            code="snapshot.invalid_name",
         )
     if name in names(paths):
         raise UsageError(
-            Text("Lab {lab} has a snapshot {name!r} already.", lab=paths.lab, name=name),
+            Text("Lab {lab} already has a snapshot named {name!r}.", lab=paths.lab, name=name),
             fix=Text(
-                "choose another name, or: labctl snapshot delete {name} --lab {lab}",
+                "choose another name, or delete it: labctl snapshot delete {name} --lab {lab}",
                 name=name,
                 lab=paths.lab,
             ),
+            code="snapshot.exists",
         )
     return name
 
 
 def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_timeout: float = 0.0) -> None:
-    """Remove snapshots: all of them, or none when one is unknown. Raises UsageError, Busy."""
+    """Delete snapshots. If one name is unknown, none is deleted. Raises UsageError, Busy."""
     what = f"labctl snapshot delete --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
         for name in selected:
             require(paths, name)
             if swap.source(paths) == name:
                 raise UsageError(
-                    Text(
-                        "The lab is being brought back to snapshot {name}, which was not finished.", name=name
-                    ),
+                    Text("Snapshot {name} is still needed to complete an interrupted restore.", name=name),
                     fix=f"labctl up --lab {paths.lab}",
+                    code="snapshot.in_use",
                 )
         for name in dict.fromkeys(selected):
-            say(Text("removing snapshot {name}", name=name))
+            say(Text("deleting snapshot {name}", name=name))
             folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
         remove_incomplete(paths)
 
 
 def remove_incomplete(paths: LabPaths) -> None:
-    """Remove what killed calls left. The caller must hold the lab's lock."""
+    """Remove partly created or partly deleted snapshots. The caller must hold the lab's lock."""
     if paths.snapshots.is_dir():
         for path in paths.snapshots.iterdir():
             if path.name.startswith("."):

@@ -1,7 +1,7 @@
-"""The states of a lab that an exercise may start from: what `up` makes, kept as labelled snapshots.
+"""The initial states that exercises start from.
 
-The first time a state is asked for that the lab has no snapshot of, the lab's machines are made from scratch
-up to there; from then on it is a restore away.
+If the lab has no snapshot of a state yet, its machines are recreated up to that state, which takes the
+snapshot. Later resets restore it.
 """
 
 from __future__ import annotations
@@ -24,11 +24,12 @@ STARTS = {"nodes": Until.NODES, "cluster": Until.CLUSTER, "fresh": Until.ALL}
 
 
 def snapshot_name(start: str) -> str:
-    """The snapshot's name of a start. Raises UsageError for an unknown one."""
+    """Return the name of the snapshot of a start state. Raises UsageError."""
     if start not in STARTS:
         raise UsageError(
-            Text("There is no start {name!r}.", name=start),
-            details=Text("There are: {names}", names=", ".join(STARTS)),
+            Text("Unknown start state {name!r}.", name=start),
+            details=Text("Start states: {names}", names=", ".join(STARTS)),
+            code="snapshot.unknown_start",
         )
     return INITIAL_SNAPSHOTS[STARTS[start]]
 
@@ -36,10 +37,10 @@ def snapshot_name(start: str) -> str:
 def go_to(
     paths: LabPaths, start: str, progress: Progress, *, fencing: bool = True, lock_timeout: float = 0.0
 ) -> bool:
-    """Bring the lab to a start, whatever state it is in; what it is now is lost.
+    """Reset the lab to a start state, discarding its current state. Return whether it was recreated.
 
-    True when it was made from scratch. Without `fencing`, the fence devices may still be starting.
-    Raises UsageError, BadFile, HostLacks, Busy, and what bring_up() raises.
+    fencing: also wait until the fence devices are running.
+    Raises UsageError, BadFile, HostLacks, Busy, and the errors of bring_up().
     """
     name = snapshot_name(start)
     if name in snapshot.names(paths):
@@ -50,10 +51,10 @@ def go_to(
             )  # fmt: skip
             return False
         except (BadFile, UsageError) as error:  # damaged, or the lab's description has changed since
-            progress.say(Text("{refused} It is made from scratch.", refused=error.message))
+            progress.say(Text("{refused} Recreating the lab instead.", refused=error.message))
             snapshot.delete(paths, [name], say=progress.say, lock_timeout=lock_timeout)
     else:
-        progress.say(Text("there is no snapshot of this start: it is made now, and later a restore away"))
+        progress.say(Text("creating this start state; later resets will restore it from a snapshot"))
     what = f"labctl exercise --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         _make(paths, STARTS[start], progress)
@@ -61,14 +62,18 @@ def go_to(
 
 
 def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
-    """Empty the lab's folder of all but its secrets and its record, and bring the lab up as from nothing.
+    """Delete everything except the lab's secrets and record, and recreate the lab.
 
-    On a full disk, too: what fills it goes, unless that is something else than the lab. Raises UsageError,
-    BadFile, and then nothing is lost; HostLacks, and what bring_up() raises.
+    This also works if the lab has filled the disk. UsageError and BadFile leave the lab unchanged; HostLacks
+    and the errors of bring_up() do not.
     """
     known = resolved.load(paths)
     if known is None:
-        raise UsageError(Text("Lab {lab} never came up.", lab=paths.lab), fix=f"labctl up --lab {paths.lab}")
+        raise UsageError(
+            Text("Lab {lab} has never been started.", lab=paths.lab),
+            fix=f"labctl up --lab {paths.lab}",
+            code="lab.never_started",
+        )
     machines.require_disk(paths.lab, known.machines)
     freeze.thaw_if_left(paths)
     snapshot.remove_incomplete(paths)
@@ -76,8 +81,10 @@ def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
     ran = bubble.find(paths) is not None
     swap.clear(paths, [paths.secrets.name, *swap.IDENTITY_FILES])
     with copying.on_disk_full(
-        Text("There was no room left to make lab {lab} from scratch.", lab=paths.lab),
-        Text("Its snapshots and the record of your progress are still there."),
-        Text("free some room, or: labctl snapshot delete … --lab {lab}", lab=paths.lab),
+        Text("The disk became full while recreating lab {lab}.", lab=paths.lab),
+        Text("The lab's snapshots and your course progress are intact."),
+        Text(
+            "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
+        ),
     ):
         bring_up_locked(Request(paths.lab, options=None, until=until, replaces=ran), progress)

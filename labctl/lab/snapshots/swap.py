@@ -1,8 +1,8 @@
-"""Put another content into a lab's folder, so that a kill at any point is finished by the next call.
+"""Replaces the content of a lab's directory, so that an interruption at any point can be recovered.
 
-.restore/tree holds the new content.  .restore/marker says that it is whole and which entries it has;
-from then on there is no way back, only on: finish_interrupted().  Where there is no room for both, the marker
-comes first and names the snapshot that the content is still to be copied from, once the old one is gone.
+.restore/tree holds the new content, and .restore/marker lists its entries. Once the marker exists the swap
+cannot be aborted; finish_interrupted() completes it. If there is no space for both contents, the marker is
+written first and names the snapshot to copy after the old content has been deleted.
 """
 
 from __future__ import annotations
@@ -20,24 +20,24 @@ from labctl.lab.snapshots.copying import remove_tree
 from labctl.paths import LabPaths
 from labctl.text import Text
 
-# What belongs to the running lab, to its past, or to this module: in no snapshot, and never replaced.
+# Runtime state, logs and this module's own files: never part of a snapshot, and never replaced.
 EXCLUDED = frozenset(
     {"log", "podman.sock", "libvirt-sock", "libvirt-sock-ro", "libvirt-admin-sock", "virtqemud-sock",
      "virtqemud-sock-ro", "virtqemud-admin-sock", "ready.json", "snapshots", "held.json",
      "restored.json", ".restore", "libvirt-uri", "wires", "remote", "faults",
      "faults.sock"}
 )  # fmt: skip
-# Of the old content: what tells every command which lab this is. It stays until the new one is there.
+# Every command needs these files to identify the lab, so they stay until their replacements are in place.
 IDENTITY_FILES = frozenset({"lab.json", "machines.json"})
 
 
 def content(paths: LabPaths) -> list[str]:
-    """The entries of the lab's folder that make up the lab, sorted."""
+    """Return the sorted entries of the lab's directory that belong in a snapshot."""
     return sorted(path.name for path in paths.root.iterdir() if path.name not in EXCLUDED)
 
 
 def prepare(paths: LabPaths) -> Path:
-    """An empty folder for the new content."""
+    """Create an empty directory for the new content."""
     remove_tree(_folder(paths))
     tree = _folder(paths) / "tree"
     for folder in (_folder(paths), tree):
@@ -46,24 +46,21 @@ def prepare(paths: LabPaths) -> Path:
 
 
 def abort(paths: LabPaths) -> None:
-    """Throw the new content away; the lab is as it was."""
+    """Discard the new content, unless the swap has been committed."""
     if not _marker(paths).exists():
         remove_tree(_folder(paths))
 
 
 def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "") -> None:
-    """The new content is whole, and has these entries: end the lab's processes and put it in place.
-
-    snapshot: the one that it is a copy of.
-    """
+    """Stop the lab and move the prepared entries into place. snapshot: the name of their source."""
     _mark(paths, names, snapshot, whole=True)
     finish_interrupted(paths)
 
 
 def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
-    """End the lab's processes, remove its content, and copy the snapshot's in its place.
+    """Stop the lab, delete its content, then copy the snapshot in.
 
-    Raises HostLacks when there is still no room; then a later call finishes it.
+    Raises HostLacks if there is still no space; a later command then completes the swap.
     """
     remove_tree(_folder(paths))
     try:
@@ -71,7 +68,7 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
     except OSError as error:
         if not is_full(error):
             raise
-        # Not even for the marker. A kill from here to there leaves the lab empty, and its snapshots whole.
+        # No space even for the marker. A kill before it is written leaves an empty lab, but intact snapshots.
         end_processes(paths)
         _empty(paths)
         _mark(paths, names, snapshot, whole=False)
@@ -79,17 +76,14 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
 
 
 def clear(paths: LabPaths, kept: Sequence[str]) -> None:
-    """End the lab's processes and remove its content, but for these entries, which stay where they are.
-
-    On a full disk, too: nothing is written before there is room for it.
-    """
+    """Stop the lab and delete its content, except for these entries. Works on a full disk."""
     try:
         _mark(paths, kept, "", whole=True)
         finish_interrupted(paths)
     except OSError as error:
         if not is_full(error):
             raise
-        # As in commit_without_room(): until the marker is there, a kill leaves less of what is to go.
+        # No space for the marker. A kill before it is written only leaves less to delete.
         end_processes(paths)
         remove_tree(_folder(paths) / "old")
         _empty(paths, kept)
@@ -98,7 +92,7 @@ def clear(paths: LabPaths, kept: Sequence[str]) -> None:
 
 
 def source(paths: LabPaths) -> str:
-    """The snapshot that a killed restore is still to copy from; "" for none."""
+    """Return the snapshot that an interrupted restore still has to copy, or ""."""
     try:
         wanted = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
@@ -107,7 +101,7 @@ def source(paths: LabPaths) -> str:
 
 
 def last(paths: LabPaths) -> tuple[str, float]:
-    """The snapshot that the lab was last brought back to, and the seconds since; ("", 0.0) for none."""
+    """Return the last restored snapshot and the seconds since then, or ("", 0.0)."""
     try:
         found = json.loads(_stamp(paths).read_text())
         return str(found["snapshot"]), time.time() - float(found["at"])
@@ -116,9 +110,9 @@ def last(paths: LabPaths) -> tuple[str, float]:
 
 
 def finish_interrupted(paths: LabPaths) -> bool:
-    """Finish what a killed restore had begun. True when its content is now the lab's, which is off.
+    """Complete a committed swap, or discard an uncommitted one. The caller must hold the lab's lock.
 
-    The caller must hold the lab's lock. What was not whole yet is removed.
+    Returns True if the content was replaced; the lab is then stopped.
     """
     try:
         wanted = json.loads(_marker(paths).read_text())
@@ -135,7 +129,7 @@ def finish_interrupted(paths: LabPaths) -> bool:
     for name in [*content(paths), *sorted(names)]:
         here = paths.root / name
         if name in names and not _exists(tree / name):
-            continue  # the new one is in its place, or it was to stay
+            continue  # already moved, or to be kept
         if _exists(here):
             here.rename(old / name)
         if name in names:
@@ -147,34 +141,35 @@ def finish_interrupted(paths: LabPaths) -> bool:
 
 
 def _mark(paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool) -> None:
-    """whole: the new content is all there; else it is still to be copied from the snapshot."""
+    """Write the marker. whole: the new content is complete, and need not be copied from the snapshot."""
     _folder(paths).mkdir(mode=0o700, exist_ok=True)
     files.write(_marker(paths), json.dumps({"names": sorted(names), "snapshot": snapshot, "whole": whole}))
 
 
 def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
-    """The old content goes, and the snapshot's comes; again and again."""
+    """Delete the old content and copy the snapshot. Can be repeated after an interruption."""
     lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _folder(paths) / "tree"
     if not origin.is_dir():
         raise ActionFailed(
             Text(
-                "Lab {lab} was to be brought back to snapshot {name}, which is not there any more.",
+                "Cannot complete the restore of lab {lab}: snapshot {name} no longer exists.",
                 lab=lab,
                 name=snapshot,
             ),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab}",
+            code="snapshot.restore_source_missing",
         )
     _empty(paths)
     remove_tree(tree)
     tree.mkdir(mode=0o700)
     with copying.on_disk_full(
         Text(
-            "There was no room left to bring lab {lab} back to snapshot {name}; it is off.",
+            "The disk became full while restoring snapshot {name}; lab {lab} is stopped.",
             lab=lab,
             name=snapshot,
         ),
-        Text("The snapshot is whole, and the next call continues from here."),
-        Text("free some room on the host, then: labctl up --lab {lab}", lab=lab),
+        Text("The snapshot is intact, and the next command continues the restore."),
+        Text("free some disk space on the host, then run: labctl up --lab {lab}", lab=lab),
     ):
         try:
             copying.copy_all(origin, sorted(names), tree)

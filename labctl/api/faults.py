@@ -1,0 +1,239 @@
+"""Injecting, listing and healing faults (docs/faults.md)."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from datetime import UTC, datetime
+from typing import Protocol, Self, TypedDict, Unpack
+
+from pydantic import Field
+
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Message, Result, internal
+from labctl.context import Cancellation
+from labctl.engine.base import State
+from labctl.errors import Busy, LabError, UsageError
+from labctl.faults import amount, client, record
+from labctl.faults.base import LabConnection, Unsupported
+from labctl.faults.record import ActiveFault, Fault
+from labctl.faults.registry import ALL, KINDS
+from labctl.lab import lock
+from labctl.text import Text
+
+
+class Named(Protocol):
+    """A node object, such as Lab.node() returns."""
+
+    @property
+    def name(self) -> str: ...
+
+
+class FaultOptions(TypedDict, total=False):
+    """The options of `labctl fault inject`. duration is --for: seconds, or a string such as "5m"."""
+
+    duration: float | str | None
+    between: str
+    one_way: bool
+    networks: Sequence[str]
+    daemon: str
+    disk: str
+    amount: str
+
+
+class FaultInfo(Result):
+    """An injected fault."""
+
+    id: str
+    kind: str
+    nodes: list[str]
+    between: str | None
+    one_way: bool
+    networks: list[str]
+    daemon: str | None
+    disk: str | None
+    amount: str | None
+    since: str = Field(description="Start time, ISO 8601.")
+    seconds_left: float | None = Field(description="Null if the fault stays until it is healed.")
+    trouble: str | None = Field(description="The error of the last attempt to heal it.")
+    arguments: str = internal("")  # of the equivalent `labctl fault inject`
+    lasts: bool = internal(True)  # False for a single event, such as crash
+
+    @classmethod
+    def of(cls, active: ActiveFault) -> Self:
+        fault, left = active.fault, active.left
+        return cls(
+            id=active.id,
+            kind=fault.kind,
+            nodes=list(fault.nodes),
+            between=fault.between or None,
+            one_way=fault.one_way,
+            networks=list(fault.networks),
+            daemon=fault.daemon or None,
+            disk=fault.disk or None,
+            amount=fault.amount or None,
+            since=datetime.fromtimestamp(active.since, UTC).isoformat(timespec="milliseconds"),
+            seconds_left=None if left is None else round(left, 1),
+            trouble=active.trouble or None,
+            arguments=fault.words,
+            lasts=fault.kind not in KINDS or KINDS[fault.kind].lasts,
+        )
+
+
+class FaultKind(Result):
+    """A kind of fault."""
+
+    kind: str
+    about: Message
+    example: str
+    lacks: Message | None = Field(description="Why the running lab does not support it; otherwise null.")
+
+
+class FaultList(Result):
+    """A lab's active faults, oldest first, and all kinds of fault."""
+
+    lab: str
+    active: list[FaultInfo]
+    kinds: list[FaultKind]
+
+
+class FaultInjected(Result):
+    """A fault that has taken effect."""
+
+    lab: str
+    fault: FaultInfo
+
+
+class FaultsHealed(Result):
+    """The ids of the faults that were healed."""
+
+    lab: str
+    healed: list[str]
+
+
+@operation
+def active_faults(lab: LabHandle) -> list[FaultInfo]:
+    """Return the active faults, oldest first. A lab that is not running has none."""
+    if not (lab.paths.faults.exists() and lab.running):
+        return []
+    return [FaultInfo.of(one) for one in record.active(lab.paths)]
+
+
+@operation
+def list_faults(lab: LabHandle) -> FaultList:
+    """List the active faults and all kinds. The lab need not exist."""
+    unsupported = _unsupported(lab) if lab.running else {}
+    kinds = [
+        FaultKind(
+            kind=kind.name,
+            about=kind.description,
+            example=f"labctl fault inject {kind.example}",
+            lacks=unsupported[kind.name].reason if kind.name in unsupported else None,
+        )
+        for kind in ALL
+    ]
+    return FaultList(lab=lab.name, active=active_faults(lab), kinds=kinds)
+
+
+@operation
+def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]) -> FaultInjected:
+    """Inject a fault and wait until it takes effect. Raises UsageError, HostLacks, Busy, ActionFailed."""
+    fault = _specification(kind, nodes, options)
+    lab.require_running()
+    with lab.engine() as engine, client.fault_lock(lab.paths, engine.pace):
+        _require_no_drill(lab)
+        injected = client.inject(LabConnection(lab.paths, lab.description(), engine), fault)
+    return FaultInjected(lab=lab.name, fault=FaultInfo.of(injected))
+
+
+@operation
+def heal(lab: LabHandle, *ids: str) -> FaultsHealed:
+    """Heal the given faults. Without ids, heal all of them and clean up after an interrupted drill."""
+    lab.require_running()
+    _require_no_drill(lab)
+    with lab.engine() as engine:
+        healed = client.heal(lab.paths, ids, pace=engine.pace)
+    if not ids and lab.paths.drill.exists():
+        from labctl.drills import cleanup
+
+        if cleanup.clean_up_interrupted(lab.name):
+            lab.context.note(Text("Cleaned up after an interrupted drill."))
+    return FaultsHealed(lab=lab.name, healed=[one.id for one in healed])
+
+
+@contextmanager
+def during(
+    lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]
+) -> Iterator[FaultInfo]:
+    """Keep a fault active during the block. It is healed even if the block fails or is cancelled."""
+    fault = inject(lab, kind, *nodes, **options).fault
+    try:
+        yield fault
+    finally:
+        _heal_if_active(lab.with_context(cancel=Cancellation()), fault.id)
+
+
+@operation
+def _heal_if_active(lab: LabHandle, fault_id: str) -> None:
+    """The fault may have expired, or have ended with a reboot of its node or with the lab."""
+    if lab.running:
+        with lab.engine() as engine:
+            client.ensure_healed(lab.paths, [fault_id], pace=engine.pace)
+
+
+def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:
+    if unexpected := sorted(options.keys() - FaultOptions.__annotations__.keys()):
+        raise TypeError(f"unexpected keyword argument {unexpected[0]!r}")
+    networks = options.get("networks", ())
+    return Fault(
+        kind=kind,
+        nodes=tuple(node if isinstance(node, str) else node.name for node in nodes),
+        between=options.get("between", ""),
+        one_way=options.get("one_way", False),
+        networks=(networks,) if isinstance(networks, str) else tuple(networks),
+        daemon=options.get("daemon", ""),
+        disk=options.get("disk", ""),
+        amount=options.get("amount", ""),
+        seconds=_seconds(options.get("duration")),
+    )
+
+
+def _seconds(duration: float | str | None) -> float | None:
+    if isinstance(duration, str):
+        return amount.seconds(duration)
+    if duration is not None and not 0 < duration < math.inf:
+        raise UsageError(
+            Text("The duration must be a positive number of seconds, not {value}.", value=duration),
+            code="fault.invalid_amount",
+        )
+    return duration
+
+
+def _require_no_drill(lab: LabHandle) -> None:
+    """Raise Busy while a drill runs, because its verdict would include the effects of foreign faults."""
+    if not lab.paths.drill.exists():
+        return
+    try:
+        with lock.held(lab.name, "labctl fault"):
+            pass  # the record is that of a killed drill
+    except Busy as busy:
+        raise Busy(
+            busy.message,
+            fix=Text("wait for the drill to finish, or stop it with Ctrl-C"),
+            code="fault.drill_running",
+        ) from None
+
+
+def _unsupported(lab: LabHandle) -> dict[str, Unsupported]:
+    """Return the kinds that the lab's first running node does not support."""
+    found = {}
+    with lab.engine() as engine:
+        connection = LabConnection(lab.paths, lab.description(), engine)
+        running = {name for name, machine in engine.observe().items() if machine.state is State.ON}
+        nodes = [node for node in connection.lab.nodes if node.name in running]
+        for kind in ALL:
+            with suppress(LabError):  # the node does not respond
+                if obstacle := kind.unsupported(connection, nodes[:1]):
+                    found[kind.name] = obstacle
+    return found

@@ -1,0 +1,147 @@
+"""Creating, listing, restoring and deleting snapshots (docs/snapshots.md)."""
+
+from __future__ import annotations
+
+import time
+from typing import Self
+
+from pydantic import Field
+
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Message, Result, internal
+from labctl.errors import LabError
+from labctl.lab.progress import Progress
+from labctl.lab.snapshots import capture, snapshot
+from labctl.lab.snapshots.copying import format_size
+from labctl.lab.snapshots.restore import restore as restore_lab
+from labctl.text import recognised
+
+
+class SnapshotInfo(Result):
+    """A snapshot of a lab."""
+
+    name: str
+    lab: str
+    created: str = Field(description="UTC, ISO 8601.")
+    family: str
+    image: str
+    nodes: dict[str, str] = Field(description="The hash of each node's definition.")
+    until: str
+    storage: str
+    quorate: bool
+    size: int = Field(description="Bytes on disk, including memory.")
+    note: Message
+    memory: int = Field(description="Bytes of saved VM memory.")
+    frozen: float = Field(description="Seconds for which the lab was paused.")
+    version: str
+    format: int
+    size_text: str = internal("")  # e.g. "12 MiB"
+
+    @classmethod
+    def of(cls, stored: snapshot.Snapshot) -> Self:
+        values = {name: getattr(stored, name) for name in cls.model_fields if hasattr(stored, name)}
+        values |= {"note": recognised(stored.note, snapshot.NOTES), "size_text": format_size(stored.size)}
+        return cls.model_validate(values)
+
+
+class ListedSnapshot(SnapshotInfo):
+    """A snapshot of a lab, with its age."""
+
+    age: int = Field(description="Seconds.")
+
+
+class DamagedSnapshot(Result):
+    """A snapshot whose metadata cannot be read."""
+
+    name: str
+    problem: Message
+
+
+class SnapshotList(Result):
+    """A lab's snapshots, newest first."""
+
+    lab: str
+    snapshots: list[ListedSnapshot]
+    damaged: list[DamagedSnapshot]
+
+    @property
+    def names(self) -> list[str]:
+        return [one.name for one in self.snapshots]
+
+
+class SnapshotCreated(Result):
+    """A new snapshot, and how long it took to create."""
+
+    snapshot: SnapshotInfo
+    seconds: float
+
+
+class RestoreStage(Result):
+    """The duration of one stage of a restore."""
+
+    name: Message
+    seconds: float
+
+
+class SnapshotRestored(Result):
+    """A lab that runs again from a snapshot."""
+
+    lab: str
+    snapshot: str
+    seconds: float
+    stages: list[RestoreStage]
+    quorate: bool
+
+
+class SnapshotsDeleted(Result):
+    """The names of the deleted snapshots."""
+
+    lab: str
+    deleted: list[str]
+
+
+@operation
+def create(
+    lab: LabHandle, name: str | None = None, *, note: str = "", lock_timeout: float = 0
+) -> SnapshotCreated:
+    """Create a snapshot; the default name is the current time. Raises UsageError, Busy, HostLacks."""
+    began = time.monotonic()
+    stored = capture.create(
+        lab.require_exists(), name, note=note, say=lab.context.say, lock_timeout=lock_timeout
+    )
+    return SnapshotCreated(snapshot=SnapshotInfo.of(stored), seconds=round(time.monotonic() - began, 3))
+
+
+@operation
+def list_snapshots(lab: LabHandle) -> SnapshotList:
+    """List the lab's snapshots. Raises UsageError."""
+    paths = lab.require_exists()
+    readable, damaged = [], []
+    for name in snapshot.names(paths):
+        try:
+            readable.append(ListedSnapshot.of(snapshot.load(paths, name)))
+        except LabError as error:
+            damaged.append(DamagedSnapshot(name=name, problem=error.message))
+    readable.sort(key=lambda one: one.created, reverse=True)
+    return SnapshotList(lab=lab.name, snapshots=readable, damaged=damaged)
+
+
+@operation
+def restore(lab: LabHandle, name: str, *, lock_timeout: float = 0) -> SnapshotRestored:
+    """Discard the lab's state and start it from a snapshot. Raises UsageError, BadFile, Busy, HostLacks."""
+    progress = Progress(lab.context.say, lab.context.stage)
+    restored = restore_lab(lab.require_exists(), name, progress, lock_timeout=lock_timeout)
+    return SnapshotRestored(
+        lab=lab.name,
+        snapshot=name,
+        seconds=round(restored.seconds, 3),
+        stages=[RestoreStage(name=stage, seconds=round(took, 3)) for stage, took in restored.stages.items()],
+        quorate=restored.quorate,
+    )
+
+
+@operation
+def delete(lab: LabHandle, *names: str, lock_timeout: float = 0) -> SnapshotsDeleted:
+    """Delete snapshots. If one name is unknown, none is deleted. Raises UsageError, Busy."""
+    snapshot.delete(lab.require_exists(), list(names), say=lab.context.say, lock_timeout=lock_timeout)
+    return SnapshotsDeleted(lab=lab.name, deleted=list(names))

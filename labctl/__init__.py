@@ -7,13 +7,20 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from labctl.api.lab import Lab
+    from labctl.api.node import Node
     from labctl.context import Cancellation, Context
     from labctl.errors import LabError
 
 __version__ = "0.1.0"
-__all__ = ["Cancellation", "Context", "Lab", "LabError"]
+__all__ = ["Cancellation", "Context", "Lab", "LabError", "Node"]
 
-_MODULES = {"Cancellation": "context", "Context": "context", "Lab": "api.lab", "LabError": "errors"}
+_MODULES = {
+    "Cancellation": "context",
+    "Context": "context",
+    "Lab": "api.lab",
+    "LabError": "errors",
+    "Node": "api.node",
+}
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name
 

@@ -12,6 +12,7 @@ import json
 import os
 import re
 import sys
+import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
@@ -43,6 +44,7 @@ Line = Sequence[tuple[str, str]]
 """Texts with their styles."""
 
 _language = ENGLISH
+_node_output = threading.Lock()
 
 
 def speak(language: Language) -> None:
@@ -91,6 +93,14 @@ def _write(text: str) -> None:
 def line(text: str) -> None:
     """A line of the result."""
     _write(told(text).translate(CONTROLS))
+
+
+def node_line(node: str, text: str, is_error: bool) -> None:
+    """A line of a node's output after its name. Lines from several threads do not mix."""
+    stream = sys.stderr if is_error else sys.stdout
+    with _node_output:
+        stream.write(f"{node}: {text}\n")
+        stream.flush()
 
 
 def prose(text: str, *, under: int = 0) -> None:

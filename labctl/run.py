@@ -31,7 +31,7 @@ Process = subprocess.Popen[str]
 SIGNALLED = 128  # what a shell adds to the number of the signal that has ended a command
 # A shell that runs its arguments when its input ends without a line.
 AT_THE_END = 'read -r _ && exit; for each; do eval "$each" & done; wait'
-ENDING_SECONDS = 30.0
+CLEANUP_SECONDS = 30.0
 CLEAN_LOCALE = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
 
 
@@ -159,9 +159,9 @@ def stream(
 
 @dataclass
 class CleanupHandle:
-    """pulled: whether the endings run at the block's regular end, too (see cleanup_on_exit)."""
+    """Set `requested` to run the commands of cleanup_on_exit after a block that ends normally, too."""
 
-    pulled: bool = False
+    requested: bool = False
 
 
 def attach(
@@ -169,41 +169,49 @@ def attach(
     *,
     env: Mapping[str, str] | None = None,
     silent: bool = False,
-    leash: CleanupHandle | None = None,
+    cleanup: CleanupHandle | None = None,
 ) -> int:
-    """Run a command on the caller's own terminal (ssh, a shell, a pager); its exit code.
+    """Run a command on the caller's terminal (ssh, a shell, a pager) without a timeout; its exit code.
 
-    No time-out: it is the user who ends it.  Signals of the terminal reach the child
-    itself, so Ctrl-C must not end labctl first.  silent: the command gets no input, and its end when we end.
-    leash: is pulled when a signal has ended the command, or Ctrl-C came: it may be the client of another.
+    The terminal sends Ctrl-C to the command itself, so labctl keeps waiting.
+    silent: give it an empty standard input that closes when this process ends.
+    cleanup: requested after Ctrl-C or if a signal ended the command, which may be the client of another.
     """
-    words, leash = _words(argv), leash or CleanupHandle()
+    words, cleanup = _words(argv), cleanup or CleanupHandle()
 
     def interrupted(*_: object) -> None:
-        leash.pulled = True
+        cleanup.requested = True
 
-    previous = signal.signal(signal.SIGINT, interrupted)  # the command itself starts with the default
-    process: subprocess.Popen[str] | None = None
-    try:
-        process = subprocess.Popen(
-            words, env=_environment(env, clean=False), stdin=subprocess.PIPE if silent else None, text=True
-        )
-        ended = process.wait()
-    except FileNotFoundError:
-        raise _no_program(words[0]) from None
-    except BaseException:  # SIGTERM, which came to us alone
-        if process is not None:
+    with contextlib.ExitStack() as stack:
+        if threading.current_thread() is threading.main_thread():  # no other thread may set a handler
+            stack.callback(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, interrupted))
+        try:
+            process = subprocess.Popen(
+                words,
+                env=_environment(env, clean=False),
+                stdin=subprocess.PIPE if silent else None,
+                text=True,
+            )
+        except FileNotFoundError:
+            raise _no_program(words[0]) from None
+        if process.stdin:
+            stack.callback(process.stdin.close)
+        try:
+            with cancellation().on_cancel(process.terminate):
+                code = shell_code(process.wait())
+        except BaseException:  # SIGTERM, which only this process received
             process.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(timeout=5)
-        raise
-    finally:
-        signal.signal(signal.SIGINT, previous)
-        if process is not None and process.stdin:
-            process.stdin.close()
-    ended = ended if ended >= 0 else SIGNALLED - ended
-    leash.pulled |= ended >= SIGNALLED
-    return ended
+            raise
+    cancellation().check()
+    cleanup.requested |= code >= SIGNALLED
+    return code
+
+
+def shell_code(returncode: int) -> int:
+    """A return code as a shell reports it: 128 + N for a command that signal N ended."""
+    return returncode if returncode >= 0 else SIGNALLED - returncode
 
 
 def within(argv: Sequence[str | Path], terminal: int) -> Process:
@@ -218,11 +226,11 @@ def within(argv: Sequence[str | Path], terminal: int) -> Process:
 def hung_up(process: Process) -> int:
     """The exit code of a command whose terminal has gone; killed if it does not care."""
     try:
-        ended = process.wait(timeout=ENDING_SECONDS)
+        ended = process.wait(timeout=CLEANUP_SECONDS)
     except subprocess.TimeoutExpired:
         kill_group(process)
         ended = process.wait()
-    return ended if ended >= 0 else SIGNALLED - ended
+    return shell_code(ended)
 
 
 @contextlib.contextmanager
@@ -235,15 +243,15 @@ def cleanup_on_exit(*endings: Sequence[str]) -> Iterator[CleanupHandle]:
     waiting = ["sh", "-c", AT_THE_END, "sh", *map(shlex.join, endings)]
     process = spawn(waiting, log_file=Path(os.devnull), stdin=reader)
     os.close(reader)
-    leash = CleanupHandle()
+    cleanup = CleanupHandle()
     try:
-        yield leash
-        if not leash.pulled:
+        yield cleanup
+        if not cleanup.requested:
             os.write(writer, b"\n")
     finally:
         os.close(writer)
         with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(timeout=ENDING_SECONDS)
+            process.wait(timeout=CLEANUP_SECONDS)
 
 
 def spawn(
@@ -308,7 +316,11 @@ def _environment(env: Mapping[str, str] | None, *, clean: bool = True) -> dict[s
 
 
 def _no_program(name: str) -> HostLacks:
-    return HostLacks(Text("The program {program} is not installed.", program=name), fix="labctl doctor --fix")
+    return HostLacks(
+        Text("The program {program} is not installed.", program=name),
+        fix="labctl doctor --fix",
+        code="host.program_missing",
+    )
 
 
 def _start(

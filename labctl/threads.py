@@ -35,16 +35,20 @@ class ThreadPool(ThreadPoolExecutor):
 
         return super().submit(contextvars.copy_context().run, work)
 
+    def cancel(self) -> None:
+        """Interrupt the workers at their next wait or command."""
+        self._context.cancel.cancel()
+
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         try:
             super().shutdown(wait, cancel_futures=cancel_futures)
         except KeyboardInterrupt:
-            self._context.cancel.cancel()
+            self.cancel()
             raise
         if wait:
             self._link.close()
 
     def __exit__(self, kind: Any, error: BaseException | None, traceback: Any) -> None:
         if isinstance(error, KeyboardInterrupt):
-            self._context.cancel.cancel()
+            self.cancel()
         self.shutdown()

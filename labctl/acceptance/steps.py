@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
+from typing import cast
 
 from labctl.acceptance.temporary_lab import NAME
 from labctl.acceptance.verdicts import Combination
@@ -19,7 +20,7 @@ from labctl.image.family import load_family
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
-from labctl.lab.options import Options
+from labctl.lab.options import Mode, Options, Storage
 from labctl.lab.progress import Progress
 from labctl.lab.request import MIXED, Request
 from labctl.lab.snapshots import capture
@@ -89,8 +90,8 @@ class AcceptanceTest:
             scenario="two-node",
             overrides=(here / "lab.yaml", *([here / "mixed.yaml"] if mixed else [])),
             family=wanted.family,
-            storage=wanted.driver,
-            mode=None if mixed else wanted.mode,
+            storage=cast("Storage", wanted.driver),
+            mode=None if mixed else cast("Mode", wanted.mode),
         )
         user = self._request
         request = Request(

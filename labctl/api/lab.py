@@ -2,23 +2,196 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Self
 
-from labctl.api.handle import LabHandle
+from labctl.api.handle import LabHandle, require_root
+from labctl.context import Cancellation, Context
+from labctl.paths import DEFAULT_LAB
 
 if TYPE_CHECKING:
     from contextlib import AbstractContextManager
     from typing import Unpack
 
+    from labctl.api.down import DownResult
     from labctl.api.faults import FaultInfo, FaultInjected, FaultList, FaultOptions, FaultsHealed, Named
+    from labctl.api.forward import Forward
+    from labctl.api.logs import Logs
+    from labctl.api.node import Node
     from labctl.api.power import PowerAction, PowerResult
     from labctl.api.snapshots import SnapshotCreated, SnapshotList, SnapshotRestored, SnapshotsDeleted
+    from labctl.api.ssh_access import Inventory, SshConfig
+    from labctl.api.up import UntilName, UpResult
+    from labctl.api.waits import NodeState, NodeWaited, ResourceState, ResourceWaited, Waited
+    from labctl.lab.options import Mode, Storage
+
+EXIT_LOCK_SECONDS = 60.0
 
 
 class Lab(LabHandle):
-    """A lab on this host."""
+    """A lab on this host. Get one from `Lab.up()` or `Lab.open()`.
+
+    As a context manager it removes the lab on exit if `Lab.up()` created it.
+    """
+
+    up_result: UpResult | None = None
+    """What `Lab.up()` did; None for a handle from elsewhere."""
+
+    # Life cycle
+
+    @classmethod
+    def up(
+        cls,
+        name: str = DEFAULT_LAB,
+        *,
+        nodes: int | None = None,
+        scenario: str | None = None,
+        file: str | Path | None = None,
+        overrides: Sequence[str | Path] = (),
+        family: str | None = None,
+        mode: Mode | None = None,
+        storage: Storage | None = None,
+        until: UntilName | None = None,
+        vm_image: str | Path | None = None,
+        libvirt_uri: str | None = None,
+        snapshot: bool = True,
+        keep_on_error: bool = False,
+        lock_timeout: float = 0,
+        context: Context | None = None,
+    ) -> Self:
+        """Create the lab, or repair it if it exists. The arguments are the options of `labctl up`.
+
+        A new lab that fails to start is removed unless `keep_on_error` is set.
+        """
+        from labctl.api.up import up
+
+        lab = cls(name, context)
+        lab.up_result = up(
+            lab,
+            nodes=nodes,
+            scenario=scenario,
+            file=file,
+            overrides=overrides,
+            family=family,
+            mode=mode,
+            storage=storage,
+            until=until,
+            vm_image=vm_image,
+            libvirt_uri=libvirt_uri,
+            snapshot=snapshot,
+            keep_on_error=keep_on_error,
+            lock_timeout=lock_timeout,
+        )
+        return lab
+
+    @classmethod
+    def open(cls, name: str = DEFAULT_LAB, *, context: Context | None = None) -> Self:
+        """An existing lab, running or not. Changes nothing."""
+        require_root()
+        lab = cls(name, context)
+        lab.require_exists()
+        return lab
+
+    @property
+    def created(self) -> bool:
+        """Whether the `Lab.up()` call that returned this handle created the lab."""
+        return self.up_result is not None and self.up_result.summary.created
+
+    def down(self, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
+        """Remove the lab, or with `keep` only power it off. Succeeds if there is none."""
+        from labctl.api.down import down
+
+        return down(self, keep=keep, lock_timeout=lock_timeout)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self.created:
+            self.with_context(cancel=Cancellation()).down(lock_timeout=EXIT_LOCK_SECONDS)
+
+    # Inspection
+
+    def logs(self, *, unit: str | None = None, lines: int = 100) -> Logs:
+        """The last lines of every node's journal and of labctl's own logs."""
+        from labctl.api.logs import logs
+
+        return logs(self, unit=unit, lines=lines)
+
+    # Waits. The default timeout is 120 s times the lab's timeout factor.
+
+    def wait_for_resource(
+        self,
+        resource: str,
+        *,
+        state: ResourceState = "started",
+        on: str | None = None,
+        not_on: str | None = None,
+        timeout: float | None = None,
+    ) -> ResourceWaited:
+        """Wait until a resource, group or clone is "started", "promoted" or "stopped". Raises TimedOut.
+
+        on: a node that must run it.  not_on: a node that must not. The result's `node` says where it runs.
+        """
+        from labctl.api.waits import wait_for_resource
+
+        return wait_for_resource(self, resource, state=state, on=on, not_on=not_on, timeout=timeout)
+
+    def wait_for_node(
+        self, node: str, *, state: NodeState = "online", timeout: float | None = None
+    ) -> NodeWaited:
+        """Wait until a node is "online", in "standby", "offline" or "booted". Raises TimedOut."""
+        from labctl.api.waits import wait_for_node
+
+        return wait_for_node(self, node, state=state, timeout=timeout)
+
+    def wait_for_quorum(self, *, timeout: float | None = None) -> Waited:
+        """Wait until every cluster of the lab has quorum and a DC. Raises TimedOut."""
+        from labctl.api.waits import wait_for_quorum
+
+        return wait_for_quorum(self, timeout=timeout)
+
+    def wait_for_idle(self, *, timeout: float | None = None) -> Waited:
+        """Wait until Pacemaker has no action left to run. Raises TimedOut."""
+        from labctl.api.waits import wait_for_idle
+
+        return wait_for_idle(self, timeout=timeout)
 
     # Nodes
+
+    def node(self, name: str) -> Node:
+        """A node by its short or fully qualified name."""
+        from labctl.api.node import Node
+
+        require_root()
+        return Node(self, self.description().node(name))
+
+    @property
+    def nodes(self) -> list[Node]:
+        """All nodes, in the order of the lab file."""
+        from labctl.api.node import Node
+
+        require_root()
+        return [Node(self, spec) for spec in self.description().nodes]
+
+    def forward(self, address: str, port: int, *, host_port: int | None = None) -> Forward:
+        """Forward a port of 127.0.0.1, by default a free one, to a node or an address. Use it with `with`."""
+        from labctl.api.forward import forward
+
+        return forward(self, address, port, host_port)
+
+    def ssh_config(self) -> SshConfig:
+        """How to reach the nodes with ssh; the result's `text` is a file for `ssh -F`."""
+        from labctl.api.ssh_access import ssh_config
+
+        return ssh_config(self)
+
+    def inventory(self) -> Inventory:
+        """An Ansible dynamic inventory of the nodes."""
+        from labctl.api.ssh_access import inventory
+
+        return inventory(self)
 
     def power(self, action: PowerAction, node: str) -> PowerResult:
         """Switch a node "off" or "on", or "cycle" its power, as its BMC would."""

@@ -11,11 +11,9 @@ import contextlib
 import logging
 import os
 import select
-import signal
 import socket
 
 from labctl.bubble import kernel
-from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
 from labctl.errors import ActionFailed
 from labctl.host.callers import CONNECTIONS, PeerUidFilter, callers
@@ -44,43 +42,43 @@ async def start_forwarding(
         except (OSError, TimeoutError):
             writer.close()
             return
-        await asyncio.gather(_pump(reader, far_writer), _pump(far_reader, writer))
+        with contextlib.suppress(asyncio.CancelledError):  # the forward is being closed
+            await asyncio.gather(_pump(reader, far_writer), _pump(far_reader, writer))
         writer.close()
         far_writer.close()
 
     return await asyncio.start_server(one, sock=listener)
 
 
-def serve(bubble: Bubble, host_port: int, address: str, port: int) -> None:
-    """Forward until interrupted (SIGINT or SIGTERM).
+def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop: int) -> None:
+    """Forward until the file descriptor `stop` is readable, then close the listener.
 
-    Raises HostLacks when the port is taken, ActionFailed when the lab ends.
+    The calling thread stays in the lab's network namespace. Raises ActionFailed if the lab stops.
     """
-    listener = listen(host_port, host_port)
-    peer_filter = PeerUidFilter(os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC), frozenset(callers()))
-    lab = os.pidfd_open(bubble.init)  # readable when it has ended
-    kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(listener)
+        connections = os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC)
+        stack.callback(os.close, connections)
+        lab = os.pidfd_open(bubble.init)  # readable when it has ended
+        stack.callback(os.close, lab)
+        permitted = PeerUidFilter(connections, frozenset(callers()))
+        kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
 
-    async def until_interrupted() -> None:
-        # The loop's own handlers wake it. With Python's alone, a signal that comes just before
-        # the loop goes to sleep is heard only at the next connection, which may never come.
-        interrupted = asyncio.Event()
-        loop = asyncio.get_running_loop()
-        for number in (signal.SIGINT, signal.SIGTERM):
-            loop.add_signal_handler(number, interrupted.set)
-        loop.add_reader(lab, interrupted.set)
-        server = await start_forwarding(listener, address, port, peer_filter)
-        await interrupted.wait()
-        server.close()
+        async def until_stopped() -> None:
+            stopped = asyncio.Event()
+            for descriptor in (stop, lab):
+                asyncio.get_running_loop().add_reader(descriptor, stopped.set)
+            server = await start_forwarding(listener, address, port, permitted)
+            await stopped.wait()
+            server.close()
 
-    with contextlib.suppress(KeyboardInterrupt):  # before the handlers are there
-        asyncio.run(until_interrupted())
-    if select.select([lab], [], [], 0)[0]:
-        raise ActionFailed(
-            Text("Lab {lab} is not running.", lab=bubble.lab),
-            fix=f"labctl up{lab_flag(bubble.lab)}",
-            code="lab.not_running",
-        )
+        asyncio.run(until_stopped())
+        if select.select([lab], [], [], 0)[0]:
+            raise ActionFailed(
+                Text("Lab {lab} is not running.", lab=bubble.lab),
+                fix=f"labctl up{lab_flag(bubble.lab)}",
+                code="lab.not_running",
+            )
 
 
 async def _pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

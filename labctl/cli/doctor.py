@@ -115,7 +115,7 @@ def _acceptance(family: str | None, storage: str | None, mode: str | None) -> li
     from labctl.lab.progress import Progress
     from labctl.lab.request import Request
 
-    lab = Options(family=family, storage=storage, mode=mode).describe(NAME)
+    lab = Options.model_validate({"family": family, "storage": storage, "mode": mode}).describe(NAME)
     with console.Steps("labctl doctor --accept") as steps:
         progress = Progress(steps.say, steps.stage)
         try:

@@ -22,18 +22,21 @@ if TYPE_CHECKING:
     from labctl.description.model import Lab as Description
 
 
+PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
+
+
 def _family_name(value: str | None) -> str | None:
     if value is None:
         return None
-    from labctl.image.family import AUTO, load_family
+    from labctl.api.families import valid_family
 
-    return AUTO if value.lower() == AUTO else load_family(value.lower()).name
+    return valid_family(value)
 
 
 def _family_names() -> list[str]:
-    from labctl.image.family import AUTO, families
+    from labctl.api.families import family_names
 
-    return [AUTO, *families()]
+    return family_names()
 
 
 FamilyOption = Annotated[
@@ -48,27 +51,32 @@ FamilyOption = Annotated[
 ]
 StorageOption = Annotated[
     Literal["auto", "lio", "userspace", "none"] | None,
-    typer.Option(envvar="LABCTL_STORAGE", help="Who serves the shared disks."),
+    typer.Option(envvar="LABCTL_STORAGE", help="Driver of the shared disks."),
 ]
 ModeOption = Annotated[
     Literal["container", "vm"] | None,
-    typer.Option(envvar="LABCTL_MODE", help="What nodes are; without it, as the lab's file says."),
+    typer.Option(envvar="LABCTL_MODE", help="Run nodes as containers or VMs. Default: from the lab file."),
 ]
 LabOption = Annotated[
     str,
     typer.Option(
-        "--lab", "-l", metavar="NAME", envvar="LABCTL_LAB", help="Which lab.", callback=handle.valid_lab_name
+        "--lab",
+        "-l",
+        metavar="NAME",
+        envvar="LABCTL_LAB",
+        help="Name of the lab.",
+        callback=handle.valid_lab_name,
     ),
 ]
-JsonOption = Annotated[bool, typer.Option("--json", help="The result as JSON on standard output.")]
+JsonOption = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 FileOption = Annotated[
     Path | None,
-    typer.Option("--file", "-f", metavar="FILE", help="Another lab description than the built-in one."),
+    typer.Option("--file", "-f", metavar="FILE", help="Use this lab file instead of the built-in one."),
 ]
 WaitOption = Annotated[
     float,
     typer.Option(
-        "--wait", metavar="SECONDS", min=0, help="Wait that long for another labctl that holds the lab."
+        "--wait", metavar="SECONDS", min=0, help="If another labctl is using the lab, wait this long for it."
     ),
 ]
 

@@ -20,19 +20,23 @@ from labctl.api.handle import ROOT_REQUIRED
 from labctl.cli import (
     agent,
     course,
+    cp,
+    down,
     drill,
+    engines,
     execute,
     fault,
+    forward,
     host,
     image,
-    inside,
-    life,
     logs,
     look,
     power,
     schema,
     snapshot,
     ssh_config,
+    up,
+    wait,
     why,
 )
 from labctl.cli.helping import Group
@@ -67,7 +71,8 @@ app = typer.Typer(
     context_settings={"help_option_names": ["-h", "--help"]},
 )
 for commands in (
-    life, look, execute, why, inside, power, fault, drill, ssh_config, logs, agent, host, image, snapshot,
+    up, down, look, why, wait, execute, cp, engines, forward,
+    power, fault, drill, ssh_config, logs, agent, host, image, snapshot,
     course, schema,
 ):  # fmt: skip
     commands.register(app)

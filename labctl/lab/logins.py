@@ -16,7 +16,7 @@ from labctl.engine.base import Engine
 from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
-from labctl.lab.ssh import root_at, ssh_options
+from labctl.lab.transport import root_at, ssh_options
 from labctl.paths import LabPaths, for_lab
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.run import run

@@ -6,12 +6,16 @@ import os
 import shlex
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Literal
 
 from pydantic import Field
 
 from labctl.description.model import Lab
-from labctl.description.sections import MODES, Frozen
+from labctl.description.sections import Frozen
 from labctl.text import ProgressCallback, Text
+
+Mode = Literal["container", "vm"]
+Storage = Literal["auto", "lio", "userspace", "none"]
 
 
 class Options(Frozen):
@@ -25,8 +29,8 @@ class Options(Frozen):
     scenario: str | None = None
     nodes: int | None = None
     family: str | None = None
-    mode: str | None = None
-    storage: str | None = None
+    mode: Mode | None = None
+    storage: Storage | None = None
     variables: Mapping[str, str] = Field(default_factory=dict)
 
     def over(self, before: Options) -> Options:
@@ -69,8 +73,8 @@ class Options(Frozen):
             environment=variables,
             say=say,
         )
-        if self.mode in MODES:
-            found = found.with_mode(self.mode)  # type: ignore[arg-type]
+        if self.mode:
+            found = found.with_mode(self.mode)
         found = _without_extras(found, say)
         found = settled(found, self.family or found.family, self.storage or found.storage.driver)
         return self.model_copy(update={"variables": variables.used}), found

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from labctl.checks.report import as_json
 from labctl.checks.result import CheckResult
 from labctl.description.model import Lab
 from labctl.lab.plan import Action
@@ -29,18 +28,3 @@ class Outcome:
     held: tuple[str, ...] = ()
     wrong: tuple[CheckResult, ...] = ()
     fencing: bool | None = None
-
-    def document(self) -> dict[str, object]:
-        """`up --json`."""
-        return {
-            "lab": self.lab.name,
-            "seconds": round(self.seconds, 3),
-            "stages": [{"name": name, "seconds": round(seconds, 3)} for name, seconds in self.stages.items()],
-            "changed": bool(self.actions),
-            "actions": [
-                {"do": action.do.value, "node": action.node, "reason": action.reason}
-                for action in self.actions
-            ],
-            "held": list(self.held),
-            "unrepaired": as_json(self.wrong)["checks"],
-        }

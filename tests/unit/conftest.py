@@ -36,7 +36,7 @@ def running_lab(paths, monkeypatch):
     """Lab x with two nodes, as the API sees a running lab. Returns its fake engine."""
     lab = load_lab("x", nodes=2, environment={})
     resolved.save(paths, resolved.ResolvedLab(options=Options(), described=lab, lab=lab))
-    fake = FakeEngine(on=["node1", "node2"])
+    fake = FakeEngine(on=["node1", "node2", "target"])
     bubble = SimpleNamespace(pid=1, enter=lambda *namespaces: ["nsenter", *namespaces])
     monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)
     monkeypatch.setattr(engine, "engine_of", lambda *_: fake)

@@ -10,7 +10,6 @@ import pytest
 
 from labctl import console
 from labctl.checks.result import CheckResult
-from labctl.cli import life
 from labctl.cli.course_debrief import farewell
 from labctl.cli.course_host import variable_names
 from labctl.cli.course_print import slide, task
@@ -20,8 +19,6 @@ from labctl.course.environment import ExerciseEnv
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, BUSY, FAILED, OK, USAGE, Busy
-from labctl.lab import resolved
-from labctl.lab.plan import Until
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
@@ -147,28 +144,6 @@ def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.Captu
     assert run(["exercise", "day1"]) == FAILED
     assert "Lab default is not running." in capsys.readouterr().err, "only the task would have been told"
     assert progress.load(paths).active == "day1/ssh"
-
-
-@pytest.mark.parametrize(
-    ("active", "until", "far"),
-    [
-        ("day1/ssh", "nodes", Until.NODES),
-        ("day2/scores", "cluster", Until.CLUSTER),
-        ("day2/scores", "all", Until.ALL),
-        ("", "nodes", Until.ALL),
-    ],
-)
-def test_up_does_not_do_the_work_of_the_exercise_that_is_under_way(
-    known: Known, capsys: pytest.CaptureFixture[str], active: str, until: str, far: Until
-) -> None:
-    paths = known(active=active)
-    resolved.save(paths, resolved.known(paths).model_copy(update={"until": Until(until)}))
-    assert life.as_far_as_the_exercise("default") is far
-    assert ("labctl up --until all" in capsys.readouterr().err) is (far is not Until.ALL)
-
-
-def test_up_does_all_where_no_lab_is() -> None:
-    assert life.as_far_as_the_exercise("default") is Until.ALL
 
 
 def test_the_farewell_tells_what_is_left(capsys: pytest.CaptureFixture[str]) -> None:

@@ -98,9 +98,9 @@ def test_a_forward_ends_with_its_lab(tmp_path: Path, monkeypatch: pytest.MonkeyP
     timer = threading.Timer(0.3, kill_group, (lab,))
     timer.start()
     listener = listen(20000, 29999)
-    port = listener.getsockname()[1]
-    listener.close()
+    never = os.eventfd(0)
     with pytest.raises(ActionFailed, match="is not running"):
-        forward.serve(Bubble("x", lab.pid, lab.pid), port, "127.0.0.1", 1)
+        forward.serve(Bubble("x", lab.pid, lab.pid), listener, "127.0.0.1", 1, never)
+    os.close(never)
     timer.join()
     lab.wait()

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.execute import MARKED
-from labctl.cli.logs import UNTIL_END_OF_INPUT
+from labctl.api.logs import UNTIL_END_OF_INPUT
 from labctl.errors import TimedOut
 from labctl.guest import scripts
+from labctl.lab.transport import MARKED
 from labctl.run import Process, attach, run, spawn, stream
 from labctl.wait import wait_until
 
@@ -62,14 +62,16 @@ def test_what_follows_a_journal_may_end_by_itself() -> None:
 LEASHED = """
 import os, sys, time
 from labctl import run
-with run.cleanup_on_exit(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as leash:
-    leash.pulled = "pulled" in sys.argv
+with run.cleanup_on_exit(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as cleanup:
+    cleanup.requested = "requested" in sys.argv
     if "raises" in sys.argv: raise SystemExit(3)
     if "killed" in sys.argv: os.kill(os.getpid(), 9)
 """
 
 
-@pytest.mark.parametrize(("how", "runs"), [("", False), ("pulled", True), ("raises", True), ("killed", True)])
+@pytest.mark.parametrize(
+    ("how", "runs"), [("", False), ("requested", True), ("raises", True), ("killed", True)]
+)
 def test_an_ending_runs_unless_the_block_ends_well(tmp_path: Path, how: str, runs: bool) -> None:
     said = tmp_path / "a file"
     words = [sys.executable, "-c", LEASHED, said, how]
@@ -123,8 +125,8 @@ def test_lines_of_both_streams_come_apart() -> None:
 CLIENT = """
 import sys
 from labctl import run
-with run.cleanup_on_exit(["touch", sys.argv[1]]) as leash:
-    sys.exit(run.attach(["sh", "-c", sys.argv[2]], leash=leash))
+with run.cleanup_on_exit(["touch", sys.argv[1]]) as cleanup:
+    sys.exit(run.attach(["sh", "-c", sys.argv[2]], cleanup=cleanup))
 """
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from labctl.api.ssh_access import inventory_groups
 from labctl.bubble.settings import Forward, Settings
-from labctl.cli import ssh_config
 from labctl.cli.main import run
 from labctl.description.load import load_lab
 from labctl.errors import NOT_PERMITTED, OK, USAGE
@@ -25,9 +25,18 @@ PORTS = {"node1": 20016, "node2": 20018}
 
 
 @pytest.fixture
-def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
+def paths(tmp_path, monkeypatch):
+    """A path with a space in it, which ssh's configuration must quote."""
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path / "a b"))
+    found = LabPaths("x", tmp_path / "a b/labs/x")
+    found.root.mkdir(parents=True)
+    return found
+
+
+@pytest.fixture
+def lab(paths, running_lab, tmp_path, monkeypatch) -> LabPaths:
     """A running lab that the user 1234 has made by sudo."""
-    found = LabPaths("spike", tmp_path / "a lab")
+    found = paths
     found.secrets.mkdir(parents=True)
     found.conf.mkdir()
     (found.secrets / "id_ed25519").write_text(KEY)
@@ -36,16 +45,13 @@ def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
         found.conf / "bubble.json"
     )
     monkeypatch.setattr(LabPaths, "lent", tmp_path / "run/labctl/state/spike")
-    monkeypatch.setattr(ssh_config, "require_root", lambda _: None)
-    monkeypatch.setattr(ssh_config, "require_running", lambda _: (found, None))
-    monkeypatch.setattr(ssh_config, "known_lab", lambda _: load_lab("spike", nodes=2, environment={}))
     monkeypatch.setattr(callers, "caller", lambda: 0)
     monkeypatch.setattr(os, "fchown", lambda *_: None)  # a test need not be root
     return found
 
 
 def printed(capsys: pytest.CaptureFixture[str], *words: str) -> str:
-    assert run([*words, "--lab", "spike"]) == OK
+    assert run([*words, "--lab", "x"]) == OK
     return capsys.readouterr().out
 
 
@@ -57,7 +63,7 @@ def understood(config: str, name: str, folder: Path) -> dict[str, str]:
     return dict(line.split(" ", 1) for line in lines if " " in line)
 
 
-@pytest.mark.parametrize("name", ["node2", "node2.example.com", "node2.spike"])
+@pytest.mark.parametrize("name", ["node2", "node2.example.com", "node2.x"])
 def test_ssh_understands_it(
     lab: LabPaths, capsys: pytest.CaptureFixture[str], tmp_path: Path, name: str
 ) -> None:
@@ -136,6 +142,6 @@ def test_who_called(tmp_path: Path) -> None:
 def test_no_group_has_the_name_of_a_host():
     lab = load_lab("x", scenario="booth")
     hosts = {node.name: {} for node in lab.nodes}
-    inventory = ssh_config.document(list(lab.nodes), hosts, ssh_config.groups(lab))
+    inventory = inventory_groups(lab, hosts)
     assert not set(inventory) & set(hosts)
-    assert inventory["arbitrator_nodes"] == {"hosts": ["arbitrator"]}
+    assert inventory["arbitrator_nodes"] == ["arbitrator"]

@@ -1,7 +1,7 @@
 """Ends a command that `labctl exec` has started in this machine and can no longer see.  argv: its mark.
 
-The command's environment has the mark and its process id (labctl.cli.execute).  What it started ends with it,
-unless that has left it, as a daemon does, or ignores a hangup, as with nohup.
+The command's environment has the mark and its process id (labctl.lab.transport).  Its children end with it,
+unless they have detached, as a daemon does, or ignore a hangup, as with nohup.
 """
 
 from __future__ import annotations

@@ -13,15 +13,12 @@ from typing import Any
 import pytest
 
 from labctl import run as real
-from labctl.cli import execute, inside, logs
 from labctl.cli.main import run
-from labctl.cli.reach import Way
-from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE
-from labctl.lab import engine as lab_engine
-from labctl.paths import LabPaths
+from labctl.lab import resolved, transport
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import refuses
 
 
 class Programs:
@@ -38,8 +35,6 @@ class Programs:
         self.asked.append(tuple(argv))
         good = self._shared if "check" in argv else self._ssh
         return Result(tuple(argv), 0 if good else 255, self.says, "")
-
-    SIGNALLED, ENDING_SECONDS = real.SIGNALLED, real.ENDING_SECONDS
 
     def cleanup_on_exit(self, *endings: Sequence[str]) -> nullcontext[real.CleanupHandle]:
         self.endings += endings
@@ -61,36 +56,23 @@ class Input(io.StringIO):
         return self._terminal
 
 
-class Bubble:
-    def enter(self, *_: str) -> list[str]:
-        return ["enter"]
-
-
 @pytest.fixture
-def engine() -> FakeEngine:
-    fake = FakeEngine(on=["node1", "target"])
-    fake.script(["sh", "-c"], lambda argv, given: Result(argv, 3, f"out {given}", "err"))
-    return fake
+def engine(running_lab):
+    running_lab.remove("node2")
+    running_lab.script(["sh", "-c"], lambda argv, given: Result(argv, 3, f"out {given}", "err"))
+    return running_lab
 
 
 @pytest.fixture(params=["vm"])
-def lab(
-    request: pytest.FixtureRequest, engine: FakeEngine, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    paths = LabPaths("default", tmp_path)
-    found = load_lab("default", nodes=2, environment={}).with_mode(request.param)
-    monkeypatch.setattr(logs, "require_lab", lambda _: paths)
-    for module in (execute, inside, logs):
-        monkeypatch.setattr(module, "require_root", lambda _: None)
-        monkeypatch.setattr(module, "require_running", lambda _: (paths, Bubble()))
-        monkeypatch.setattr(module, "known_lab", lambda _: found)
-    monkeypatch.setattr(lab_engine, "engine_of", lambda *_: engine)
+def lab(request, engine, paths):
+    known = resolved.known(paths)
+    resolved.save(paths, known.model_copy(update={"lab": known.lab.with_mode(request.param)}))
 
 
-def programs(monkeypatch: pytest.MonkeyPatch, **words: bool) -> Programs:
-    played = Programs(**words)
-    for module in (execute, inside):
-        monkeypatch.setattr(module, "run", played)
+def programs(monkeypatch, **settings):
+    played = Programs(**settings)
+    for name in ("run", "attach", "cleanup_on_exit"):
+        monkeypatch.setattr(real, name, getattr(played, name))
     return played
 
 
@@ -133,8 +115,7 @@ def test_without_ssh_a_terminal_gets_one_command_but_no_shell(
     terminal(monkeypatch, stdin=Input(terminal=True))
     assert run(["exec", "node1", "--", "cat"]) == 3
     assert capsys.readouterr().out == "out None"
-    assert run(["exec", "node1"]) == FAILED
-    assert "labctl console node1" in capsys.readouterr().err
+    refuses(capsys, ["exec", "node1"], FAILED, "exec.no_terminal", fix="labctl console node1")
 
 
 @pytest.mark.usefixtures("lab")
@@ -168,7 +149,7 @@ def test_a_container_that_is_off_is_told_how_to_be_switched_on(
     assert told in said
     assert ("labctl up" in said) is bool(told)
     # node2 is missing in this lab.
-    monkeypatch.setattr(execute, "side_by_side", lambda *_: 125)
+    monkeypatch.setattr(real, "stream", lambda argv, **_: Result(argv, 125, "", ""))
     run(["exec", "--all", "--", "true"])
     said = capsys.readouterr().err
     assert told in said
@@ -201,7 +182,7 @@ def test_the_target_has_a_console_and_logs(
     engine.script(["journalctl"], Result((), 0, "its journal", ""), node="target")
     assert run(["logs", "target"]) == OK
     assert "its journal" in capsys.readouterr().out
-    assert run(["logs", "target", "--follow"]) == USAGE
+    refuses(capsys, ["logs", "target", "--follow"], USAGE, "logs.not_for_target")
 
 
 @pytest.mark.usefixtures("lab")
@@ -210,8 +191,7 @@ def test_a_targets_container_has_no_console(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     programs(monkeypatch, ssh=False)
-    assert run(["console", "target"]) == USAGE
-    assert "labctl logs target" in capsys.readouterr().err
+    refuses(capsys, ["console", "target"], USAGE, "console.not_a_vm", fix="labctl logs target")
     assert run(["logs", "target"]) == OK
     assert run(["console", "targett"]) == USAGE
 
@@ -239,13 +219,13 @@ def test_all_nodes_answer_side_by_side(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     """A node's own option of the same name stays its command's."""
-    monkeypatch.setattr(Way, "words", lambda way, words, **_: [*words, way.node.name])
+    monkeypatch.setattr(transport.Transport, "command", lambda _, node, argv, **__: [*argv, node.name])
     show = "echo $0; echo e >&2; [ $0 = node1 ] || exit 4"
     assert run(["exec", "--all", "--", "sh", "-c", show]) == 4
     told = capsys.readouterr()
     assert sorted(told.out.splitlines()) == ["node1: node1", "node2: node2"]
     assert sorted(told.err.splitlines()) == ["node1: e", "node2: e"]
-    assert run(["exec", "--all"]) == USAGE
+    refuses(capsys, ["exec", "--all"], USAGE, "exec.no_command")
     played = programs(monkeypatch, ssh=False)
     assert run(["exec", "node1", "ls", "--all"]) == 7
     assert played.attached[0][-3:] == ("ls", "--all", "node1")
@@ -256,8 +236,8 @@ def test_all_nodes_answer_side_by_side(
 def test_a_file_is_copied_to_all_nodes(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(inside, "remote", lambda _, *words: ["echo", *words])
+    monkeypatch.setattr(transport, "podman_client", lambda _, *words: ["echo", *words])
     assert run(["cp", "--all", "file", ":/root/"]) == OK
     said = sorted(capsys.readouterr().out.splitlines())
     assert said == ["node1: cp file node1:/root/", "node2: cp file node2:/root/"]
-    assert run(["cp", "--all", "node1:/x", "file"]) == USAGE
+    refuses(capsys, ["cp", "--all", "node1:/x", "file"], USAGE, "cp.invalid_target")

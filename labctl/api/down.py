@@ -1,0 +1,54 @@
+"""Removing labs, or powering them off."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Result, optional
+from labctl.context import Context
+from labctl.errors import LabError
+from labctl.lab import down as teardown
+
+
+class DownResult(Result):
+    """The labs that were removed, or with --keep powered off. A lab that did not exist is not listed."""
+
+    removed: list[str] | None = optional()
+    switched_off: list[str] | None = optional()
+    seconds: float
+
+
+@operation
+def down(lab: LabHandle, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
+    """Remove the lab. keep: only power it off. Raises Busy, ActionFailed."""
+    return _down(lab.context, [lab.name], keep=keep, lock_timeout=lock_timeout)
+
+
+@operation
+def down_all(context: Context, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
+    """Remove every lab. A failure does not stop the others: the last is raised, earlier ones are warnings."""
+    return _down(context, teardown.labs(), keep=keep, lock_timeout=lock_timeout)
+
+
+def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: float) -> DownResult:
+    began = time.monotonic()
+    end = teardown.switch_off if keep else teardown.take_down
+    done: list[str] = []
+    errors: list[LabError] = []
+    for name in names:
+        context.stage(name)
+        try:
+            if end(name, say=context.say, lock_timeout=lock_timeout):
+                done.append(name)
+        except LabError as error:
+            errors.append(error)
+    for earlier in errors[:-1]:
+        context.warn(earlier.text)
+    if errors:
+        raise errors[-1]
+    seconds = round(time.monotonic() - began, 3)
+    return (
+        DownResult(switched_off=done, seconds=seconds) if keep else DownResult(removed=done, seconds=seconds)
+    )

@@ -1,0 +1,65 @@
+"""Forwarding a port of the host's 127.0.0.1 to an address in the lab."""
+
+from __future__ import annotations
+
+import os
+import socket
+from concurrent.futures import Future
+from ipaddress import IPv4Address
+from typing import Self
+
+from labctl.api.handle import LabHandle, operation
+from labctl.bubble.forward import serve
+from labctl.bubble.listeners import listen
+from labctl.context import cancellation
+from labctl.errors import UsageError
+from labctl.text import Text
+from labctl.threads import ThreadPool
+
+
+class Forward:
+    """Forwards 127.0.0.1:`host_port` to `address`:`port` until it is closed or the lab stops."""
+
+    def __init__(self, lab: LabHandle, listener: socket.socket, address: str, port: int) -> None:
+        self.context = lab.context
+        self.host_port: int = listener.getsockname()[1]
+        self.address = address
+        self.port = port
+        bubble = lab.require_running()
+        self._stop: int | None = os.eventfd(0)
+        self._thread = ThreadPool(1)  # serve() moves its thread into the lab's network namespace
+        self._serving: Future[None] = self._thread.submit(serve, bubble, listener, address, port, self._stop)
+
+    @operation
+    def wait(self) -> None:
+        """Block until it is closed. Raises ActionFailed if the lab stops."""
+        while not self._serving.done():
+            cancellation().sleep(0.2)
+        self._serving.result()
+
+    def close(self) -> None:
+        stop, self._stop = self._stop, None
+        if stop is not None:
+            os.eventfd_write(stop, 1)
+            self._thread.shutdown()
+            os.close(stop)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+@operation
+def forward(lab: LabHandle, address: str, port: int, host_port: int | None = None) -> Forward:
+    """Start forwarding to a node or an IPv4 address; by default from a free port. Raises HostLacks."""
+    lab.require_running()
+    if not all(0 < each < 65536 for each in (port, host_port) if each is not None):
+        raise UsageError(Text("A port is a number from 1 to 65535."), code="forward.invalid_port")
+    try:
+        address = str(IPv4Address(address))
+    except ValueError:
+        description = lab.description()
+        address = str(description.node(address).address(description.cluster.links[0]))
+    return Forward(lab, listen(host_port or 0, host_port or 0), address, port)

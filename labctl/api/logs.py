@@ -1,0 +1,113 @@
+"""The journals of the nodes, and the logs of the lab's own daemons."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from labctl import run
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Message, Result
+from labctl.description.model import Lab as Description
+from labctl.engine.base import Engine
+from labctl.errors import LabError, UsageError
+from labctl.lab.transport import Transport
+from labctl.storage.base import NONE, TARGET
+from labctl.text import Text
+from labctl.threads import ThreadPool
+
+JOURNAL_SECONDS = 60.0
+# Runs its arguments until they exit or standard input closes.
+UNTIL_END_OF_INPUT = 'exec 3<&0; { cat <&3; kill $$; } >/dev/null 2>&1 & exec "$@" 3<&-'
+
+
+class Log(Result):
+    """The last lines of one log. `error` says why a node's journal could not be read."""
+
+    name: str
+    source: Literal["file", "journal", "console", "unavailable"]
+    text: str
+    error: Message | None = None
+
+
+class Logs(Result):
+    """The logs of one node, or of the lab's daemons and all nodes."""
+
+    lab: str
+    logs: list[Log]
+
+
+def is_target(description: Description, name: str) -> bool:
+    """Whether this is the name of the lab's iSCSI target."""
+    return name == TARGET and description.storage.driver != NONE
+
+
+@operation
+def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, lines: int = 100) -> Logs:
+    """The journal of a node or of the iSCSI target; without a name, all nodes and the lab's daemons."""
+    description = lab.description()
+    if lines < 1:
+        raise UsageError(Text("The number of lines must be at least 1."), code="logs.invalid_lines")
+    target = node is not None and is_target(description, node)
+    has_journal = not target or description.has_machines  # the target's container runs no systemd
+    if unit and not has_journal:
+        raise _not_for_target(lab, "--unit")
+    found = []
+    if node:
+        names = [TARGET if target else description.node(node).name]
+    else:
+        names = [each.name for each in description.nodes]
+        found = [
+            Log(name=file.name, source="file", text=_tail(file.read_text(errors="replace"), lines))
+            for file in sorted(lab.paths.logs.glob("*.log"))
+        ]
+    journalctl = _journalctl(unit, lines) if has_journal else None
+    with lab.engine() as engine, ThreadPool(len(names)) as pool:
+        found += pool.map(lambda name: _read(engine, name, journalctl, lines), names)
+    return Logs(lab=lab.name, logs=found)
+
+
+@operation
+def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: int = 100) -> int:
+    """Print a node's journal to standard output until interrupted; the exit code."""
+    description = lab.description()
+    if not node:
+        raise UsageError(
+            Text("--follow requires a node name."),
+            fix=f"labctl logs {description.nodes[0].name} --follow{lab.flag}",
+            code="logs.node_required",
+        )
+    if is_target(description, node):
+        raise _not_for_target(lab, "--follow")
+    transport = Transport(lab.paths, lab.require_running(), description)
+    argv = ["sh", "-c", UNTIL_END_OF_INPUT, "sh", *_journalctl(unit, lines), "-f"]
+    return run.attach(transport.command(description.node(node), argv), silent=True)
+
+
+def _read(engine: Engine, name: str, journalctl: list[str] | None, lines: int) -> Log:
+    problem = None
+    if journalctl:
+        try:
+            journal = engine.node(name).run(journalctl, timeout=JOURNAL_SECONDS).stdout
+            return Log(name=name, source="journal", text=journal.rstrip())
+        except LabError as error:
+            problem = error.message
+    try:
+        return Log(name=name, source="console", text=_tail(engine.console(name), lines), error=problem)
+    except LabError as error:
+        return Log(name=name, source="unavailable", text="", error=problem or error.message)
+
+
+def _journalctl(unit: str | None, lines: int) -> list[str]:
+    return ["journalctl", "--no-pager", "-n", str(lines), *(["--unit", unit] if unit else [])]
+
+
+def _tail(text: str, lines: int) -> str:
+    return "\n".join(text.rstrip().splitlines()[-lines:])
+
+
+def _not_for_target(lab: LabHandle, option: str) -> UsageError:
+    return UsageError(
+        Text("{option} is not supported for the iSCSI target.", option=option),
+        fix=f"labctl logs {TARGET}{lab.flag}",
+        code="logs.not_for_target",
+    )

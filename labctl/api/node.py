@@ -1,0 +1,153 @@
+"""One node of a lab: commands, files, journal and power."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from labctl import run
+from labctl.api.handle import LabHandle, operation
+from labctl.context import Context
+from labctl.engine.base import State
+from labctl.errors import ActionFailed, CommandFailed, TimedOut, UsageError
+from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
+from labctl.run import Result
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.api.power import PowerAction, PowerResult
+    from labctl.description.model import NodeSpec
+
+COMMAND_SECONDS = 120.0
+COPY_SECONDS = 600.0
+
+
+def transport_of(lab: LabHandle) -> Transport:
+    """Raises UsageError or ActionFailed unless the lab is running."""
+    return Transport(lab.paths, lab.require_running(), lab.description())
+
+
+class Node:
+    """A container or virtual machine of a lab. Get one from `Lab.node()`."""
+
+    def __init__(self, lab: LabHandle, spec: NodeSpec) -> None:
+        self._lab = lab
+        self._spec = spec
+
+    def __repr__(self) -> str:
+        return f"Node({self.name!r}, lab={self._lab.name!r})"
+
+    @property
+    def context(self) -> Context:
+        return self._lab.context
+
+    @property
+    def name(self) -> str:
+        """The short name, e.g. node1."""
+        return self._spec.name
+
+    @property
+    def hostname(self) -> str:
+        """The fully qualified name, which pcs and Pacemaker use."""
+        return self._spec.hostname
+
+    @property
+    def addresses(self) -> dict[str, str]:
+        """IPv4 addresses by network name, as the lab file assigns them."""
+        return {interface.network: str(interface.address) for interface in self._spec.interfaces}
+
+    @operation
+    def run(
+        self, *argv: str, stdin: str | None = None, timeout: float | None = None, check: bool = True
+    ) -> Result:
+        """Run a command as root, without a shell. The result has `rc`, `stdout`, `stderr` and `ok`.
+
+        timeout: seconds, by default 120 times the lab's timeout factor. The command is killed when it
+        expires, and when the operation is cancelled.
+        Raises TimedOut, ActionFailed if the node is not running, and with `check` CommandFailed.
+        """
+        if not argv or not all(isinstance(each, str | os.PathLike | int) for each in argv):
+            raise UsageError(
+                Text("Pass the command and each of its arguments as a separate string."),
+                code="exec.no_command",
+            )
+        argv = tuple(map(str, argv))
+        timeout = COMMAND_SECONDS * self._lab.resolved().pace if timeout is None else timeout
+        try:
+            done = self._execute(argv, stdin, timeout)
+        except TimedOut as error:
+            raise TimedOut(
+                Text(
+                    "{tool} on {node} did not finish within {seconds:g} s.",
+                    tool=argv[0],
+                    node=self.name,
+                    seconds=timeout,
+                ),
+                details=error.details.partition("\nexit code -1")[2].strip(),
+            ) from None
+        if done.rc in CLIENT_FAILED:
+            self._require_on()
+        result = Result(argv, done.rc, done.stdout, done.stderr)
+        if check and not result.ok:
+            failed = Text("{tool} failed on {node}.", tool=argv[0], node=self.name)
+            raise CommandFailed(failed, details=result.describe())
+        return result
+
+    def _execute(self, argv: tuple[str, ...], stdin: str | None, timeout: float) -> Result:
+        transport = transport_of(self._lab)
+        command, kill = marked(argv)
+        if not transport.reaches(self._spec):
+            self._require_on()
+            with self._lab.engine() as engine:
+                limit = timeout / engine.pace
+                return engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
+        client = transport.command(self._spec, command, stdin=stdin is not None)
+        with run.cleanup_on_exit(transport.command(self._spec, kill, stdin=False)):
+            return run.run(client, timeout=timeout, check=False, stdin=stdin)
+
+    def _require_on(self) -> None:
+        from labctl.api.power import states
+
+        if states(self._lab, [self.name]).get(self.name, State.ON) is not State.ON:
+            raise ActionFailed(
+                Text("{node} is not running.", node=self.name),
+                fix=f"labctl up{self._lab.flag}",
+                code="node.not_running",
+            )
+
+    @operation
+    def put(self, local: str | Path, remote: str) -> None:
+        """Copy a file or directory from the host to the node. Raises CommandFailed."""
+        self._copy(_on_host(local), Location(self._spec, remote))
+
+    @operation
+    def get(self, remote: str, local: str | Path) -> None:
+        """Copy a file or directory from the node to the host. Raises CommandFailed."""
+        self._copy(Location(self._spec, remote), _on_host(local))
+
+    @operation
+    def read_bytes(self, path: str) -> bytes:
+        """The exact content of a file in the node. Raises ActionFailed."""
+        self._lab.require_running()
+        with self._lab.engine() as engine:
+            return engine.node(self.name).get(path)
+
+    def _copy(self, source: Location, target: Location) -> None:
+        run.run(transport_of(self._lab).copy(source, target), timeout=COPY_SECONDS)
+
+    def journal(self, *, unit: str | None = None, lines: int = 100) -> str:
+        """The last lines of the node's journal, or of its console if it does not answer."""
+        from labctl.api.logs import logs
+
+        return logs(self._lab, self.name, unit=unit, lines=lines).logs[0].text
+
+    def power(self, action: PowerAction) -> PowerResult:
+        """Switch the node "off" or "on", or "cycle" its power, as its BMC would."""
+        from labctl.api.power import power
+
+        return power(self._lab, action, self.name)
+
+
+def _on_host(path: str | Path) -> Location:
+    return Location(None, str(Path(path).absolute()))  # podman would read a:b as a container's path

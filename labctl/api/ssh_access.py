@@ -1,0 +1,160 @@
+"""Access to the nodes for ssh and the tools built on it: an OpenSSH configuration, an Ansible inventory."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection
+
+from pydantic import ConfigDict, Field
+
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Result
+from labctl.bubble import start as bubble
+from labctl.description.model import Lab as Description
+from labctl.errors import NotPermitted
+from labctl.host import callers
+from labctl.lab import lent_key
+from labctl.lab.transport import UNKNOWN_HOSTS
+from labctl.text import Text
+
+# Keep-alives end the session to a node that has lost power.
+OPTIONS = {"IdentitiesOnly": "yes", "ServerAliveInterval": "15", "ServerAliveCountMax": "4", **UNKNOWN_HOSTS}
+ANSIBLE_CONNECT_SECONDS = 60  # the sshd of a busy emulated VM is slow
+
+
+class SshHost(Result):
+    node: str
+    names: list[str]
+    address: str
+    port: int
+
+
+class SshConfig(Result):
+    """How to reach the nodes with ssh from the host."""
+
+    lab: str
+    user: str
+    identity_file: str
+    options: dict[str, str]
+    hosts: list[SshHost]
+
+    @property
+    def text(self) -> str:
+        """The content of a file for `ssh -F`."""
+        lines = []
+        for host in self.hosts:
+            own = {"HostName": host.address, "Port": host.port, "User": self.user}
+            settings = {**own, "IdentityFile": f'"{self.identity_file}"', **self.options}
+            lines += [
+                f"Host {' '.join(host.names)}",
+                *(f"  {name} {value}" for name, value in settings.items()),
+            ]
+        return "".join(f"{line}\n" for line in lines)
+
+
+class HostVariables(Result):
+    """Ansible's connection variables for one node."""
+
+    ansible_host: str
+    ansible_port: int
+    ansible_user: str
+    ansible_ssh_private_key_file: str
+    ansible_ssh_common_args: str
+    ansible_ssh_timeout: int
+    ansible_pipelining: bool
+    ansible_python_interpreter: str
+
+
+class InventoryGroup(Result):
+    hosts: list[str]
+
+
+class InventoryMeta(Result):
+    hostvars: dict[str, HostVariables]
+
+
+class Inventory(Result):
+    """Every key but _meta is a group: https://docs.ansible.com/ansible/latest/dev_guide/developing_inventory.html"""
+
+    model_config = ConfigDict(extra="allow", json_schema_extra=None)
+    __pydantic_extra__: dict[str, InventoryGroup] = Field(init=False)
+
+    meta: InventoryMeta = Field(serialization_alias="_meta")
+
+
+@operation
+def ssh_config(lab: LabHandle) -> SshConfig:
+    """The key file is readable by the context's owner. Raises NotPermitted if the lab's ports refuse them."""
+    lab.require_running()
+    nodes, ports, user = lab.description().nodes, bubble.ssh_ports(lab.paths), callers.caller()
+    restart = f"labctl down --keep{lab.flag} && labctl up{lab.flag}"
+    if user not in bubble.callers_of(lab.paths):
+        raise NotPermitted(
+            Text("Only root and the user who started lab {lab} can connect to it.", lab=lab.name),
+            fix=restart,
+            code="lab.not_owner",
+        )
+    if without := [node.name for node in nodes if node.name not in ports]:  # added while the lab was running
+        lab.context.warn(
+            Text(
+                "No ssh port is forwarded to {nodes}. To add one: {command}",
+                nodes=", ".join(without),
+                command=restart,
+            )
+        )
+    hosts = [
+        SshHost(
+            node=node.name,
+            names=list(dict.fromkeys((node.name, node.hostname, f"{node.name}.{lab.name}"))),
+            address="127.0.0.1",
+            port=ports[node.name],
+        )
+        for node in nodes
+        if node.name in ports
+    ]
+    key = str(lent_key.lend(lab.paths, user))
+    return SshConfig(lab=lab.name, user="root", identity_file=key, options=OPTIONS, hosts=hosts)
+
+
+@operation
+def inventory(lab: LabHandle) -> Inventory:
+    config = ssh_config(lab)
+    options = shlex.join(word for name, value in config.options.items() for word in ("-o", f"{name}={value}"))
+    hostvars = {
+        host.node: HostVariables(
+            ansible_host=host.address,
+            ansible_port=host.port,
+            ansible_user=config.user,
+            ansible_ssh_private_key_file=config.identity_file,
+            ansible_ssh_common_args=options,
+            ansible_ssh_timeout=ANSIBLE_CONNECT_SECONDS,
+            ansible_pipelining=True,  # one connection per task; root needs no terminal for sudo
+            ansible_python_interpreter="/usr/bin/python3",
+        )
+        for host in config.hosts
+    }
+    groups = {name: {"hosts": hosts} for name, hosts in inventory_groups(lab.description(), hostvars).items()}
+    return Inventory.model_validate({"meta": InventoryMeta(hostvars=hostvars), **groups})
+
+
+@operation
+def host_variables(lab: LabHandle, node: str) -> HostVariables | None:
+    """None for a node without a forwarded ssh port."""
+    return inventory(lab).meta.hostvars.get(lab.description().node(node).name)
+
+
+def inventory_groups(description: Description, reachable: Collection[str]) -> dict[str, list[str]]:
+    """Groups by mode and, unless all nodes form one cluster, by cluster and by role."""
+    nodes = [node for node in description.nodes if node.name in reachable]
+    groups = {
+        "nodes": [node.name for node in nodes],
+        "containers": [node.name for node in nodes if node.mode == "container"],
+        "machines": [node.name for node in nodes if node.mode == "vm"],
+    }
+    if not description.is_one_cluster:
+        for each in description.clusters:  # Ansible does not allow dashes in group names
+            groups[each.cluster.name.replace("-", "_")] = [node.name for node in each.nodes]
+        for node in description.others:
+            groups.setdefault(node.role, []).append(node.name)
+    # Hosts and groups share one namespace in Ansible.
+    return {f"{name}_nodes" if name in reachable else name: hosts for name, hosts in groups.items() if hosts}

@@ -1,0 +1,214 @@
+"""Programs that run on the caller's own standard streams. Each function returns the program's exit code."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+
+from labctl import run
+from labctl.api.handle import LabHandle, operation
+from labctl.api.node import transport_of
+from labctl.errors import ActionFailed, UsageError
+from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, Location, Transport, marked
+from labctl.storage.base import TARGET
+from labctl.text import Text
+
+AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
+
+OnLine = Callable[[str, str, bool], object]
+"""Receives a node's name, one line of its output, and whether that is standard error."""
+
+
+@operation
+def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
+    """Run a command in a node, or a login shell if argv is empty. It is killed when this process ends."""
+    transport = transport_of(lab)
+    spec = transport.lab.node(node)
+    terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None if closed
+    command, kill = marked(argv or ["bash", "-l"])
+    if not transport.reaches(spec):
+        if terminal and not argv:
+            raise ActionFailed(
+                Text("{node} does not accept ssh, and its guest agent cannot open a shell.", node=spec.name),
+                details=Text(
+                    "Single commands still work: {command}",
+                    command=f"labctl exec {spec.name}{lab.flag} -- ip -br address",
+                ),
+                fix=f"labctl console {spec.name}{lab.flag}",
+                code="exec.no_terminal",
+            )
+        return _through_guest_agent(lab, spec.name, command, kill)
+    with run.cleanup_on_exit(transport.command(spec, kill, stdin=False)) as cleanup:
+        code = run.attach(transport.command(spec, command, terminal=terminal), cleanup=cleanup)
+    if code == PODMAN_FAILED and spec.mode == "container":
+        _report_stopped(lab, [spec.name])
+    return code
+
+
+def _through_guest_agent(lab: LabHandle, name: str, command: list[str], kill: list[str]) -> int:
+    lab.context.note(
+        Text(
+            "{node} does not accept ssh. Using its guest agent; output appears when the command ends.",
+            node=name,
+        )
+    )
+    stdin = None if sys.stdin is None or sys.stdin.isatty() else sys.stdin.read()
+    with lab.engine() as engine:
+        try:
+            done = engine.node(name).run(command, timeout=AGENT_SECONDS, check=False, stdin=stdin)
+        except KeyboardInterrupt:
+            engine.node(name).run(kill, timeout=run.CLEANUP_SECONDS, check=False)
+            raise
+    sys.stdout.write(done.stdout)
+    sys.stdout.flush()
+    sys.stderr.write(done.stderr)
+    return done.rc
+
+
+@operation
+def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
+    """Run a command on all nodes in parallel; the highest exit code."""
+    transport = transport_of(lab)
+    if not argv:
+        raise UsageError(
+            Text("{option} needs a command.", option="--all"),
+            fix="labctl exec --all -- uptime",
+            code="exec.no_command",
+        )
+    command, kill = marked(argv)
+    nodes = transport.lab.nodes
+    with run.cleanup_on_exit(*(transport.command(node, kill, stdin=False) for node in nodes)) as cleanup:
+        code = _in_parallel(
+            {node.name: transport.command(node, command, stdin=False) for node in nodes}, on_line
+        )
+        cleanup.requested = code >= run.SIGNALLED
+    if code >= PODMAN_FAILED:
+        _report_stopped(lab, [node.name for node in nodes])
+    return code
+
+
+def _in_parallel(commands: Mapping[str, Sequence[str]], on_line: OnLine) -> int:
+    from concurrent.futures import as_completed
+
+    from labctl.threads import ThreadPool
+
+    def forward(name: str, is_error: bool, line: str) -> None:
+        on_line(name, line, is_error)
+
+    def one(name: str) -> int:
+        out, err = partial(forward, name, False), partial(forward, name, True)
+        return run.shell_code(run.stream(commands[name], timeout=None, on_line=out, on_error=err).rc)
+
+    with ThreadPool(len(commands)) as pool:
+        try:
+            return max(each.result() for each in as_completed([pool.submit(one, name) for name in commands]))
+        finally:
+            pool.cancel()  # after an error, such as a closed pipe, the others might run for ever
+
+
+def _report_stopped(lab: LabHandle, names: Sequence[str]) -> None:
+    from labctl.api.power import report_stopped_nodes
+
+    report_stopped_nodes(lab, names)
+
+
+@operation
+def ssh(lab: LabHandle, node: str, arguments: Sequence[str]) -> int:
+    """Log in to a node as root with the lab's key."""
+    transport = transport_of(lab)
+    code = run.attach(transport.login(transport.lab.node(node), arguments))
+    if code == SSH_FAILED:
+        lab.context.note(
+            Text(
+                "If ssh cannot connect, use `{command}`, which works without the node's network.",
+                command=f"labctl exec {node}{lab.flag}",
+            )
+        )
+    return code
+
+
+@operation
+def copy(lab: LabHandle, source: str, target: str) -> int:
+    """Copy between the host and a node, or between nodes. A path in a node is written NODE:PATH."""
+    return run.attach(_copy_command(transport_of(lab), source, target))
+
+
+@operation
+def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> int:
+    """Copy to all nodes in parallel; target is written :PATH. Returns the highest exit code."""
+    transport = transport_of(lab)
+    if not target.startswith(":"):
+        raise UsageError(
+            Text("With --all, the target must have the form :PATH, not {target!r}.", target=target),
+            fix="labctl cp --all FILE :/root/",
+            code="cp.invalid_target",
+        )
+    names = [node.name for node in transport.lab.nodes]
+    code = _in_parallel({name: _copy_command(transport, source, name + target) for name in names}, on_line)
+    if code and transport.lab.has_machines:  # podman can copy into a container that is off
+        _report_stopped(lab, names)
+    return code
+
+
+def _copy_command(transport: Transport, source: str, target: str) -> list[str]:
+    def location(text: str) -> Location:
+        name, colon, path = text.partition(":")
+        return Location(transport.lab.node(name), path) if colon and "/" not in name else Location(None, text)
+
+    ends = location(source), location(target)
+    if not any(end.node for end in ends):
+        raise UsageError(
+            Text("The source or the target must be in a node (NODE:PATH)."),
+            fix="labctl cp FILE node1:/root/",
+            code="cp.no_node",
+        )
+    return transport.copy(*ends)
+
+
+@operation
+def podman(lab: LabHandle, arguments: Sequence[str]) -> int:
+    """Run podman in the lab's namespaces."""
+    from labctl.lab.bubble import podman_environment, publishing_environment
+
+    enter = lab.require_running().enter("--mount", "--net", "--pid", "--cgroup")
+    publishes = any(each == "-P" or each.startswith(("-p", "--publish")) for each in arguments)
+    environment = publishing_environment if publishes else podman_environment
+    return run.attach([*enter, "podman", *arguments], env=environment(lab.paths))
+
+
+@operation
+def serial_console(lab: LabHandle, node: str) -> int:
+    """Attach to the serial console of a virtual machine."""
+    from labctl.api.logs import is_target
+
+    lab.require_running()
+    description = lab.description()
+    target = is_target(description, node)
+    name = TARGET if target else description.node(node).name
+    if not (description.has_machines if target else description.node(node).mode == "vm"):
+        raise UsageError(
+            Text("{node} is a container and has no console.", node=name),
+            fix=f"labctl {'logs' if target else 'exec'} {name}{lab.flag}",
+            code="console.not_a_vm",
+        )
+    return virsh(lab, ["console", "--force", name])
+
+
+@operation
+def virsh(lab: LabHandle, arguments: Sequence[str]) -> int:
+    """Run virsh against the lab's libvirt. Node names are replaced by their domain names."""
+    from labctl.engine.hypervisors import hypervisor_of
+
+    lab.require_running()
+    description = lab.description()
+    if not description.has_machines:
+        raise UsageError(
+            Text("Lab {lab} has no virtual machines.", lab=lab.name),
+            fix=f"labctl podman{lab.flag} -- ps -a",
+            code="lab.no_vms",
+        )
+    names = {node.name for node in description.nodes} | {TARGET}
+    hypervisor = hypervisor_of(lab.paths)
+    arguments = [hypervisor.title(each) if each in names else each for each in arguments]
+    return run.attach(["virsh", "--connect", hypervisor.address, *arguments])

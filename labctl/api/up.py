@@ -1,0 +1,232 @@
+"""Creating a lab, or repairing one that exists."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Literal, get_args
+
+from pydantic import Field
+
+from labctl.acceptance.selection import select
+from labctl.api.families import valid_family
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Check, Message, Result, internal
+from labctl.cluster.pcs import PCSD_PORT
+from labctl.context import Interrupted
+from labctl.description.values import ANY_PORTS
+from labctl.errors import BadFile, HostLacks, LabError, unknown
+from labctl.host import packages
+from labctl.lab import down, resolved, storage
+from labctl.lab.options import Mode, Options, Storage
+from labctl.lab.outcome import Outcome
+from labctl.lab.plan import Until
+from labctl.lab.progress import Progress
+from labctl.lab.request import Request
+from labctl.lab.up import bring_up
+from labctl.text import Text
+
+UntilName = Literal["nodes", "cluster", "storage", "all"]
+
+
+class Stage(Result):
+    name: Message
+    seconds: float
+
+
+class PlannedAction(Result):
+    do: str
+    node: str
+    reason: Message
+
+
+class ForwardedPort(Result):
+    """`requested` is null if any free port was acceptable."""
+
+    host_port: int
+    requested: int | None
+    address: str
+    port: int
+
+    @property
+    def is_pcsd(self) -> bool:
+        return self.port == PCSD_PORT
+
+
+class Summary(Result):
+    """The lab after `up`. `no_disks`: why it has no shared disks, and the command that would provide them."""
+
+    created: bool
+    family: str
+    nodes: list[str]
+    clusters: list[str]
+    until: UntilName
+    fencing: bool | None
+    hacluster_password: str
+    forwards: list[ForwardedPort]
+    exercise: str
+    no_disks: tuple[Message, Message] | None
+
+
+class UpResult(Result):
+    """What `up` did, or would do with --dry-run."""
+
+    lab: str
+    seconds: float
+    stages: list[Stage]
+    changed: bool
+    actions: list[PlannedAction]
+    held: list[str] = Field(description="Changed keys of the lab file that require recreating the lab.")
+    unrepaired: list[Check]
+    notes: list[Message]
+    summary: Summary = internal()
+
+
+@operation
+def up(
+    lab: LabHandle,
+    *,
+    nodes: int | None = None,
+    scenario: str | None = None,
+    file: str | Path | None = None,
+    overrides: Sequence[str | Path] = (),
+    family: str | None = None,
+    mode: Mode | None = None,
+    storage: Storage | None = None,
+    until: UntilName | None = None,
+    vm_image: str | Path | None = None,
+    libvirt_uri: str | None = None,
+    snapshot: bool = True,
+    keep_on_error: bool = True,
+    dry_run: bool = False,
+    lock_timeout: float = 0,
+) -> UpResult:
+    """Create or repair the lab. The arguments are the options of `labctl up`.
+
+    During an exercise it builds no more than the exercise's starting state and repairs nothing, because the
+    missing or broken part may be the student's task.
+    """
+    for kind, value, choices in (
+        (Text("mode"), mode, Mode),
+        (Text("storage driver"), storage, Storage),
+        (Text("stage"), until, UntilName),
+    ):
+        if value is not None and value not in get_args(choices):
+            raise unknown(kind, str(value), get_args(choices), code="up.invalid_choice")
+    exercise = active_exercise(lab)
+    request = Request(
+        lab.name,
+        Options(
+            file=Path(file).absolute() if file else None,
+            overrides=tuple(Path(path).absolute() for path in overrides),
+            scenario=scenario,
+            nodes=nodes,
+            family=family and valid_family(family),
+            mode=mode,
+            storage=storage,
+        ),
+        vm_image=Path(vm_image) if vm_image else None,
+        libvirt_uri=libvirt_uri,
+        until=Until(until) if until else _default_until(lab, exercise),
+        dry_run=dry_run,
+        take_snapshot=snapshot,
+        check=True,
+        repair=not exercise,
+        lock_timeout=lock_timeout,
+        select=select,
+    )
+    _require_programs()
+    progress = Progress(lab.context.say, lab.context.stage)
+    try:
+        _clean_up_drill(lab, dry_run=dry_run)  # its resources would be checked as the lab's own
+        outcome = bring_up(request, progress)
+        _clean_up_drill(lab, dry_run=dry_run)  # on the nodes that were off
+    except (LabError, Interrupted):
+        if progress.fresh and not keep_on_error and not dry_run:
+            down.take_down(lab.name, say=lab.context.say)
+        raise
+    return _result(outcome, progress, request.until, exercise)
+
+
+def active_exercise(lab: LabHandle) -> str:
+    """The id of the exercise in progress, or an empty string."""
+    if not lab.paths.course.exists():
+        return ""
+    from labctl.course import progress
+
+    try:
+        return progress.load(lab.paths).active
+    except BadFile:  # written by a newer labctl
+        return ""
+
+
+def _default_until(lab: LabHandle, exercise: str) -> Until:
+    before = resolved.load(lab.paths) if exercise else None
+    if before is None or before.until == Until.ALL:
+        return Until.ALL
+    lab.context.note(
+        Text(
+            "Exercise {exercise} is in progress; stopping at stage {until}. To build everything: {command}",
+            exercise=exercise,
+            until=before.until,
+            command=f"labctl up --until all{lab.flag}",
+        )
+    )
+    return before.until
+
+
+def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
+    if dry_run or not lab.paths.drill.exists():
+        return
+    from labctl.drills import cleanup
+
+    with suppress(LabError):  # the drill's record stays, so a later call tries again
+        if cleanup.clean_up_interrupted(lab.name):
+            lab.context.note(Text("Cleaned up after an interrupted drill."))
+
+
+def _require_programs() -> None:
+    if missing := packages.missing(["up"]):
+        programs = ", ".join("|".join(need.programs) for need in missing)
+        raise HostLacks(
+            Text("Required programs are not installed: {programs}.", programs=programs),
+            fix=packages.install_hint(missing, packages.manager()) or "labctl doctor --fix",
+            code="host.program_missing",
+        )
+
+
+def _result(outcome: Outcome, progress: Progress, until: Until, exercise: str) -> UpResult:
+    lab = outcome.lab
+    return UpResult(
+        lab=lab.name,
+        seconds=round(outcome.seconds, 3),
+        stages=[Stage(name=name, seconds=round(seconds, 3)) for name, seconds in outcome.stages.items()],
+        changed=bool(outcome.actions),
+        actions=[
+            PlannedAction(do=each.do.value, node=each.node, reason=each.reason) for each in outcome.actions
+        ],
+        held=list(outcome.held),
+        unrepaired=[Check.of(each) for each in outcome.wrong],
+        notes=progress.notes,
+        summary=Summary(
+            created=progress.fresh,
+            family=lab.family,
+            nodes=[node.name for node in lab.nodes],
+            clusters=[each.cluster.name for each in lab.clusters],
+            until=until.value,
+            fencing=outcome.fencing,
+            hacluster_password=lab.credentials.hacluster_password,
+            forwards=[
+                ForwardedPort(
+                    host_port=host_port,
+                    requested=None if requested == ANY_PORTS[0] else requested,
+                    address=address,
+                    port=port,
+                )
+                for host_port, requested, address, port in outcome.forwards
+            ],
+            exercise=exercise,
+            no_disks=storage.why_none(lab) if outcome.disks_refused else None,
+        ),
+    )

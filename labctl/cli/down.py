@@ -1,0 +1,67 @@
+"""labctl down."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.frame import (
+    JsonOption,
+    LabOption,
+    WaitOption,
+    open_lab,
+    showing_progress,
+)
+from labctl.cli.helping import add
+from labctl.errors import OK
+from labctl.paths import DEFAULT_LAB, lab_flag
+from labctl.text import Text
+
+
+def register(app: typer.Typer) -> None:
+    add(
+        app, "down", down, result="labctl.api.down:DownResult", examples=["labctl down", "labctl down --keep"]
+    )
+
+
+def down(
+    lab: LabOption = DEFAULT_LAB,
+    every: Annotated[bool, typer.Option("--all", help="Apply to every lab on this host.")] = False,
+    keep: Annotated[
+        bool,
+        typer.Option("--keep", help="Only power off. Disks and snapshots are kept for the next `labctl up`."),
+    ] = False,
+    wait: WaitOption = 0,
+    as_json: JsonOption = False,
+) -> int:
+    """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept."""
+    from labctl.api.down import down_all
+
+    with showing_progress("labctl down", quiet=as_json) as context:
+        if every:
+            result = down_all(context, keep=keep, lock_timeout=wait)
+        else:
+            result = open_lab(lab, context).down(keep=keep, lock_timeout=wait)
+    values = {"labs": ", ".join(result.removed or result.switched_off or ()), "seconds": result.seconds}
+    if as_json:
+        console.document(result.document())
+    elif keep:
+        done = (
+            Text("Lab {labs} is off ({seconds:.1f} s).", **values)
+            if result.switched_off
+            else Text("Lab {lab} is not running.", lab=lab)
+        )
+        console.line(
+            Text(
+                "{done} Continue: {command}", done=done, command=f"labctl up{'' if every else lab_flag(lab)}"
+            )
+        )
+    elif result.removed:
+        console.line(Text("Lab {labs} is gone ({seconds:.1f} s).", **values))
+    elif every:
+        console.line(Text("There was no lab to remove."))
+    else:
+        console.line(Text("There is no lab {lab}; nothing to do.", lab=lab))
+    return OK

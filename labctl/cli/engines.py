@@ -1,0 +1,44 @@
+"""labctl podman, labctl virsh and labctl console: the engines' own clients."""
+
+from __future__ import annotations
+
+import typer
+
+from labctl.cli.frame import (
+    PASS_ON,
+    LabOption,
+    NodeArgument,
+    open_lab,
+)
+from labctl.cli.helping import add
+from labctl.paths import DEFAULT_LAB
+
+
+def register(app: typer.Typer) -> None:
+    add(app, "podman", podman, context_settings=PASS_ON, examples=["labctl podman -- ps -a"])
+    add(app, "virsh", virsh, context_settings=PASS_ON, examples=["labctl virsh -- list --all"])
+    add(app, "console", serial_console)
+
+
+def podman(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
+    """Run podman on the lab's containers. All arguments are passed on."""
+    from labctl.api import terminal
+
+    return terminal.podman(open_lab(lab), context.args)
+
+
+def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
+    """Run virsh on the lab's VMs. All arguments are passed on.
+
+    Node names are replaced by their libvirt domain names, such as labctl-LAB-NODE.
+    """
+    from labctl.api import terminal
+
+    return terminal.virsh(open_lab(lab), context.args)
+
+
+def serial_console(node: NodeArgument, lab: LabOption = DEFAULT_LAB) -> int:
+    """Open a VM's serial console, which needs no network. Press Ctrl-] to leave."""
+    from labctl.api import terminal
+
+    return terminal.serial_console(open_lab(lab), node)

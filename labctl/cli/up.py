@@ -1,0 +1,217 @@
+"""labctl up."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Literal
+
+import typer
+
+from labctl import console
+from labctl.cli.frame import (
+    FamilyOption,
+    FileOption,
+    JsonOption,
+    LabOption,
+    ModeOption,
+    StorageOption,
+    WaitOption,
+    open_lab,
+    showing_progress,
+)
+from labctl.cli.helping import add
+from labctl.errors import OK
+from labctl.paths import DEFAULT_LAB, lab_flag
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.api.up import UpResult
+
+
+def register(app: typer.Typer) -> None:
+    examples = ["labctl up", "labctl up --lab demo --nodes 3 --family debian", "labctl up --until nodes"]
+    add(app, "up", up, result="labctl.api.up:UpResult", examples=examples)
+
+
+def up(
+    lab: LabOption = DEFAULT_LAB,
+    file: FileOption = None,
+    override: Annotated[
+        list[Path] | None,
+        typer.Option(
+            "--override", "-o", metavar="FILE", help="Merge this file into the lab file, as Compose does."
+        ),
+    ] = None,
+    nodes: Annotated[int | None, typer.Option("--nodes", "-n", help="Number of nodes, 2 to 16.")] = None,
+    scenario: Annotated[
+        str | None,
+        typer.Option("--scenario", metavar="NAME", help="Use a built-in variant of the lab, e.g. two-node."),
+    ] = None,
+    family: FamilyOption = None,
+    storage: StorageOption = None,
+    mode: ModeOption = None,
+    vm_image: Annotated[
+        Path | None,
+        typer.Option(
+            "--vm-image", metavar="FILE", help="Create the VMs from this cloud image (qcow2 or raw)."
+        ),
+    ] = None,
+    libvirt_uri: Annotated[
+        str | None,
+        typer.Option(
+            "--libvirt-uri",
+            metavar="URI",
+            help="Run the VMs on this libvirt, e.g. qemu:///system or qemu+ssh://USER@HOST/system.",
+        ),
+    ] = None,
+    until: Annotated[
+        Literal["nodes", "cluster", "storage", "all"] | None,
+        typer.Option(
+            "--until",
+            help="Stop after this stage, to set up the rest by hand.",
+            show_default="all; during an exercise, its starting stage",
+        ),
+    ] = None,
+    dry_run: Annotated[bool, typer.Option("--dry-run", help="Print the plan and change nothing.")] = False,
+    keep_on_error: Annotated[
+        bool,
+        typer.Option(
+            "--keep-on-error/--clear-on-error", help="Keep a new lab that fails to start, for debugging."
+        ),
+    ] = True,
+    snapshot: Annotated[
+        bool, typer.Option("--snapshot/--no-snapshot", help="Save a new lab as the snapshot `fresh`.")
+    ] = True,
+    as_json: JsonOption = False,
+    wait: WaitOption = 0,
+) -> int:
+    """Create the lab and start its cluster, or repair an existing lab."""
+    from labctl.api.up import up as bring_up
+
+    with showing_progress(Text("{command}, lab {lab}", command="labctl up", lab=lab)) as context:
+        result = bring_up(
+            open_lab(lab, context),
+            nodes=nodes,
+            scenario=scenario,
+            file=file,
+            overrides=override or (),
+            family=family,
+            mode=mode,
+            storage=storage,
+            until=until,
+            vm_image=vm_image,
+            libvirt_uri=libvirt_uri,
+            snapshot=snapshot,
+            keep_on_error=keep_on_error,
+            dry_run=dry_run,
+            lock_timeout=wait,
+        )
+    if as_json:
+        console.document(result.document())
+        return OK
+    for note in result.notes:
+        console.note(note)
+    if dry_run:
+        _print_plan(result)
+    elif result.changed:
+        _print_ports(result)
+        _print_summary(result)
+    else:
+        _print_unchanged(result)
+    _print_unrepaired(result)
+    if result.summary.no_disks:
+        reason, command = result.summary.no_disks
+        console.warning(Text("The lab has no shared disks: {reason}.", reason=reason))
+        console.note(Text("To get shared disks: {command}", command=command))
+    return OK
+
+
+def _print_plan(result: UpResult) -> None:
+    for action in result.actions:
+        console.line(f"{action.do:14} {action.node:8} {console.told(action.reason)}")
+    if not (result.actions or result.held or result.unrepaired):
+        console.line(Text("Nothing to do."))
+
+
+def _print_unchanged(result: UpResult) -> None:
+    values = {"lab": result.lab, "seconds": result.seconds}
+    if result.unrepaired:
+        console.line(Text("Lab {lab} is up, but some checks fail ({seconds:.1f} s).", **values))
+    elif result.held:
+        console.line(Text("Lab {lab} is up and unchanged ({seconds:.1f} s).", **values))
+    else:
+        console.line(Text("Lab {lab} is up; nothing to do ({seconds:.1f} s).", **values))
+
+
+def _print_ports(result: UpResult) -> None:
+    """Name the forwarded ports that the user cannot know from the lab file."""
+    for each in result.summary.forwards:
+        values = {"address": each.address, "inside": each.port, "port": each.host_port}
+        if each.requested is None:
+            console.note(Text("{address}:{inside} is at port {port} of 127.0.0.1.", **values))
+        elif each.host_port != each.requested:
+            console.note(
+                Text(
+                    "Port {asked} of 127.0.0.1 is taken; {address}:{inside} is at {port}.",
+                    asked=each.requested,
+                    **values,
+                )
+            )
+
+
+def _print_summary(result: UpResult) -> None:
+    lab, flag = result.summary, lab_flag(result.lab)
+    first = lab.nodes[0]
+    console.heading(
+        Text(
+            "Lab {lab} is up: {count} nodes ({family}) in {seconds} s.",
+            lab=result.lab,
+            count=len(lab.nodes),
+            family=lab.family,
+            seconds=f"{result.seconds:.1f}",
+        )
+    )
+    if lab.until == "nodes":
+        command = f"labctl up --until all{flag}"
+        console.line(
+            Text("The nodes are running. Create the cluster yourself, or run: {command}", command=command)
+        )
+    else:
+        fencing = Text("fencing on") if lab.fencing else Text("no fencing")
+        for name in lab.clusters:
+            console.line(
+                Text("Cluster {name}: quorate, {fencing}, one BMC per node.", name=name, fencing=fencing)
+            )
+    console.line(Text("  log in      {command}", command=f"labctl ssh {first}{flag}"))
+    for each in lab.forwards:
+        if each.is_pcsd:
+            console.line(
+                Text(
+                    "  pcsd        https://127.0.0.1:{port}   (hacluster, {password})",
+                    port=each.host_port,
+                    password=lab.hacluster_password,
+                )
+            )
+    status, validate = f"labctl status{flag}", f"labctl validate{flag}"
+    console.line(Text("  inspect     {status}   ·   {validate}", status=status, validate=validate))
+    if lab.until != "nodes":
+        console.line(Text("  try         {command}", command=f"labctl exec {first}{flag} -- pcs status"))
+        console.line(Text("  learn       {command}", command=f"labctl exercise day1{flag}"))
+    console.line(Text("  remove      {command}", command=f"labctl down{flag}"))
+
+
+def _print_unrepaired(result: UpResult) -> None:
+    if result.unrepaired and result.summary.exercise:  # details would give the solution away
+        console.line(
+            Text(
+                "not repaired: {count} problems, which may be the task of exercise {exercise}. See: {check}",
+                count=len(result.unrepaired),
+                exercise=result.summary.exercise,
+                check=f"labctl check{lab_flag(result.lab)}",
+            )
+        )
+        return
+    for check in result.unrepaired:
+        on_node = Text("{node}: {message}", node=check.node, message=check.message)
+        console.line(Text("not repaired: {what}", what=on_node if check.node else check.message))
+        console.line(Text("  → {command}", command=check.hint))

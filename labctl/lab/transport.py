@@ -1,0 +1,138 @@
+"""How a user's commands and files reach a node: podman's client for containers, ssh for VMs.
+
+Unlike Engine.node(), these are host processes, so they can stream, use a terminal and be killed.
+"""
+
+from __future__ import annotations
+
+import secrets
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, NamedTuple
+
+from labctl import run
+from labctl.errors import TimedOut
+from labctl.guest import scripts
+from labctl.paths import LabPaths
+
+if TYPE_CHECKING:
+    from labctl.bubble.start import Bubble
+    from labctl.description.model import Lab, NodeSpec
+
+# A recreated node has new host keys, and no other machine can have its address.
+UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
+PODMAN_FAILED, SSH_FAILED = CLIENT_FAILED = 125, 255  # exit codes for the clients' own errors
+CHECK_SECONDS = 10.0
+LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
+# labctl/guest/scripts/end_command.py finds the command by this variable.
+MARKED = 'export LABCTL_EXEC="$1.$$"; shift; exec "$@"'
+
+
+class Location(NamedTuple):
+    """A path in a node, or on the host if `node` is None."""
+
+    node: NodeSpec | None
+    path: str
+
+
+def root_at(lab: Lab, node: NodeSpec) -> str:
+    """Root at a node's address on the cluster's first link, as ssh takes it."""
+    return f"root@{node.address(lab.cluster.links[0])}"
+
+
+def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
+    """Options of ssh for the lab's nodes.
+
+    shared: over one connection for a minute's commands, kept by a process of the bubble.
+    """
+    from labctl.cluster.secrets import ssh_key_file
+
+    options = [
+        # The user's own may share connections by address, and all labs have the same addresses.
+        "-F", "none",
+        "-i", str(ssh_key_file(paths.secrets)),
+        "-o", "IdentitiesOnly=yes",
+        "-o", "ConnectTimeout=10",
+        *(word for name, value in UNKNOWN_HOSTS.items() for word in ("-o", f"{name}={value}")),
+    ]  # fmt: skip
+    if shared:
+        path = f"ControlPath={paths.logs}/ssh-%h"  # logs are in no snapshot
+        options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
+        # A connection whose other end was locked out must not be taken for one that works.
+        options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]
+    return options
+
+
+def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
+    """The command with a marker in its environment, and the command that kills it and its children.
+
+    Neither podman nor ssh stops a command in the node when its client goes away.
+    """
+    mark = secrets.token_hex(8)
+    return ["sh", "-c", MARKED, "sh", mark, *argv], ["python3", "-c", scripts.source("end_command.py"), mark]
+
+
+def podman_client(paths: LabPaths, *arguments: str) -> list[str]:
+    """The host's podman as a client of the lab's service."""
+    return ["podman", "--remote", "--url", f"unix://{paths.socket}", *arguments]
+
+
+@dataclass(frozen=True)
+class Transport:
+    """Builds the host's commands that reach the nodes of one running lab."""
+
+    paths: LabPaths
+    bubble: Bubble
+    lab: Lab
+
+    def command(
+        self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
+    ) -> list[str]:
+        """Runs argv as root in /root of the node."""
+        if node.mode == "vm":
+            options = [*([] if stdin else ["-n"]), "-tt" if terminal else "-T"]
+            return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
+        options = [*(["--interactive"] if stdin else []), *(["--tty"] if terminal else [])]
+        return podman_client(self.paths, "exec", *options, "--workdir", "/root", node.name, *argv)
+
+    def login(self, node: NodeSpec, arguments: Sequence[str]) -> list[str]:
+        """A plain ssh login, for containers too."""
+        ssh = [*self.bubble.enter("--net"), "ssh", *ssh_options(self.paths)]
+        return [*ssh, root_at(self.lab, node), *arguments]
+
+    def copy(self, source: Location, target: Location) -> list[str]:
+        """Copies a file or a directory tree."""
+        if self.lab.has_machines:
+            ends = [
+                f"{root_at(self.lab, end.node)}:{end.path}" if end.node else str(Path(end.path).absolute())
+                for end in (source, target)
+            ]
+            # -3: data passes through the host, so the nodes need not trust each other.
+            return [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths), *ends]
+        local = Path(target.path)
+        if source.node and not target.node and local.exists() and not (local.is_file() or local.is_dir()):
+            cat = podman_client(self.paths, "exec", source.node.name, "cat", "--", source.path)
+            # podman cp refuses to write to a device or a pipe.
+            return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
+        ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]
+        return podman_client(self.paths, "cp", *ends)
+
+    def reaches(self, node: NodeSpec) -> bool:
+        """False for a VM that does not accept ssh; its guest agent may still work.
+
+        This is asked beforehand because ssh exits with 255 both for its own errors and for a command's.
+        """
+        if node.mode != "vm":
+            return True
+        ssh, where = self._shared_ssh(), root_at(self.lab, node)
+        if run.run([*ssh, "-O", "check", where], timeout=CHECK_SECONDS, check=False).ok:
+            return True
+        try:
+            return run.run([*ssh, "-T", where, "true"], timeout=LOGIN_SECONDS, check=False).ok
+        except TimedOut:
+            return False
+
+    def _shared_ssh(self) -> list[str]:
+        return [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.paths, shared=True)]

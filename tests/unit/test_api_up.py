@@ -1,0 +1,124 @@
+"""The rules that `up` applies before and after it changes a lab."""
+
+from contextlib import contextmanager
+
+import pytest
+from pydantic import ValidationError
+
+from labctl import Cancellation, Context, Lab
+from labctl.cli.main import run
+from labctl.course import progress
+from labctl.description.load import load_lab
+from labctl.errors import FAILED, OK, ActionFailed
+from labctl.host import packages
+from labctl.lab import down, lock, resolved, up
+from labctl.lab.options import Options
+from labctl.lab.outcome import Outcome
+from labctl.lab.plan import Until
+from labctl.paths import lab_paths
+from labctl.wait import wait_until
+from tests.rig.errors import raises_code
+
+
+@pytest.fixture(autouse=True)
+def host(tmp_path, monkeypatch):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
+    monkeypatch.setattr(packages, "missing", lambda _: [])
+
+
+@pytest.fixture
+def requests(monkeypatch):
+    """What `up` asked the lower layer for, which only creates the lab's directory."""
+    asked = []
+
+    def bring_up(request, _):
+        asked.append(request)
+        lab_paths(request.lab).root.mkdir(parents=True, exist_ok=True)
+        return Outcome(load_lab(request.lab, environment={}), 0.1, {}, (), ())
+
+    monkeypatch.setattr(up, "bring_up_locked", bring_up)
+    return asked
+
+
+@pytest.fixture
+def removed(monkeypatch):
+    names = []
+    monkeypatch.setattr(down, "take_down", lambda lab, **_: names.append(lab))
+    return names
+
+
+@pytest.mark.parametrize("created_by_another", [True, False])
+def test_clear_on_error_removes_only_a_lab_that_this_call_created(monkeypatch, removed, created_by_another):
+    @contextmanager
+    def held(lab, *_, **__):
+        if created_by_another:  # while this call waited for the lock
+            lab_paths(lab).root.mkdir(parents=True)
+        yield
+
+    def fail(*_):
+        raise ActionFailed("It fails.")
+
+    monkeypatch.setattr(lock, "held", held)
+    monkeypatch.setattr(up, "bring_up_locked", fail)
+    assert run(["up", "--lab", "x", "--clear-on-error", "--wait", "9"]) == FAILED
+    assert removed == ([] if created_by_another else ["x"])
+
+
+@pytest.mark.parametrize("keep", [True, False])
+def test_a_cancelled_new_lab_is_removed_unless_it_is_to_be_kept(monkeypatch, removed, keep):
+    cancel = Cancellation()
+    monkeypatch.setattr(up, "bring_up_locked", lambda *_: wait_until("nodes", cancel.cancel, timeout=60))
+    with raises_code("cancelled"):
+        Lab.up("x", keep_on_error=keep, context=Context(cancel=cancel))
+    assert removed == ([] if keep else ["x"])
+
+
+@pytest.mark.usefixtures("running_lab")
+@pytest.mark.parametrize("front_end", ["cli", "python"])
+@pytest.mark.parametrize(
+    ("exercise", "stored", "until", "repair"),
+    [
+        ("day4/break-fix", Until.ALL, Until.ALL, False),
+        ("day1/cluster", Until.NODES, Until.NODES, False),
+        ("", Until.NODES, Until.ALL, True),
+    ],
+)
+def test_up_leaves_the_task_of_an_exercise_to_the_student(
+    paths, requests, capsys, *, front_end, exercise, stored, until, repair
+):
+    resolved.save(paths, resolved.known(paths).model_copy(update={"until": stored}))
+    paths.logs.mkdir()
+    paths.course.write_text(progress.CourseProgress(lab="x", active=exercise).model_dump_json())
+    if front_end == "cli":
+        assert run(["up"]) == OK
+        assert ("labctl up --until all" in capsys.readouterr().err) is (until is not Until.ALL)
+    else:
+        Lab.up("x")
+    assert [(each.until, each.repair) for each in requests] == [(until, repair)]
+
+
+def test_up_builds_everything_of_a_new_lab(requests):
+    assert run(["up"]) == OK
+    assert (requests[0].until, requests[0].repair) == (Until.ALL, True)
+
+
+def test_the_with_block_removes_only_a_lab_that_it_created(requests, removed):
+    cancel = Cancellation()
+    with Lab.up("x", context=Context(cancel=cancel)) as first:
+        with Lab.up("x") as second, Lab.open("x"):
+            assert (first.created, second.created) == (True, False)
+        assert removed == []
+        cancel.cancel()
+    assert removed == ["x"]
+
+
+@pytest.mark.parametrize("option", [{"mode": "VM"}, {"storage": "nfs"}, {"until": "node"}])
+def test_an_invalid_choice_is_refused(requests, option):
+    with raises_code("up.invalid_choice"):
+        Lab.up("x", **option)
+    assert requests == []
+
+
+def test_options_refuse_an_unknown_mode():
+    with pytest.raises(ValidationError):
+        Options(mode="VM")

@@ -70,7 +70,7 @@ def _bind(spec: BmcSpec) -> socket.socket:
             spec.address, spec.port, type=socket.SOCK_DGRAM, flags=socket.AI_NUMERICHOST
         )[0]
     except (OSError, OverflowError) as error:
-        fix = Text("give the BMC a numeric address and a port from 1 to 65535 in the lab's file")
+        fix = Text("set a numeric address and a port from 1 to 65535 for the BMC in the lab file")
         raise refused(str(error), fix) from None
     sock = socket.socket(family, kind, proto)
     try:
@@ -81,7 +81,8 @@ def _bind(spec: BmcSpec) -> socket.socket:
         sock.close()
         fixes = {
             errno.EADDRINUSE: Text(
-                "end the program that `ss -lunp sport = :{port}` shows, then labctl up", port=spec.port
+                "find the process with `ss -lunp sport = :{port}`, stop it, then run labctl up",
+                port=spec.port,
             ),
             errno.EACCES: Text("run labctl as root"),
         }

@@ -30,7 +30,12 @@ def renew(paths: LabPaths, settings: Settings) -> None:
     for pid, words in processes():
         if MODULE in words and str(path) in words:
             os.kill(pid, signal.SIGHUP)
-    wait_until(Text("the lab's daemon"), lambda: _since(paths) != before, timeout=SECONDS, every=0.05)
+    wait_until(
+        Text("the lab daemon to reload its settings"),
+        lambda: _since(paths) != before,
+        timeout=SECONDS,
+        every=0.05,
+    )
 
 
 def _since(paths: LabPaths) -> Any:

@@ -49,7 +49,7 @@ class Freezer:
         found = cgroup(paths)
         if found is None:
             raise HostLacks(
-                Text("The control group of lab {lab} cannot be reached.", lab=paths.lab),
+                Text("Cannot access the cgroup of lab {lab}.", lab=paths.lab),
                 fix="labctl doctor",
             )
         self._cgroup = found
@@ -93,7 +93,7 @@ class Freezer:
         except TimedOut as error:
             self.thaw()
             raise ActionFailed(
-                Text("The lab cannot be frozen in time."), details=error.details, fix=Text("try again")
+                Text("Timed out pausing the lab's processes."), details=error.details, fix=Text("try again")
             ) from None
         except BaseException:
             self.thaw()
@@ -129,7 +129,8 @@ class Freezer:
             heard = False
         if not heard:
             raise ActionFailed(
-                Text("The process that guards a frozen lab did not start."), fix=Text("try again")
+                Text("Cannot pause the lab: the helper process that resumes it after a crash did not start."),
+                fix=Text("try again"),
             )
 
 
@@ -192,5 +193,5 @@ def _write(top: Path, value: str) -> None:
         if value == "0":
             return  # the lab has ended, and its cgroup with it
         raise ActionFailed(
-            Text("The lab cannot be frozen."), details=str(error), fix="labctl doctor"
+            Text("Cannot pause the lab's processes."), details=str(error), fix="labctl doctor"
         ) from None

@@ -28,16 +28,17 @@ def listen(first: int, last: int) -> socket.socket:
         return listener
     reason = reason.lower()
     raise HostLacks(
-        Text("Port {port} of 127.0.0.1 is taken ({reason}).", port=first, reason=reason)
+        Text("Cannot listen on port {port} of 127.0.0.1 ({reason}).", port=first, reason=reason)
         if first == last
         else Text(
-            "Every port from {first} to {last} of 127.0.0.1 is taken ({reason}).",
+            "No port from {first} to {last} is available on 127.0.0.1 ({reason}).",
             first=first,
             last=last,
             reason=reason,
         ),
         fix=Text(
-            "ss -ltnp 'sport = :{first}'   (shows who uses it), or choose another port in the lab's file",
+            "ss -ltnp 'sport = :{first}'   (shows which process uses it), or choose another port in the lab"
+            " file",
             first=first,
         ),
     )

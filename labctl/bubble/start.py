@@ -127,12 +127,15 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
             said = log_file.read_text()[-2000:].strip()
             if "podman ended" in said:  # labctl.bubble.init, Services.reap
                 return {"podman": podman_log.read_text()[before:][-2000:].strip()}
-            return {"error": said or Text("it ended immediately")}
+            return {"error": said or Text("the lab's init process exited immediately")}
         return {}
 
     try:
         ready = wait_until(
-            Text("the lab's podman and libvirt"), answer, timeout=timeout * settings.pace, every=0.01
+            Text("the lab's podman and libvirt services to start"),
+            answer,
+            timeout=timeout * settings.pace,
+            every=0.01,
         )
     except BaseException:
         stop(paths)
@@ -140,17 +143,21 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
     if "podman" in ready:
         stop(paths)
         raise HostLacks(
-            Text("The lab's podman does not start."), details=str(ready["podman"]), fix="labctl doctor"
+            Text("The lab's podman service failed to start."),
+            details=str(ready["podman"]),
+            fix="labctl doctor",
         )
     if "error" in ready:
         stop(paths)
         reason = str(ready["error"])
         if fix := str(ready.get("fix", "")):
             raise HostLacks(reason, fix=fix)
-        raise HostLacks(Text("The lab's namespaces could not be made."), details=reason, fix="labctl doctor")
+        raise HostLacks(Text("Cannot create the lab's namespaces."), details=reason, fix="labctl doctor")
     bubble = find(paths)
     if bubble is None:
-        raise ActionFailed(Text("The lab ended while it started."), details=log_file.read_text()[-2000:])
+        raise ActionFailed(
+            Text("The lab's init process exited during startup."), details=log_file.read_text()[-2000:]
+        )
     _leave_session(paths, bubble)
     process.returncode = 0  # it outlives us, or stop() collects it; Popen is not to ask
     return bubble
@@ -173,7 +180,12 @@ def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
     It is no error if it does not; then the first call fails.
     """
     with contextlib.suppress(TimedOut):
-        wait_until(Text("the lab's podman"), lambda: _accepts(paths.socket), timeout=timeout, every=0.01)
+        wait_until(
+            Text("the lab's podman service to start"),
+            lambda: _accepts(paths.socket),
+            timeout=timeout,
+            every=0.01,
+        )
 
 
 def _accepts(path: Path) -> bool:
@@ -222,7 +234,7 @@ def stop(paths: LabPaths) -> bool:
         for pid in (bubble.init, bubble.outer):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        wait_until(Text("the lab's processes to end"), lambda: _ended(bubble.init), timeout=20, every=0.01)
+        wait_until(Text("the lab's processes to exit"), lambda: _ended(bubble.init), timeout=20, every=0.01)
         with contextlib.suppress(ChildProcessError):
             os.waitpid(bubble.outer, 0)
     remove_cgroups(paths)

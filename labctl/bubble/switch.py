@@ -45,9 +45,9 @@ def serve(path: Path, supply: Supply) -> None:
 
 def switch(paths: LabPaths, action: str, name: str) -> None:
     """Have a node's power switched; after "off" and "cycle" its old life is over. Raises ActionFailed."""
-    silent = Text("The power switch of lab {lab} does not answer.", lab=paths.lab)
+    silent = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
     refused = daemon_socket.ask(
         paths, paths.power, f"{action} {name}", read=str, timeout=ANSWER_SECONDS, silent=silent
     )
     if refused:
-        raise ActionFailed(Text("The power of {node} cannot be switched.", node=name), details=refused)
+        raise ActionFailed(Text("Cannot change the power state of {node}.", node=name), details=refused)

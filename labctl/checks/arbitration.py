@@ -19,7 +19,9 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
         if isinstance(own := facts.get(node.name), NodeFacts) and address in own.qnetd
     }
     if not answers:
-        return skipped(check, host.name, Text("No member is running that could ask it."))
+        return skipped(
+            check, host.name, Text("No cluster node is running, so the quorum server cannot be tested.")
+        )
     reasons: dict[str, list[str]] = {}
     for node, reason in answers.items():
         if reason:
@@ -27,7 +29,7 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
     words = {"host": host.name, "port": PORT}
     problems = [
         Text(
-            "corosync-qnetd on {host}, TCP port {port}, does not answer {nodes}: {reason}",
+            "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
             **words,
             nodes=", ".join(nodes),
             reason=reason,
@@ -39,5 +41,9 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
     hint: str | Fix = "labctl up"
     if daemon and daemon.active == "active":
         hint = in_node(host.name, "nft", "list", "ruleset")
-    good = Text("corosync-qnetd answers {count} members at TCP port {port}.", count=len(answers), port=PORT)
+    good = Text(
+        "{count} cluster nodes can connect to corosync-qnetd on TCP port {port}.",
+        count=len(answers),
+        port=PORT,
+    )
     return judged(check, host.name, problems, good=good, hint=hint)

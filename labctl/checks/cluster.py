@@ -10,7 +10,7 @@ from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
 from labctl.text import Text
 
-NO_CLUSTER = Text("Pacemaker does not answer on any node.")
+NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
 
 def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
@@ -64,7 +64,7 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
         if isinstance(fact := facts.get(node.name), NodeFacts) and fact.corosync is not None
     }
     if not answers:
-        return failed("quorum", None, Text("corosync does not answer on any node."), "labctl up")
+        return failed("quorum", None, Text("corosync is not responding on any node."), "labctl up")
     problems: list[str] = []
     hint: str | Fix = "labctl up"
     alike: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
@@ -81,15 +81,19 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
             )
             problems.append(
                 Text(
-                    "{node} has votes enough, but wait_for_all holds the cluster back until every node has"
-                    " been there; missing: {absent}",
+                    "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
+                    " once; missing: {absent}",
                     **words,
                     absent=absent,
                 )
             )
         elif nodes and found.expected_votes > nodes and not found.device:
             problems.append(
-                Text("{node} expects {expected} votes, and there are {count} nodes", **words, count=nodes)
+                Text(
+                    "{node} expects {expected} quorum votes, but the cluster has only {count} nodes",
+                    **words,
+                    count=nodes,
+                )
             )
             hint = Fix(name, ("corosync-quorumtool", "-e", str(nodes)))
         elif not found.quorate:
@@ -98,12 +102,15 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
         policy = seen[1].configuration.properties.get("no-quorum-policy")
         if policy == "ignore" != lab.cluster.properties.get("no-quorum-policy"):
             problems.append(
-                Text("no-quorum-policy is ignore: nodes that are cut off start everything a second time")
+                Text(
+                    "no-quorum-policy is ignore: isolated nodes would run resources that are also active on"
+                    " other nodes"
+                )
             )
             hint = in_node(seen[0], "pcs", "property", "set", "no-quorum-policy=stop")
     votes = max(found.total_votes for found in answers.values())
     good = Text(
-        "Quorate, with {votes} of {expected} votes.",
+        "The cluster has quorum ({votes} of {expected} votes).",
         votes=votes,
         expected=max(found.expected_votes for found in answers.values()),
     )
@@ -118,7 +125,7 @@ def coordinator(lab: Lab, facts: Facts) -> CheckResult:
     named = {name: view.dc for name, view in seen.items()}
     problems = [
         Text(
-            "Pacemaker does not answer on {node} ({said})",
+            "Pacemaker is not responding on {node} ({said})",
             node=node.name,
             said=fact.silent.get("crm_mon", "crm_mon says nothing"),
         )
@@ -127,16 +134,26 @@ def coordinator(lab: Lab, facts: Facts) -> CheckResult:
     ]
     if len({dc for dc in named.values() if dc}) > 1:
         listed = ", ".join(
-            Text("{node} names {host}", node=name, host=dc or "none") for name, dc in named.items()
+            Text("{node} reports {host}", node=name, host=dc or "none") for name, dc in named.items()
         )
-        problems.append(Text("the nodes disagree: {named}", named=listed))
+        problems.append(
+            Text("the nodes disagree about the DC (Designated Controller): {named}", named=listed)
+        )
     elif "" in named.values():
-        problems += [Text("{node} knows no DC", node=name) for name, dc in named.items() if not dc]
+        problems += [
+            Text("{node} reports no DC (Designated Controller)", node=name)
+            for name, dc in named.items()
+            if not dc
+        ]
     # A Pacemaker that does not answer is started again.
     mute = any(isinstance(fact, NodeFacts) and fact.cluster is None for fact in facts.values())
     hint = "labctl up" if mute else in_node(next(iter(seen)), "crmadmin", "-D")
     return judged(
-        "dc", None, problems, good=Text("{host} is the DC.", host=next(iter(named.values()))), hint=hint
+        "dc",
+        None,
+        problems,
+        good=Text("{host} is the DC (Designated Controller).", host=next(iter(named.values()))),
+        hint=hint,
     )
 
 
@@ -152,10 +169,10 @@ def online(lab: Lab, facts: Facts) -> CheckResult:
     for spec in lab.nodes:
         node = known.get(spec.hostname)
         if node is None:
-            problems.append(Text("the cluster does not know {host}", host=spec.hostname))
+            problems.append(Text("{host} is not in the cluster's node list", host=spec.hostname))
             hints.append(in_node(seen[0], "pcs", "status", "nodes"))
         elif found := trouble(node):
-            problems.append(Text("{name} should be online and is {found}", name=spec.hostname, found=found))
+            problems.append(Text("{name} should be online, but is {found}", name=spec.hostname, found=found))
             undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", spec.hostname)
             wish = (node.standby or node.maintenance) and node.online and not node.unclean
             hints.append(in_node(seen[0], *undo) if wish and not view.maintenance else "labctl up")
@@ -170,8 +187,8 @@ def pcs_hosts(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """pcs.hosts: the node's pcs knows, and has a token for, every node of the lab."""
     known = set(facts.pcs_hosts or ())
     missing = [other.hostname for other in lab.nodes if other.hostname not in known]
-    problems = [Text("pcs does not know {hosts}", hosts=", ".join(missing))] if missing else []
-    good = Text("pcs knows all {count} hosts.", count=len(lab.nodes))
+    problems = [Text("pcs is not authenticated to {hosts}", hosts=", ".join(missing))] if missing else []
+    good = Text("pcs is authenticated to all {count} hosts.", count=len(lab.nodes))
     return judged("pcs.hosts", node.name, problems, good=good, hint=_authorise(lab, node))
 
 
@@ -189,9 +206,9 @@ def pcs_reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckRe
         if other.is_starting("pcsd"):
             waiting.append(spec.name)
         elif answer == "token":
-            problems.append(Text("pcsd on {node} refuses this node's token", node=spec.name))
+            problems.append(Text("pcsd on {node} rejects this node's authentication token", node=spec.name))
         else:
-            reason = Text("nothing listens there") if answer == "address" else answer
+            reason = Text("no service is listening at that address") if answer == "address" else answer
             problems.append(Text("pcsd on {node} cannot be reached: {reason}", node=spec.name, reason=reason))
             daemon = other.unit("pcsd")
             if daemon is None or daemon.active != "active":
@@ -203,8 +220,11 @@ def pcs_reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckRe
     if waiting and not problems:
         return skipped(check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(waiting)))
     if not own.pcsd:
-        return skipped(check, node.name, Text("No pcsd was asked, see pcs.hosts."))
-    good = Text("{count} pcsd answer, and accept this node's token.", count=len(own.pcsd))
+        return skipped(check, node.name, Text("No pcsd connection was tested; see the check pcs.hosts."))
+    good = Text(
+        "pcsd on {count} nodes is reachable and accepts this node's authentication token.",
+        count=len(own.pcsd),
+    )
     return judged(check, node.name, problems, good=good, hint=hint)
 
 

@@ -17,24 +17,24 @@ def target(lab: Lab, storage: StorageFacts) -> CheckResult:
     """storage.target: it answers and serves every disk in its right size."""
     check, problems = "storage.target", []
     if storage.target.trouble:
-        problems.append(Text("the target does not answer: {reason}", reason=storage.target.trouble))
+        problems.append(Text("the iSCSI target is not responding: {reason}", reason=storage.target.trouble))
     else:
         served = storage.target.luns or {}
         for disk in lab.storage.disks:
             size = served.get(disk.name)
             if size is None:
-                problems.append(Text("{disk} is not served", disk=disk.name))
+                problems.append(Text("the iSCSI target does not export disk {disk}", disk=disk.name))
             elif size != disk.size * MIB:
                 problems.append(
                     Text(
-                        "{disk} should have {right} MiB and has {found:.0f}",
+                        "the size of disk {disk} should be {right} MiB, but is {found:.0f} MiB",
                         disk=disk.name,
                         right=disk.size,
                         found=size / MIB,
                     )
                 )
     good = Text(
-        "{target} serves {disks}.",
+        "The iSCSI target {target} exports {disks}.",
         target=lab.storage.target,
         disks=", ".join(disk.name for disk in lab.storage.disks),
     )
@@ -47,18 +47,25 @@ def access(lab: Lab, storage: StorageFacts) -> CheckResult:
     wanted = {node.initiator: node.name for node in lab.members}
     seen = set(storage.target.acls)
     problems += [
-        Text("{initiator} ({node}) may not log in", initiator=name, node=wanted[name])
+        Text(
+            "the iSCSI target's ACL lacks initiator {initiator} of {node}", initiator=name, node=wanted[name]
+        )
         for name in sorted(set(wanted) - seen)
     ]
     problems += [
-        Text("{initiator} may log in and is no node's", initiator=name) for name in sorted(seen - set(wanted))
+        Text("the iSCSI target's ACL allows initiator {initiator}, which belongs to no node", initiator=name)
+        for name in sorted(seen - set(wanted))
     ]
     if storage.target.chap != bool(lab.storage.chap):
-        problems.append(Text("CHAP should be on") if lab.storage.chap else Text("CHAP should be off"))
+        problems.append(
+            Text("CHAP authentication should be enabled on the iSCSI target")
+            if lab.storage.chap
+            else Text("CHAP authentication should be disabled on the iSCSI target")
+        )
     good = (
-        Text("{count} initiators may log in, with CHAP.", count=len(wanted))
+        Text("The iSCSI target's ACL allows {count} initiators and requires CHAP.", count=len(wanted))
         if lab.storage.chap
-        else Text("{count} initiators may log in.", count=len(wanted))
+        else Text("The iSCSI target's ACL allows {count} initiators.", count=len(wanted))
     )
     return judged("storage.access", None, problems, good=good, hint=TARGET_LOG)
 
@@ -69,11 +76,13 @@ def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     found = {address for name, address in storage.target.sessions if name == node.initiator}
     problems = []
     if not found:
-        problems.append(Text("{initiator} is not logged in", initiator=node.initiator))
+        problems.append(
+            Text("initiator {initiator} is not logged in to the iSCSI target", initiator=node.initiator)
+        )
     elif storage.driver == "userspace" and not found <= own:
         problems.append(
             Text(
-                "{initiator} is logged in from {addresses}",
+                "initiator {initiator} is logged in from unexpected addresses: {addresses}",
                 initiator=node.initiator,
                 addresses=", ".join(sorted(found - own)),
             )
@@ -83,7 +92,7 @@ def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
         "storage.session",
         node.name,
         problems,
-        good=Text("Logged in as {initiator}.", initiator=node.initiator),
+        good=Text("Logged in to the iSCSI target as {initiator}.", initiator=node.initiator),
         hint=hint,
     )
 
@@ -97,11 +106,11 @@ def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     for disk in lab.storage.disks:
         seen = facts.disks.get(disk.name)
         if seen is None:
-            problems.append(Text("there is no /dev/{disk}", disk=disk.name))
+            problems.append(Text("/dev/{disk} does not exist", disk=disk.name))
         elif seen.size != right[disk.name]:
             problems.append(
                 Text(
-                    "/dev/{disk} should have {right} MiB and has {found:.0f}",
+                    "the size of /dev/{disk} should be {right} MiB, but is {found:.0f} MiB",
                     disk=disk.name,
                     right=disk.size,
                     found=seen.size / MIB,
@@ -110,7 +119,8 @@ def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         elif seen.trouble:
             problems.append(Text("/dev/{disk} cannot be read: {reason}", disk=disk.name, reason=seen.trouble))
     good = Text(
-        "{disks}: there, and readable.", disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks)
+        "These disks are present and readable: {disks}.",
+        disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks),
     )
     hint = f"labctl exec {node.name} -- iscsiadm -m session -P 3"
     return judged("storage.disks", node.name, problems, good=good, hint=hint)
@@ -124,7 +134,14 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
     """
     seen = {disk.name: _seen(lab, facts, disk.name) for disk in lab.storage.disks}
     if not any(len(found) > 1 for found in seen.values()):
-        return skipped("storage.same", None, Text("No two nodes have a disk to compare, see storage.disks."))
+        return skipped(
+            "storage.same",
+            None,
+            Text(
+                "No shared disk is visible on two nodes, so none can be compared; see the check"
+                " storage.disks."
+            ),
+        )
     nodes = {node for found in seen.values() for node, _ in found}
     disks_of = [{disk.wwn for found in seen.values() for own, disk in found if own == node} for node in nodes]
     same_disks = all(wwns == disks_of[0] for wwns in disks_of)
@@ -142,12 +159,15 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
         elif len(nodes_of) > 1 and same_disks and containers_agree:
             otherwise.append(f"{name} is {where}")
         elif len(nodes_of) > 1:
-            problems.append(Text("{disk} is not the same disk everywhere: {where}", disk=name, where=where))
+            problems.append(
+                Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
+            )
     hint = f"labctl exec {lab.nodes[0].name} -- ls -l /dev/disk/by-id"
-    good = Text("Every name leads to one disk, on all nodes.")
+    good = Text("Each device name refers to the same shared disk on all nodes.")
     if otherwise:
         good = Text(
-            "The same disks on all nodes, under other names ({whereabouts}): use /dev/disk/by-id.",
+            "All nodes have the same disks, but under different device names ({whereabouts}); use"
+            " /dev/disk/by-id.",
             whereabouts="; ".join(otherwise),
         )
     return judged("storage.same", None, problems, good=good, hint=hint)
@@ -159,7 +179,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
     if trial.untried:
         return skipped("storage.stranger", None, f"Not tried: {trial.untried}.")
     problems = [trial.stranger] if trial.stranger else []
-    good = Text("An initiator that is on no list is refused.")
+    good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
 
@@ -170,17 +190,27 @@ def data(storage: StorageFacts) -> CheckResult:
         return skipped("storage.data", None, f"Not tried: {trial.untried}.")
     problems = []
     if trial.written:
-        problems.append(Text("{writer} cannot write: {reason}", writer=trial.writer, reason=trial.written))
+        problems.append(
+            Text(
+                "{writer} cannot write to the shared test disk: {reason}",
+                writer=trial.writer,
+                reason=trial.written,
+            )
+        )
     elif trial.read:
         problems.append(
             Text(
-                "{reader} does not read what {writer} wrote: {reason}",
+                "{reader} cannot read back the data that {writer} wrote to the shared test disk: {reason}",
                 reader=trial.reader,
                 writer=trial.writer,
                 reason=trial.read,
             )
         )
-    good = Text("{reader} reads what {writer} wrote.", reader=trial.reader, writer=trial.writer)
+    good = Text(
+        "{reader} read back the data that {writer} wrote to the shared test disk.",
+        reader=trial.reader,
+        writer=trial.writer,
+    )
     return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 
@@ -194,16 +224,16 @@ def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
     results = [target(lab, storage), access(lab, storage)] if not storage.target.trouble else [
         target(lab, storage),
-        skipped("storage.access", None, Text("The target does not answer, see storage.target.")),
+        skipped("storage.access", None, Text("The iSCSI target is not responding; see the check storage.target.")),
     ]  # fmt: skip
     for node in lab.members:
         own = facts.get(node.name)
         if not isinstance(own, NodeFacts):
-            why = Text("{node} was not probed, see node.running.", node=node.name)
+            why = Text("No data was collected from {node}; see the check node.running.", node=node.name)
             results += [skipped(check, node.name, why) for check in OF_NODE]
             continue
         if storage.target.trouble:
-            why = Text("The target does not answer, see storage.target.")
+            why = Text("The iSCSI target is not responding; see the check storage.target.")
             results.append(skipped("storage.session", node.name, why))
         else:
             results.append(session(lab, storage, node))

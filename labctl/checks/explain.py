@@ -95,28 +95,35 @@ def of_resource(lab: Lab, facts: Facts, name: str, events: Sequence[Event]) -> A
     everywhere = [] if there else list(anywhere(seen.view, seen.told, resource))
     places = tuple(_candidate(seen, resource, node.name, there) for node in seen.view.nodes)
     if everywhere:
-        places = tuple(one if one.reasons else replace(one, text=Text("as above")) for one in places)
+        places = tuple(
+            one if one.reasons else replace(one, text=Text("same reason as above")) for one in places
+        )
     agent = resource.agent if resource.id == name else Text("a group or clone")
     lines: list[tuple[str, str]] = []
     if there:
         words = {"name": name, "agent": agent, "nodes": ", ".join(map(short, there))}
-        lines.append((Text("{name} ({agent}) runs on {nodes}.", **words), ""))
+        lines.append((Text("{name} ({agent}) is running on {nodes}.", **words), ""))
         lines += [(text, "") for text in _why_there(seen, resource, places)]
         held = [one for one in anywhere(seen.view, seen.told, resource) if one.code in HELD]
-        lines += [(Text("But {reason}.", reason=one.text), seen.command(one)) for one in held]
+        lines += [(Text("However, {reason}.", reason=one.text), seen.command(one)) for one in held]
         lines += _stopped_members(seen, found)
     else:
         words = {"name": name, "agent": agent}
         lines.append(
-            (Text("{name} ({agent}) runs on no node that answers.", **words), "")
+            (Text("{name} ({agent}) is not running on any reachable node.", **words), "")
             if is_held(seen.view, resource)
             else (Text("{name} ({agent}) is stopped.", **words), "")
         )
         reasons = why_stopped(seen.view, seen.told, resource)
         if everywhere or reasons == [BUSY]:
-            lines += [(Text("Why: {reason}.", reason=one.text), seen.command(one)) for one in reasons]
+            lines += [(Text("Reason: {reason}.", reason=one.text), seen.command(one)) for one in reasons]
         else:
-            lines.append((Text("No node may run it now, see below."), seen.command(first(reasons))))
+            lines.append(
+                (
+                    Text("No node is currently allowed to run this resource; the reasons are listed below."),
+                    seen.command(first(reasons)),
+                )
+            )
     about = concerning(events, resource.id, [one.id for one in found])
     return Answer(name, "resource", there, tuple(lines), places, tuple(about))
 
@@ -128,9 +135,9 @@ def _stopped_members(seen: Scene, members: Sequence[Resource]) -> Iterator[tuple
             reasons = why_stopped(seen.view, seen.told, one)
             words = {"name": one.id, "reason": told_of(reasons)}
             text = (
-                Text("But {name} is stopped: {reason}.", **words)
+                Text("However, {name} is stopped: {reason}.", **words)
                 if reasons
-                else Text("But {name} is stopped.", **words)
+                else Text("However, {name} is stopped.", **words)
             )
             yield text, seen.command(first(reasons))
 
@@ -139,12 +146,12 @@ def _candidate(seen: Scene, resource: Resource, host: str, there: Sequence[str])
     reasons = tuple(on_node(seen.view, seen.told, resource, host))
     score = seen.scores.get(resource.id, {}).get(host)
     if host in there:
-        return Candidate(host, True, Text("it runs here"), (), score)
+        return Candidate(host, True, Text("the resource is running on this node"), (), score)
     if reasons:
         return Candidate(host, False, Joined("; ", [reason.text for reason in reasons]), reasons, score)
     if score is not None and score <= -INFINITY:
-        return Candidate(host, False, Text("the cluster's rules forbid it"), (), score)
-    return Candidate(host, False, Text("it could run here"), (), score)
+        return Candidate(host, False, Text("the scheduler excludes this node (score -INFINITY)"), (), score)
+    return Candidate(host, False, Text("the resource could run on this node"), (), score)
 
 
 def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> list[str]:
@@ -152,7 +159,7 @@ def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> 
     mine, own = {candidate.node for candidate in places if candidate.runs}, names_of(resource)
     wishes: list[str] = [
         Text(
-            "The constraint {id} wants it on {node} (score {score}).",
+            "Location constraint {id} prefers {node} for this resource (score {score}).",
             id=rule.id,
             node=short(rule.node),
             score=points(rule.score),
@@ -161,20 +168,20 @@ def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> 
         if rule.resource in own and rule.node in mine and rule.score > 0
     ]
     wishes += [
-        Text("It belongs where {other} runs.", other=tie.other)
+        Text("The resource is colocated with {other}.", other=tie.other)
         for tie in seen.told.together
         if tie.resource in own and tie.score > 0 and mine & set(where(seen.view, tie.other))
     ]
     if wishes:
         return wishes
     if len(mine) == len(places):
-        return [Text("It runs on every node.")]
+        return [Text("The resource is running on every node.")]
     able = [candidate for candidate in places if candidate.runs or not candidate.reasons]
     if len(able) == len(mine):
-        return [Text("No other node may run it now.")]
+        return [Text("No other node is currently allowed to run this resource.")]
     if len({candidate.score for candidate in able}) > 1:
-        return [Text("It has the highest score there, and stays.")]
-    return [Text("Nothing prefers a node: the cluster spreads its resources.")]
+        return [Text("The resource stays on its current node, which has the highest score.")]
+    return [Text("No constraint prefers a node, so the cluster balances resources across the nodes.")]
 
 
 def points(score: int | None) -> str:
@@ -197,9 +204,11 @@ def of_node(
     lines: list[tuple[str, str]] = []
     state = trouble(known) if known else Text("unknown to the cluster")
     if not node.is_member:
-        lines.append((Text("{node} is no member of a cluster: {role}.", node=node.name, role=node.role), ""))
+        lines.append(
+            (Text("{node} is not a cluster member; its role is {role}.", node=node.name, role=node.role), "")
+        )
     elif isinstance(own, ProbeFailure):
-        lines.append((Text("{node} does not run: {reason}.", node=node.name, reason=own.reason), ""))
+        lines.append((Text("{node} is not running: {reason}.", node=node.name, reason=own.reason), ""))
     elif not state:
         lines.append((Text("{node} is online.", node=node.name), ""))
     else:
@@ -210,11 +219,11 @@ def of_node(
         if result.failed and (result.node == node.name or (result.node is None and _is_about(result, node)))
     ]
     if last := last_fencing(events, node.hostname):
-        lines.append((Text("It was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
+        lines.append((Text("The node was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
     there = view.resources if view and node.hostname not in view.lost else ()
     running = [one for one in there if one.runs and node.hostname in one.nodes]
     if known and known.online and not running:
-        lines.append((Text("No resource runs there."), ""))
+        lines.append((Text("No resources are running on this node."), ""))
     here = tuple(dict.fromkeys(one.id for one in running))
     return Answer(node.name, "node", here, tuple(lines), (), tuple(concerning(events, node.hostname)))
 

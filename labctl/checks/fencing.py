@@ -17,7 +17,7 @@ from labctl.probe.facts import (
 )
 from labctl.text import Text
 
-WITHOUT = Text("The lab's file disables fencing.")
+WITHOUT = Text("Fencing is disabled in the lab file.")
 
 
 def setup(lab: Lab, facts: Facts) -> tuple[str, FenceSetup] | None:
@@ -37,11 +37,20 @@ def enabled(lab: Lab, facts: Facts) -> CheckResult:
         return skipped("fencing.enabled", None, WITHOUT)
     have = setup(lab, facts)
     if have is None:
-        return failed("fencing.enabled", None, Text("No node shows its configuration (CIB)."), "labctl up")
+        return failed(
+            "fencing.enabled",
+            None,
+            Text("The cluster configuration (CIB) cannot be read on any node."),
+            "labctl up",
+        )
     node, cib = have
-    problems = [] if cib.enabled else [Text("{name} should be true and is false", name=cib.switch)]
+    problems = (
+        []
+        if cib.enabled
+        else [Text("the cluster property {name} should be true, but is false", name=cib.switch)]
+    )
     fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
-    good = Text("{name} is true.", name=cib.switch)
+    good = Text("The cluster property {name} is true.", name=cib.switch)
     return judged("fencing.enabled", None, problems, good=good, hint=fix)
 
 
@@ -52,13 +61,15 @@ def devices(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
         return skipped(check, node.name, WITHOUT)
     have = setup(lab, facts)
     if have is None:
-        return skipped(check, node.name, Text("No node shows its configuration (CIB)."))
+        return skipped(check, node.name, Text("The cluster configuration (CIB) cannot be read on any node."))
     hint, (_, cib) = "labctl up", have
     known = {device.id: device for device in cib.devices}
     levels = cib.topology.get(node.hostname, ())
     # A device without a list of hosts asks its agent for them, so it may cover any.
     if not any(not device.hosts or node.hostname in device.hosts for device in cib.devices):
-        return failed(check, node.name, Text("No fence device covers {host}.", host=node.hostname), hint)
+        return failed(
+            check, node.name, Text("No fence device is configured to fence {host}.", host=node.hostname), hint
+        )
     if not levels:
         found = Text("The fencing topology has no level for {host}.", host=node.hostname)
         return failed(check, node.name, found, hint)
@@ -69,7 +80,7 @@ def devices(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
         for problem in _device_problems(node, name, known.get(name))
     ]
     good = Text(
-        "{devices} fences it from another node.",
+        "{devices} can fence this node from another node.",
         devices=", ".join(name for level in levels for name in level),
     )
     return judged(check, node.name, problems, good=good, hint=hint)
@@ -77,12 +88,20 @@ def devices(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
 
 def _device_problems(node: NodeSpec, name: str, device: FenceDevice | None) -> list[str]:
     if device is None:
-        return [Text("the topology names {device}, which does not exist", device=name)]
+        return [Text("the fencing topology refers to {device}, which does not exist", device=name)]
     problems: list[str] = []
     if device.hosts and node.hostname not in device.hosts:
-        problems.append(Text("{device} does not cover {host}", device=name, host=node.hostname))
+        problems.append(
+            Text("fence device {device} is not configured to fence {host}", device=name, host=node.hostname)
+        )
     if len(device.hosts) == 1 and node.hostname not in device.banned:
-        problems.append(Text("{device} may run on {node} itself", device=name, node=node.name))
+        problems.append(
+            Text(
+                "fence device {device} is allowed to run on {node}, the node that it fences",
+                device=name,
+                node=node.name,
+            )
+        )
     return problems
 
 
@@ -97,7 +116,7 @@ def running(lab: Lab, facts: Facts) -> CheckResult:
         return skipped(check, None, WITHOUT)
     view, have = best_view(lab, facts), setup(lab, facts)
     if view is None or have is None:
-        return skipped(check, None, Text("Pacemaker does not answer on any node."))
+        return skipped(check, None, Text("Pacemaker is not responding on any node."))
     asked, cib = have
     state = {resource.id: resource for resource in view.resources}
     problems: list[str] = []
@@ -114,7 +133,7 @@ def running(lab: Lab, facts: Facts) -> CheckResult:
             problems.append(wrong[0])
             hint = Fix(asked, ("pcs", "stonith", wrong[1], device.id)) if wrong[1] else hint
     if not cib.devices:
-        problems.append(Text("there is no fence device"))
+        problems.append(Text("no fence device is configured"))
     if view.being_fenced:
         problems += [Text("{host} is being fenced", host=target) for target in view.being_fenced]
         hint = in_node(asked, "pcs", "stonith", "history")
@@ -134,12 +153,14 @@ def _trouble(device: FenceDevice, found: Resource | None) -> tuple[str, str] | N
         fix = "cleanup" if found else ""
         if found and found.disabled:
             role, fix = Text("disabled"), "enable"
-        return Text("{device} should be started and is {role}", device=device.id, role=role), fix
+        return Text(
+            "fence device {device} should be started, but is {role}", device=device.id, role=role
+        ), fix
     if found.failed:
         return Text("{name} has failed", name=device.id), "cleanup"
     if len(device.hosts) == 1 and device.hosts[0] in found.nodes:
         words = {"device": device.id, "host": device.hosts[0]}
-        return Text("{device} runs on {host}, which it is to fence", **words), ""
+        return Text("fence device {device} is running on {host}, the node that it fences", **words), ""
     return None
 
 
@@ -150,14 +171,17 @@ def _kept_away(asked: str, facts: Facts, found: Resource, device: FenceDevice) -
         return None
     if own.configuration.is_opt_in and not own.configuration.allows([device.id]):
         again = in_node(asked, "pcs", "property", "set", "symmetric-cluster=true")
-        return Text("symmetric-cluster is false, and no constraint allows {device}", device=device.id), again
+        return Text(
+            "symmetric-cluster is false, and no location constraint allows fence device {device} to run",
+            device=device.id,
+        ), again
     known = [node.name for node in own.cluster.nodes]
     if not known or not {*known} <= {*device.banned}:
         return None
     hosts = [host for host in known if host not in device.hosts]
     reasons = [one for host in hosts for one in on_node(own.cluster, own.configuration, found, host)]
     remedy = first(one for one in reasons if one.code in ("ban", "constraint"))
-    text = Text("constraints keep {device} from every node", device=device.id)
+    text = Text("location constraints ban fence device {device} from every node", device=device.id)
     return text, in_node(asked, *remedy.argv) if remedy else ""
 
 
@@ -172,7 +196,9 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
         if isinstance(fact := facts.get(other.name), NodeFacts) and node.name in fact.power
     ]
     if not askers:
-        return skipped(check, node.name, Text("No other node is running that could ask it."))
+        return skipped(
+            check, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
+        )
     own = facts.get(node.name)
     state = own.state if isinstance(own, ProbeFailure) else "on" if own is not None else ""
     wanted = {"on": "on", "frozen": "on", "off": "off", "missing": "off"}.get(state, "")
@@ -180,10 +206,17 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
     for asker, answer in askers:
         words |= {"asker": asker, "answer": answer, "state": wanted}
         if answer not in {"on", "off"}:
-            found = Text("The BMC of {node} at {address} gives {asker} {answer}.", **words)
+            found = Text(
+                "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **words
+            )
         elif wanted and answer != wanted:
-            found = Text("The BMC of {node} at {address} says {answer}, but the node is {state}.", **words)
+            found = Text(
+                "The BMC of {node} at {address} reports that the power is {answer}, but it is {state}.",
+                **words,
+            )
         else:
             continue
         return failed(check, node.name, found, "labctl down --keep && labctl up")  # its daemon starts again
-    return passed(check, node.name, Text("{address} answers {asker}: power is {answer}.", **words))
+    return passed(
+        check, node.name, Text("The BMC at {address} responds to {asker}: power is {answer}.", **words)
+    )

@@ -30,7 +30,7 @@ def validate(
     facts: Facts,
     *,
     stage: Stage = "all",
-    no_outside: str = Text("the way outside was not tried"),
+    no_outside: str = Text("external connectivity was not tested"),
     storage: StorageFacts | None = None,
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
@@ -56,7 +56,7 @@ def _every(
         asked = lab.members if name in OF_MEMBER else lab.nodes
         results += [_apply(name, check, node, facts) for node in asked]
     if stage == "nodes":
-        why = Text("The lab is up to its nodes only (--until nodes); the cluster is yours to make.")
+        why = Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
         of_node = [*CLUSTER_OF_NODE, *FENCING_OF_NODE]
         results += [skipped(name, node.name, why) for name in of_node for node in lab.members]
         results += [skipped(name, None, why) for name in CLUSTER_OF_LAB]
@@ -87,7 +87,7 @@ def _of(lab: Lab, facts: Facts) -> list[CheckResult]:
 def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
     if stage in ("nodes", "cluster"):
         why = Text(
-            "The lab is up without its shared disks (--until {stage}); they are yours to make.", stage=stage
+            "The lab was started with --until {stage}, so labctl has not set up shared disks.", stage=stage
         )
         return disks.none(lab, why)
     if storage is None or storage.driver == "none":
@@ -137,4 +137,8 @@ def _apply(name: str, check: OfNode, node: NodeSpec, facts: Facts) -> CheckResul
     own = facts.get(node.name)
     if isinstance(own, NodeFacts):
         return check(node, own)
-    return skipped(name, node.name, Text("{node} was not probed, see node.running.", node=node.name))
+    return skipped(
+        name,
+        node.name,
+        Text("No data was collected from {node}; see the check node.running.", node=node.name),
+    )

@@ -23,14 +23,22 @@ def address_problems(
         right = f"{wanted.address}/{lab.network(wanted.network).subnet.prefixlen}"
         nic = facts.nics.get(wanted.name)
         if nic is None:
-            problems.append(Text("{name} ({network}) is missing", name=wanted.name, network=wanted.network))
+            problems.append(
+                Text(
+                    "interface {name} (network {network}) is missing",
+                    name=wanted.name,
+                    network=wanted.network,
+                )
+            )
         elif not nic.up:
-            problems.append(Text("{name} ({network}) is down", name=wanted.name, network=wanted.network))
+            problems.append(
+                Text("interface {name} (network {network}) is down", name=wanted.name, network=wanted.network)
+            )
         elif right not in nic.addresses:
             found = ", ".join(nic.addresses) or Text("no address")
             problems.append(
                 Text(
-                    "{name} ({network}) should have {right} and has {found}",
+                    "interface {name} (network {network}) should have address {right}, but has {found}",
                     name=wanted.name,
                     network=wanted.network,
                     right=right,
@@ -72,10 +80,14 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
     if not targets:
         return skipped("network.reachable", node.name, Text("No other node is running."))
     if not own.reach:
-        return skipped("network.reachable", node.name, Text("The node may not send echo requests."))
+        return skipped(
+            "network.reachable",
+            node.name,
+            Text("The node is not permitted to send pings (ICMP echo requests)."),
+        )
     mute = [
         Text(
-            "{node} does not answer on {network} ({address})",
+            "{node} does not respond to ping on network {network} ({address})",
             node=other.name,
             network=nic.network,
             address=nic.address,
@@ -85,7 +97,9 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
     ]
     first = next((nic.address for _, nic in targets if not own.reach.get(str(nic.address), False)), "")
     good = Text(
-        "{count} other nodes answer on {networks} networks.", count=len(running), networks=len(shared)
+        "{count} other nodes respond to ping on {networks} networks.",
+        count=len(running),
+        networks=len(shared),
     )
     hint = f"labctl exec {node.name} -- ping -c1 {first}"
     return judged("network.reachable", node.name, mute, good=good, hint=hint)
@@ -95,23 +109,36 @@ def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckRe
     """network.outside: where the host has a way out, so has the node. why_not: why the host has none."""
     check = "network.outside"
     if why_not:
-        return skipped(check, node.name, Text("Nothing to expect: {reason}.", reason=why_not))
+        return skipped(
+            check, node.name, Text("External connectivity is not expected: {reason}.", reason=why_not)
+        )
     if all(lab.network(nic.network).internal for nic in node.interfaces):
-        return skipped(check, node.name, Text("All its networks are internal ones."))
+        return skipped(
+            check,
+            node.name,
+            Text("All networks of this node are internal, so it has no external connectivity."),
+        )
     hint = f"labctl exec {node.name} -- ip route"
     if not facts.gateway:
-        return failed(check, node.name, Text("The node has no default route, though the host has one."), hint)
+        return failed(
+            check, node.name, Text("The node has no default route, although the host has one."), hint
+        )
     if facts.outside is None:
         return skipped(
-            check, node.name, Text("Not tried; the default route leads to {gateway}.", gateway=facts.gateway)
+            check,
+            node.name,
+            Text(
+                "External connectivity was not tested; the default gateway is {gateway}.",
+                gateway=facts.gateway,
+            ),
         )
     if facts.outside:
         return passed(
             check,
             node.name,
-            Text("A name server outside answers, by way of {gateway}.", gateway=facts.gateway),
+            Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
         )
-    found = Text("A name server answers the host, but not the node.")
+    found = Text("The host can reach a DNS server, but the node cannot.")
     return failed(check, node.name, found, f"labctl exec {node.name} -- cat /etc/resolv.conf")
 
 
@@ -120,7 +147,7 @@ def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> Check
     hint = in_node(node.name, "corosync-cfgtool", "-s")
     if facts.corosync is None or not facts.corosync.links:
         return failed(
-            "corosync.links", node.name, Text("corosync does not answer."), f"labctl logs {node.name}"
+            "corosync.links", node.name, Text("corosync is not responding."), f"labctl logs {node.name}"
         )
     problems: list[str] = []
     for link in facts.corosync.links:
@@ -134,19 +161,23 @@ def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> Check
                 filtering = other if not facts.filters else node.name
                 hint = in_node(filtering, "nft", "list", "ruleset")
                 found = Text(
-                    "link {number} to {peer} is {state}, though it answers a ping and its corosync runs: a"
-                    " packet filter stops UDP port {port}",
+                    "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
+                    " runs corosync: a packet filter blocks UDP port {port}",
                     **words,
                 )
                 problems.append(found)
             else:
-                problems.append(Text("link {number} to {peer} is {state}", **words))
+                problems.append(Text("corosync link {number} to {peer} is {state}", **words))
     have, want = len(facts.corosync.links), len(lab.cluster.links)
     if have < want:
         problems.append(
-            Text("{wanted} links are described and corosync has {found}", wanted=want, found=have)
+            Text(
+                "the lab file defines {wanted} corosync links, but corosync has {found}",
+                wanted=want,
+                found=have,
+            )
         )
-    good = Text("All peers are connected (links: {count}).", count=have)
+    good = Text("corosync is connected to all peers (links: {count}).", count=have)
     return judged("corosync.links", node.name, problems, good=good, hint=hint)
 
 
@@ -161,28 +192,28 @@ def members(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """corosync.members: the membership is the lab's nodes, all of them and no other."""
     if facts.corosync is None:
         return failed(
-            "corosync.members", node.name, Text("corosync does not answer."), f"labctl logs {node.name}"
+            "corosync.members", node.name, Text("corosync is not responding."), f"labctl logs {node.name}"
         )
     wanted, found = {other.hostname for other in lab.nodes}, set(facts.corosync.members.values())
-    problems = [Text("{host} is not a member", host=name) for name in sorted(wanted - found)]
+    problems = [Text("{host} is not a corosync member", host=name) for name in sorted(wanted - found)]
     problems += [
-        Text("{host} is a member and not in the lab's description", host=name)
+        Text("{host} is a corosync member, but is not in the lab file", host=name)
         for name in sorted(found - wanted)
     ]
     hint = "labctl up" if wanted - found else in_node(node.name, "corosync-quorumtool", "-s")
-    good = Text("All {count} nodes are members.", count=len(wanted))
+    good = Text("All {count} nodes are corosync members.", count=len(wanted))
     return judged("corosync.members", node.name, problems, good=good, hint=hint)
 
 
 def internal_only(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """corosync.internal-only: corosync is bound to the described networks' addresses and no others."""
     if facts.corosync is None or not facts.corosync.links:
-        found = Text("corosync does not answer.")
+        found = Text("corosync is not responding.")
         return failed("corosync.internal-only", node.name, found, f"labctl logs {node.name}")
     wanted = {number: str(node.address(name)) for number, name in enumerate(lab.cluster.links)}
     problems = [
         Text(
-            "link {number} should use {right} and uses {found}",
+            "corosync link {number} should use {right}, but uses {found}",
             number=link.number,
             right=wanted.get(link.number, "nothing"),
             found=link.address,
@@ -190,6 +221,6 @@ def internal_only(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         for link in facts.corosync.links
         if link.address != wanted.get(link.number)
     ]
-    good = Text("corosync uses {networks} only.", networks=", ".join(lab.cluster.links))
+    good = Text("corosync uses only these networks: {networks}.", networks=", ".join(lab.cluster.links))
     hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
     return judged("corosync.internal-only", node.name, problems, good=good, hint=hint)

@@ -29,10 +29,10 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
         return passed(
             "node.running",
             node.name,
-            Text("{host} is up for {seconds:.0f} s.", host=node.hostname, seconds=facts.uptime),
+            Text("{host} has been up for {seconds:.0f} s.", host=node.hostname, seconds=facts.uptime),
         )
     if facts is None:
-        return skipped("node.running", node.name, Text("{node} was not probed.", node=node.name))
+        return skipped("node.running", node.name, Text("No data was collected from {node}.", node=node.name))
     hint = f"labctl logs {node.name}" if facts.state == "on" else "labctl up"
     return failed(
         "node.running",
@@ -54,13 +54,13 @@ def units(node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = ()) ->
     own = [unit for unit in facts.failed_units if unit.removesuffix(".service") not in unwanted]
     again = ("restart", *own) if own else ("reset-failed", *facts.failed_units)
     fix = Fix(node.name, ("systemctl", *again))
-    return judged("node.units", node.name, broken, good=Text("No unit has failed."), hint=fix)
+    return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
 
 
 def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
     """daemons: all active or starting, and enabled at boot; those of the cluster only where one is wanted."""
     if reason := facts.silent.get("units"):
-        found = Text("systemd does not answer: {reason}", reason=reason)
+        found = Text("systemd is not responding: {reason}", reason=reason)
         return failed("daemons", node.name, found, f"labctl logs {node.name}")
     own = CLUSTER_DAEMONS if node.is_member else OTHERS_DAEMONS.get(node.role, (("pcsd",),))
     device = ((QDEVICE,),) if facts.corosync and facts.corosync.device else ()
@@ -75,11 +75,13 @@ def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
             starting.append(unit.name)
             continue
         elif unit.active != "active":
-            problems.append(Text("{unit} should be active and is {state}", unit=unit.name, state=unit.active))
+            problems.append(
+                Text("{unit} should be active, but is {state}", unit=unit.name, state=unit.active)
+            )
         elif unit.enabled not in ENABLED:
             problems.append(
                 Text(
-                    "{unit} is running, but {state} at boot",
+                    "{unit} is running, but will not start at boot ({state})",
                     unit=unit.name,
                     state=unit.enabled or "not enabled",
                 )
@@ -87,9 +89,15 @@ def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
         else:
             continue
         culprit = culprit or (unit.name if unit else names[0])
-    good = Text("{units}: active and enabled.", units=", ".join(names[0] for names in wanted))
+    good = Text(
+        "These services are active and enabled: {units}.", units=", ".join(names[0] for names in wanted)
+    )
     if starting and not problems:
-        return skipped("daemons", node.name, Text("{units}: still starting.", units=", ".join(starting)))
+        return skipped(
+            "daemons",
+            node.name,
+            Text("These services are still starting: {units}.", units=", ".join(starting)),
+        )
     masked = (unit := facts.unit(culprit)) is not None and unit.enabled.startswith("masked")
     enable = ("systemctl", "unmask" if masked else "enable", "--now", culprit)
     return judged("daemons", node.name, problems, good=good, hint=Fix(node.name, enable))
@@ -100,10 +108,10 @@ def hostname(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     problems = []
     if facts.hostname != node.hostname:
         problems.append(
-            Text("the host name should be {right} and is {found}", right=node.hostname, found=facts.hostname)
+            Text("the hostname should be {right}, but is {found}", right=node.hostname, found=facts.hostname)
         )
     fix = Fix(node.name, ("hostnamectl", "set-hostname", node.hostname))
-    good = Text("It is {host}.", host=node.hostname)
+    good = Text("The hostname is {host}.", host=node.hostname)
     return judged("names.hostname", node.name, problems, good=good, hint=fix)
 
 
@@ -117,9 +125,9 @@ def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list
             if found != (right,):
                 words = {"name": name, "right": right, "found": ", ".join(found)}
                 problems.append(
-                    Text("{name} should lead to {right} and leads to {found}", **words)
+                    Text("{name} should resolve to {right}, but resolves to {found}", **words)
                     if found
-                    else Text("the name {name} is not known here (it should lead to {right})", **words)
+                    else Text("{name} does not resolve on this node (expected {right})", **words)
                 )
     return problems
 
@@ -128,7 +136,7 @@ def resolve(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
     problems = name_problems(lab, lab.nodes, facts)
     count = sum(2 + len(other.aliases) for other in lab.nodes)
-    good = Text("All {count} names resolve.", count=count)
+    good = Text("All {count} hostnames resolve correctly.", count=count)
     return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
 
 
@@ -138,25 +146,33 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
     stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
     if stopped or facts.stratum is None:
-        return failed(check, node.name, Text("chronyd does not answer."), f"labctl logs {node.name}")
+        return failed(check, node.name, Text("chronyd is not responding."), f"labctl logs {node.name}")
     if node.name == server.name:
         if 0 < facts.stratum < 16:
-            serves = Text("It serves time to the lab (stratum {stratum}).", stratum=facts.stratum)
+            serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
             return passed(check, node.name, serves)
-        found = Text("It should serve time to the lab, but is not synchronised itself.")
+        found = Text("This node is the lab's time server, but its own clock is not synchronised.")
         return failed(check, node.name, found, hint)
     addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in addresses), None)
     words = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
     if source is not None and source.reach > 0:
-        selected = Text("It follows {server}.", **words)
-        known = Text("It knows {server} (not selected yet, state {state}).", **words)
+        selected = Text("The clock is synchronised with {server}.", **words)
+        known = Text(
+            "The time server {server} is reachable, but chronyd has not selected it yet (state {state}).",
+            **words,
+        )
         return passed(check, node.name, selected if source.state == "*" else known)
     if daemon and daemon.age < CHRONY_STARTS:
-        early = Text("chronyd is starting ({seconds:.0f} s old), too early to judge.", seconds=daemon.age)
+        early = Text(
+            "chronyd started only {seconds:.0f} s ago; it is too early to check synchronisation.",
+            seconds=daemon.age,
+        )
         return skipped(check, node.name, early)
-    mute = Text("chronyd should follow {server} and has no answer from it.", **words)
-    unknown = Text("chronyd should follow {server}, which is not one of its {count} sources.", **words)
+    mute = Text("chronyd gets no response from the time server {server}.", **words)
+    unknown = Text(
+        "The time server {server} is not among the {count} sources configured in chronyd.", **words
+    )
     return failed(check, node.name, mute if source else unknown, hint)
 
 
@@ -174,14 +190,20 @@ def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckR
     problems = []
     if apart > MOST_APART:
         problems.append(
-            Text("the clock is at least {seconds:.1f} s ahead of that of {whose}", seconds=apart, whose=whose)
+            Text(
+                "the clock is at least {seconds:.1f} s ahead of the clock of {whose}",
+                seconds=apart,
+                whose=whose,
+            )
             if ahead > behind
             else Text(
-                "the clock is at least {seconds:.1f} s behind that of {whose}", seconds=apart, whose=whose
+                "the clock is at least {seconds:.1f} s behind the clock of {whose}",
+                seconds=apart,
+                whose=whose,
             )
         )
     good = Text(
-        "No difference from {whose}'s clock, measured to {seconds:.2f} s.",
+        "The clock matches the clock of {whose} to within {seconds:.2f} s.",
         whose=whose,
         seconds=max(apart, doubt),
     )
@@ -192,9 +214,15 @@ def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckR
 def disk_room(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """disk.room: half a gibibyte is free on /, and nothing else that the daemons write to is full."""
     free = f"{facts.disk_free / 2**30:.1f} GiB"
-    problems: list[str] = [Text("{path} is full", path=path) for path in facts.full]
+    problems: list[str] = [Text("the file system {path} is full", path=path) for path in facts.full]
     hint = f"labctl exec {node.name} -- df -h {' '.join(['/', *facts.full])}"
     if facts.disk_free < LEAST_ROOM:
-        problems.append(Text("only {free} are free on /, 0.5 are needed", free=free))
+        problems.append(Text("the root file system has only {free} free; 0.5 GiB is required", free=free))
         hint = "labctl doctor" if node.mode == "container" else hint
-    return judged("disk.room", node.name, problems, good=Text("{free} are free on /.", free=free), hint=hint)
+    return judged(
+        "disk.room",
+        node.name,
+        problems,
+        good=Text("The root file system has {free} free.", free=free),
+        hint=hint,
+    )

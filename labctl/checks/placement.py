@@ -39,7 +39,9 @@ class Reason:
 
 # Before a start, every node is asked whether it runs already: crm_mon(8) does not show that.
 BUSY = Reason(
-    "busy", Text("the cluster is still at work, and may be about to start it"), ("crm_resource", "--wait")
+    "busy",
+    Text("the cluster is still running actions and may be about to start the resource"),
+    ("crm_resource", "--wait"),
 )
 
 
@@ -60,7 +62,7 @@ def anywhere(view: ClusterView, told: Configuration, resource: Resource) -> Iter
     wanted = [ticket for own in names_of(resource) for ticket in told.tickets.get(own, ())]
     for ticket in dict.fromkeys(wanted):
         if ticket not in view.tickets:
-            yield Reason("ticket", Text("this cluster does not have the ticket {ticket}", ticket=ticket))
+            yield Reason("ticket", Text("ticket {ticket} is not granted to this cluster", ticket=ticket))
     yield from _by_others(view, told, resource)
 
 
@@ -68,41 +70,54 @@ def _by_others(view: ClusterView, told: Configuration, resource: Resource) -> It
     """The resources that it needs, and that are stopped or not promoted."""
     for other, promoted in dict.fromkeys(_before(view, told, resource)):
         if not where(view, other):
-            yield Reason("after", Text("it starts after {other}, which is stopped", other=other))
+            yield Reason(
+                "after", Text("the resource must start after {other}, which is stopped", other=other)
+            )
         elif promoted and not where(view, other, promoted=True):
             yield Reason(
-                "after", Text("it starts after {other} is promoted, which it is nowhere", other=other)
+                "after",
+                Text(
+                    "the resource must start after {other} is promoted, but {other} is not promoted on any"
+                    " node",
+                    other=other,
+                ),
             )
     for tie in told.together:
         must_follow = tie.resource in names_of(resource) and tie.score >= INFINITY
         if not must_follow or tie.other in names_of(resource):
             continue
         if not where(view, tie.other):
-            yield Reason("with", Text("it must run where {other} runs, and that is stopped", other=tie.other))
+            yield Reason(
+                "with", Text("the resource is colocated with {other}, which is stopped", other=tie.other)
+            )
         elif not where(view, tie.other, promoted=tie.promoted):
-            text = Text("it must run where {other} is promoted, which it is nowhere", other=tie.other)
+            text = Text(
+                "the resource is colocated with the promoted instance of {other}, but no instance is"
+                " promoted",
+                other=tie.other,
+            )
             yield Reason("with", text)
 
 
 def _by_order(view: ClusterView, resource: Resource) -> Iterator[Reason]:
     """What somebody has told the cluster, or the whole of it lacks."""
     if not view.quorate and view.no_quorum in ("stop", "demote", "freeze", "suicide"):
-        yield Reason("quorum", Text("the cluster has no quorum, and starts nothing without it"))
+        yield Reason("quorum", Text("the cluster has no quorum, so it starts no resources"))
     if view.stops_all:
         argv = ("pcs", "property", "set", "stop-all-resources=false")
-        yield Reason("stop-all", Text("the property stop-all-resources is set"), argv)
+        yield Reason("stop-all", Text("the cluster property stop-all-resources is true"), argv)
     if view.maintenance:
         argv = ("pcs", "property", "set", "maintenance-mode=false")
         yield Reason(
-            "maintenance", Text("the whole cluster is in maintenance mode, and starts nothing"), argv
+            "maintenance", Text("the cluster is in maintenance mode, so it starts no resources"), argv
         )
     elif not resource.managed:
         argv = ("pcs", "resource", "manage", _outermost(resource))
-        yield Reason("unmanaged", Text("the cluster does not manage it"), argv)
+        yield Reason("unmanaged", Text("the resource is unmanaged"), argv)
     if resource.disabled:
         # pcs enables a group without its members (pcs/lib/cib/resource/common.py), and one may be disabled.
         whole = dict.fromkeys([*resource.parents, names_of(resource)[0]])
-        yield Reason("disabled", Text("it is disabled"), ("pcs", _kind(resource), "enable", *whole))
+        yield Reason("disabled", Text("the resource is disabled"), ("pcs", _kind(resource), "enable", *whole))
 
 
 def _kind(resource: Resource) -> str:
@@ -142,13 +157,20 @@ def on_node(view: ClusterView, told: Configuration, resource: Resource, host: st
         if tie.score >= INFINITY and host not in there:
             words = {"other": tie.other, "nodes": ", ".join(map(short, there))}
             text = (
-                Text("it must run where {other} is promoted: on {nodes}", **words)
+                Text("the resource is colocated with {other}, which is promoted on {nodes}", **words)
                 if tie.promoted
-                else Text("it must run where {other} runs: on {nodes}", **words)
+                else Text("the resource is colocated with {other}, which is running on {nodes}", **words)
             )
             yield Reason("with", text, node=host)
         elif tie.score <= -INFINITY and host in there:
-            yield Reason("apart", Text("it must not run where {other} runs", other=tie.other), node=host)
+            yield Reason(
+                "apart",
+                Text(
+                    "a colocation constraint keeps the resource off the node that runs {other}",
+                    other=tie.other,
+                ),
+                node=host,
+            )
 
 
 def _by_room(view: ClusterView, told: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
@@ -160,16 +182,24 @@ def _by_room(view: ClusterView, told: Configuration, resource: Resource, host: s
         )
         if needed > free:
             words = {"name": name, "needed": needed, "free": max(0, free)}
-            yield Reason("room", Text("it needs {needed} of {name}, and {free} are free", **words), node=host)
+            yield Reason(
+                "room",
+                Text(
+                    "utilization attribute {name}: the resource needs {needed}, but the node has only"
+                    " {free} left",
+                    **words,
+                ),
+                node=host,
+            )
 
 
 def _by_state(view: ClusterView, host: str) -> Iterator[Reason]:
     """What the state of a node keeps away from it."""
     node = next((one for one in view.nodes if one.name == host), None)
     if node is None or not node.online or node.pending:
-        yield Reason("offline", Text("the node is not in the cluster"), node=host)
+        yield Reason("offline", Text("the node is offline or has not joined the cluster"), node=host)
     elif node.unclean:
-        yield Reason("offline", Text("the node is unclean, and must be fenced first"), node=host)
+        yield Reason("offline", Text("the node is unclean and must be fenced first"), node=host)
     if node is not None and node.standby:
         yield Reason("standby", Text("the node is in standby"), out_of_standby(node), host)
     if node is not None and node.maintenance and not view.maintenance:
@@ -185,7 +215,12 @@ def _by_policy(view: ClusterView, told: Configuration, resource: Resource, host:
         yield Reason("health", Text("the node's health is {health}", health=health), node=host)
     if told.is_opt_in and not told.allows(names_of(resource), host):
         argv = ("pcs", "constraint", "location", _outermost(resource), "prefers", f"{host}=0")
-        yield Reason("opt-in", Text("symmetric-cluster is false, and no constraint allows it"), argv, host)
+        yield Reason(
+            "opt-in",
+            Text("symmetric-cluster is false, and no location constraint allows the resource on this node"),
+            argv,
+            host,
+        )
 
 
 def out_of_standby(node: ClusterNode) -> tuple[str, ...]:
@@ -202,10 +237,20 @@ def _by_rule(told: Configuration, names: Sequence[str], host: str) -> Iterator[R
             continue
         if rule.by_command:
             argv = ("pcs", "resource", "clear", rule.resource)
-            yield Reason("ban", Text("a ban is left of `pcs resource ban` or `move`"), argv, host)
+            yield Reason(
+                "ban",
+                Text("a constraint left by `pcs resource ban` or `move` bans the resource from this node"),
+                argv,
+                host,
+            )
         else:
             argv = ("pcs", "constraint", "delete", rule.id)
-            yield Reason("constraint", Text("the constraint {id} forbids it", id=rule.id), argv, host)
+            yield Reason(
+                "constraint",
+                Text("location constraint {id} bans the resource from this node", id=rule.id),
+                argv,
+                host,
+            )
 
 
 def why_stopped(view: ClusterView, told: Configuration, resource: Resource) -> list[Reason]:
@@ -249,9 +294,9 @@ def told_of(reasons: Sequence[Reason]) -> str:
 def _failed(view: ClusterView, name: str, host: str) -> str:
     failure = next((one for one in view.failures if (one.resource, one.node) == (name, host)), None)
     if failure is None:
-        return Text("it has failed there too often")
+        return Text("the resource has reached its failure limit on this node")
     reason = failure.reason or failure.status
-    return Text("its {task} failed: {reason}", task=failure.task, reason=reason)
+    return Text("the resource's {task} operation failed: {reason}", task=failure.task, reason=reason)
 
 
 def _lost(view: ClusterView, host: str) -> str:
@@ -259,16 +304,24 @@ def _lost(view: ClusterView, host: str) -> str:
     last = max(tried, key=lambda one: (one.status == "pending", one.at), default=None)
     if last and last.status == "failed" and last.reason:
         words = {"node": short(host), "reason": last.reason}
-        return Text("it may still be running on {node}, which is lost and not fenced: {reason}", **words)
-    return Text("it may still be running on {node}, which is lost and not fenced yet", node=short(host))
+        return Text(
+            "the resource may still be running on {node}, which is unreachable and could not be fenced:"
+            " {reason}",
+            **words,
+        )
+    return Text(
+        "the resource may still be running on {node}, which is unreachable and has not been fenced yet",
+        node=short(host),
+    )
 
 
 def _blocked(view: ClusterView, name: str) -> str:
     failure = next((one for one in view.failures if one.resource == name), None)
     if failure is None:
-        return Text("it is blocked")
+        return Text("the resource is blocked")
     return Text(
-        "it is blocked: its {task} failed on {node} ({reason}), so it may still be running there",
+        "the resource is blocked: its {task} operation failed on {node} ({reason}), so it may still be"
+        " running there",
         task=failure.task,
         node=short(failure.node),
         reason=failure.reason or failure.status,

@@ -46,7 +46,7 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
     view = own.cluster or NOTHING
     problems = [
         Text(
-            "{task} of {resource} failed on {node} ({reason})",
+            "the {task} operation of {resource} failed on {node} ({reason})",
             task=action.task,
             resource=action.resource,
             node=action.node,
@@ -59,7 +59,7 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
         if resource.blocked:
             problems.append(Text("{resource} is blocked", resource=resource.id))
         elif resource.failed and resource.id not in wrong:
-            problems.append(Text("{resource} is failed", resource=resource.id))
+            problems.append(Text("{resource} is in a failed state", resource=resource.id))
         else:
             continue
         wrong.append(resource.id)
@@ -69,7 +69,7 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A failure of somebody's own resource is for them to look at first.
     hint = clean if devices.issuperset(wrong) else in_node(node, *clean.argv)
-    good = Text("{count} resources, no failed action.", count=len(view.resources))
+    good = Text("No failed actions ({count} resources).", count=len(view.resources))
     return judged("resources.failed", None, problems, good=good, hint=hint)
 
 
@@ -89,26 +89,26 @@ def running(node: str, own: NodeFacts) -> CheckResult:
         problems.append(
             Text("{resource} cannot start on another node: {reason}", **words)
             if is_held(view, resource)
-            else Text("{resource} should run and is stopped ({reason})", **words)
+            else Text("{resource} should be running, but is stopped ({reason})", **words)
             if reasons
-            else Text("{resource} should run and is stopped", **words)
+            else Text("{resource} should be running, but is stopped", **words)
         )
     for resource, reasons in placement.missing_instances(view, told):
         remedies += reasons
         names.append(resource.id)
         words = {"resource": resource.id, "reason": told_of(reasons)}
-        problems.append(Text("{resource} should run on every node ({reason})", **words))
+        problems.append(Text("clone {resource} is not running on every node ({reason})", **words))
     for resource in unpromoted(view, told):
         # Its agent says by attributes of the nodes which instance may be promoted.
         remedies.append(Reason("promotion", "", ("crm_mon", "-1A")))
-        problems.append(Text("{resource} runs, but is promoted on no node", resource=resource.id))
+        problems.append(Text("{resource} is running, but is not promoted on any node", resource=resource.id))
     for resource in unmanaged(view):
         found = placement.anywhere(view, told, resource)
         remedies += [reason for reason in found if reason.code == "unmanaged"]
         names.append(resource.id)
         problems.append(
             Text(
-                "{resource} runs, but the cluster does not manage it, and does not recover it",
+                "{resource} is running, but is unmanaged, so the cluster will not recover it",
                 resource=resource.id,
             )
         )
@@ -121,7 +121,7 @@ def running(node: str, own: NodeFacts) -> CheckResult:
     elif names and (remedy is None or remedy.code not in ("offline", "lost", "quorum")):
         hint = f"labctl why {names[0]}"
     count = len({one.id for one in view.resources if one.runs and not one.fences})
-    good = Text("{count} resources run, apart from fencing.", count=count)
+    good = Text("{count} resources are running, not counting fence devices.", count=count)
     return judged("resources.running", None, problems, good=good, hint=hint)
 
 
@@ -135,18 +135,22 @@ def moved(node: str, own: NodeFacts) -> CheckResult:
     problems = [
         {
             "ban": Text(
-                "{resource} may not run on {node}: a ban is left of `pcs resource ban` or `move`", **words
+                "{resource} is banned from {node} by a constraint left by `pcs resource ban` or `move`",
+                **words,
             ),
             "demotion": Text(
-                "{resource} may not be promoted on {node}: a ban is left of `pcs resource ban`", **words
+                "{resource} cannot be promoted on {node} because of a constraint left by `pcs resource ban`",
+                **words,
             ),
-            "stay": Text("{resource} stays on {node}: a constraint is left of `pcs resource move`", **words),
+            "stay": Text(
+                "{resource} is pinned to {node} by a constraint left by `pcs resource move`", **words
+            ),
         }[kind]
         for (resource, kind), nodes in left.items()
         for words in [{"resource": resource, "node": ", ".join(nodes)}]
     ]
     hint = in_node(node, "pcs", "resource", "clear", *[resource for resource, _ in left][:1])
-    good = Text("No constraint is left of `pcs resource move` or `ban`.")
+    good = Text("No constraints are left over from `pcs resource move` or `ban`.")
     return judged("resources.moved", None, problems, good=good, hint=hint)
 
 
@@ -162,7 +166,7 @@ def boot(lab: Lab, facts: Facts, own: NodeFacts) -> CheckResult:
     ]
     problems = [
         Text(
-            "{unit} is the cluster's ({resource}), and {node} also starts it at boot",
+            "{unit} is managed by the cluster as resource {resource}, but is also enabled at boot on {node}",
             unit=unit,
             resource=resource,
             node=node,
@@ -170,7 +174,7 @@ def boot(lab: Lab, facts: Facts, own: NodeFacts) -> CheckResult:
         for node, unit, resource in twice
     ]
     hint = in_node(twice[0][0], "systemctl", "disable", twice[0][1]) if twice else ""
-    good = Text("systemd starts nothing that is the cluster's.")
+    good = Text("No service that the cluster manages is also enabled in systemd.")
     return judged("resources.boot", None, problems, good=good, hint=hint)
 
 

@@ -24,9 +24,11 @@ def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
         like = [name for name, settings in known.items() if settings == usual]
         lines = [line for line in (*mine, *usual) if (line in mine) != (line in usual)]
         words = {"nodes": ", ".join(like), "lines": ", ".join(dict.fromkeys(lines))}
-        problems.append(Text("it differs from that of {nodes}: {lines}", **words))
+        problems.append(
+            Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **words)
+        )
     hint = in_node(like[0], "pcs", "cluster", "sync", "corosync")
-    good = Text("The same on all nodes that have one.")
+    good = Text("corosync.conf is the same on all nodes that have one.")
     return judged("corosync.conf", node.name, problems, good=good, hint=hint)
 
 
@@ -49,4 +51,6 @@ def properties(lab: Lab, facts: Facts) -> CheckResult:
     wrong += replaced_values({name: value for name, value in have.items() if file.get(name) != value})
     problems = [Text("{name}: {problem}", name=name, problem=problem) for name, problem in wrong]
     hint = in_node(seen[0], "pcs", "property", "unset", *(name for name, _ in wrong))
-    return judged(check, None, problems, good=Text("Pacemaker knows all that are set."), hint=hint)
+    return judged(
+        check, None, problems, good=Text("All cluster properties have valid names and values."), hint=hint
+    )

@@ -10,15 +10,15 @@ from labctl.text import Text, recognised
 
 # Why Pacemaker fences a node, in its words (lib/pengine/unpack.c); the left ones are what they mean.
 REASONS = {
-    "peer is no longer part of the cluster": Text("the others lost contact with it"),
-    "peer process is no longer available": Text("its Pacemaker has ended"),
-    "peer has not been seen by the cluster": Text("nobody has seen it since the cluster started"),
-    "peer is unexpectedly down": Text("it went down without leaving the cluster"),
+    "peer is no longer part of the cluster": Text("the other nodes lost contact with the node"),
+    "peer process is no longer available": Text("Pacemaker exited on the node"),
+    "peer has not been seen by the cluster": Text("the node has not been seen since the cluster started"),
+    "peer is unexpectedly down": Text("the node went down without leaving the cluster cleanly"),
     "cluster does not have quorum": Text("the cluster has no quorum"),
-    "termination was requested": Text("somebody asked for it"),
-    "fencing was requested": Text("somebody asked for it"),  # Pacemaker 3
+    "termination was requested": Text("fencing was requested"),
+    "fencing was requested": Text("fencing was requested"),  # Pacemaker 3
 }
-BY_RESOURCE = (Text("{resource} failed there"), Text("{resource} is thought to be active there"))
+BY_RESOURCE = (Text("{resource} failed on the node"), Text("{resource} may still be active on the node"))
 
 
 def sentence(event: Event) -> str:
@@ -30,17 +30,17 @@ def sentence(event: Event) -> str:
         "reason": why_fenced(event.reason) if event.kind == "to-fence" else event.reason,
     }
     if event.kind == "fenced" and event.reason:
-        return Text("{about} was fenced ({task}) by {node}, on a command ({reason})", **words)
+        return Text("{about} was fenced ({task}) by {node} on request ({reason})", **words)
     return {
         "started": Text("{about} started on {node}", **words),
         "stopped": Text("{about} stopped on {node}", **words),
         "promoted": Text("{about} was promoted on {node}", **words),
         "demoted": Text("{about} was demoted on {node}", **words),
-        "failed": Text("{task} of {about} failed on {node}: {reason}", **words),
+        "failed": Text("the {task} operation of {about} failed on {node}: {reason}", **words),
         "joined": Text("{about} joined the cluster", **words),
         "left": Text("{about} left the cluster", **words),
-        "quorum-lost": Text("{about} lost its quorum", **words),
-        "to-fence": Text("{about} is to be fenced: {reason}", **words),
+        "quorum-lost": Text("{about} lost quorum", **words),
+        "to-fence": Text("{about} is scheduled for fencing: {reason}", **words),
         "fenced": Text("{about} was fenced ({task}) by {node}", **words),
         "not-fenced": Text("{about} could not be fenced ({task}): {reason}", **words),
     }[event.kind]
@@ -69,5 +69,7 @@ def last_fencing(events: Sequence[Event], host: str) -> tuple[Event, str] | None
     last = fenced[-1]
     decided = [one for one in events if (one.kind, one.about) == ("to-fence", host) and one.at <= last.at]
     if last.reason:
-        return last, Text("somebody asked for it ({client})", client=last.reason)
-    return last, why_fenced(decided[-1].reason) if decided else Text("the cluster decided it")
+        return last, Text("fencing was requested by {client}", client=last.reason)
+    return last, why_fenced(decided[-1].reason) if decided else Text(
+        "the cluster scheduled the fencing automatically"
+    )

@@ -58,9 +58,10 @@ def load_lab(
     """
     if _LAB_NAME.fullmatch(name) is None:
         raise UsageError(
-            Text("{name!r} cannot be a lab's name.", name=name),
+            Text("{name!r} is not a valid lab name.", name=name),
             details=Text(
-                "A name is 1 to 31 lowercase letters, digits and hyphens, and begins with a letter."
+                "A lab name consists of 1 to 31 lowercase letters, digits and hyphens, and starts with a"
+                " letter."
             ),
         )
     main = file if file is not None else data_file("compose.yaml")
@@ -83,9 +84,12 @@ def project(file: Path | None, overrides: Sequence[Path]) -> Path:
 
 def _fix(mistakes: Sequence[Mistake]) -> str:
     if any(mistake.code == "unreadable" for mistake in mistakes):
-        return Text("give the path of a readable Compose file, or leave it out to take labctl's own")
+        return Text("specify a readable Compose file, or omit the option to use the built-in lab file")
     if any((mistake.code, mistake.path) == ("missing", ("services",)) for mistake in mistakes):
-        return Text("add the nodes; a file that only changes labctl's own lab is for --override")
+        return Text(
+            "define the nodes under services, or pass the file with --override if it only modifies the"
+            " built-in lab"
+        )
     return Text("correct the lines above")
 
 

@@ -250,7 +250,12 @@ def resized(lab: Lab, count: int) -> Lab:
     most = lab.scale.max - len(lab.others)
     if not MIN_NODES <= count <= most:
         raise UsageError(
-            Text("A lab has {least} to {most} nodes, not {count}.", least=MIN_NODES, most=most, count=count),
+            Text(
+                "A lab must have {least} to {most} nodes, not {count}.",
+                least=MIN_NODES,
+                most=most,
+                count=count,
+            ),
             fix=f"labctl up --nodes {min(max(count, MIN_NODES), most)}",
         )
     kept, cut = list(lab.members[:count]), lab.members[count:]
@@ -273,11 +278,15 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     name = f"node{index}"
     taken_names = {word for node in (*nodes, *lab.others) for word in (node.name, *node.aliases)}
     if name in taken_names:
-        raise UsageError(Text("A node cannot be added: the name {name} is taken.", name=name))
+        raise UsageError(Text("Cannot add a node: the name {name} is already in use.", name=name))
     bmc_port = lab.fencing.first_port + index - 1
     if bmc_port > 65535:
         raise UsageError(
-            Text("{name} cannot be added: its BMC port would be {port}.", name=name, port=bmc_port)
+            Text(
+                "Cannot add {name}: its BMC port would be {port}, and the maximum is 65535.",
+                name=name,
+                port=bmc_port,
+            )
         )
     domain = template.hostname.partition(".")[2]
     return template.model_copy(
@@ -307,12 +316,12 @@ def _next_interface(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) 
         candidate += lab.scale.address_step
     raise UsageError(
         Text(
-            "{name} cannot be added: the subnet {subnet} of {network} has no free address left in steps of"
-            " {step}.",
+            "Cannot add {name}: subnet {subnet} of network {network} has no free address left with an"
+            " address step of {step}.",
             name=name,
             subnet=network.subnet,
             network=network.name,
             step=lab.scale.address_step,
         ),
-        fix=Text("a smaller x-lab.scale.address_step or a larger subnet in the lab's file"),
+        fix=Text("set a smaller x-lab.scale.address_step or a larger subnet in the lab file"),
     )

@@ -64,10 +64,10 @@ def _subnet(value: object) -> IPv4Network:
     if str(loose.network_address) != value.partition("/")[0]:
         raise ValueError(Text("has host bits set; the subnet is {subnet}", subnet=loose))
     if not 8 <= loose.prefixlen <= 29:
-        raise ValueError(Text("must be between /8 and /29"))
+        raise ValueError(Text("the prefix length must be between /8 and /29"))
     if any(loose.overlaps(unfit) for unfit in _UNFIT):
         raise ValueError(
-            Text("is in a range that nodes cannot have (loopback, link-local, multicast or reserved)")
+            Text("is in an address range that nodes cannot use (loopback, link-local, multicast or reserved)")
         )
     return loose
 
@@ -75,10 +75,10 @@ def _subnet(value: object) -> IPv4Network:
 def _size(value: object) -> int:
     match = _SIZE.fullmatch(value) if isinstance(value, str) else None
     if match is None or int(match[1]) == 0:
-        raise ValueError(Text("must be a size with its unit, such as 512MiB or 2GiB"))
+        raise ValueError(Text("must be a size with a unit, such as 512MiB or 2GiB"))
     size = int(match[1]) * _SIZES[match[2].upper()]
     if size > 64 * 1024 * 1024:
-        raise ValueError(Text("is more than 64 TiB"))
+        raise ValueError(Text("must be at most 64 TiB"))
     return size
 
 
@@ -91,7 +91,7 @@ def _flag(value: object) -> object:
 def _path(value: str) -> str:
     # PATH_MAX and NAME_MAX of limits.h
     if "\0" in value or len(value) > 4000 or any(len(part.encode()) > 255 for part in value.split("/")):
-        raise ValueError(Text("must be a path"))
+        raise ValueError(Text("must be a valid path"))
     return value
 
 
@@ -107,7 +107,9 @@ def _iqn(value: str) -> str:
 
 def _iqn_template(value: str) -> str:
     if value.count("{node}") != 1:
-        raise ValueError(Text("must hold {node} once, so that every node has its own name"))
+        raise ValueError(
+            Text("must contain {node} exactly once, so that every node gets a unique initiator name")
+        )
     _iqn(value.replace("{node}", "node1"))
     return value
 
@@ -117,7 +119,7 @@ def _property(value: object) -> str:
         return "true" if value else "false"
     if isinstance(value, str | int | float):
         return str(value)
-    raise ValueError(Text("must be text, a number, true or false"))
+    raise ValueError(Text("must be a string, a number, true or false"))
 
 
 def _secret(value: str) -> str:
@@ -131,7 +133,9 @@ def _chap_word(value: str) -> str:
     # tgtadm(8) splits its arguments at commas; "NULL" is how LIO says that there is none.
     plain = value.isprintable() and value.isascii() and not set(value) & set(":, ")
     if not value or not plain or value == "NULL":
-        raise ValueError(Text("must be printable ASCII without colon, comma and space, and not NULL"))
+        raise ValueError(
+            Text("must be printable ASCII without colons, commas or spaces, and must not be NULL")
+        )
     return value
 
 
@@ -140,13 +144,17 @@ HostName = Annotated[
     Field(max_length=253),
     _matching(
         rf"{_LABEL}(\.{_LABEL})*",
-        Text("must be a host name (RFC 1123): lowercase letters, digits, inner hyphens"),
+        Text("must be a valid hostname (RFC 1123): lowercase letters, digits, and hyphens between them"),
     ),
 ]
 NodeName = Annotated[
     str,
     _matching(
-        _LABEL, Text("must be a host's short name (RFC 1123): lowercase letters, digits, inner hyphens")
+        _LABEL,
+        Text(
+            "must be a short hostname without dots (RFC 1123): lowercase letters, digits, and hyphens"
+            " between them"
+        ),
     ),
 ]
 Address = Annotated[IPv4Address, BeforeValidator(_address, json_schema_input_type=str)]
@@ -172,28 +180,30 @@ ClusterName = Annotated[
 Duration = Annotated[
     str,
     _matching(
-        r"[1-9][0-9]{0,6}(ms|s|min|h)", Text("must be a time with its unit, such as 500ms, 2s or 1min")
+        r"[1-9][0-9]{0,6}(ms|s|min|h)", Text("must be a duration with a unit, such as 500ms, 2s or 1min")
     ),
 ]
-DiskName = Annotated[str, _matching(r"sd[b-z]", Text("must be sdb to sdz"))]
+DiskName = Annotated[str, _matching(r"sd[b-z]", Text("must be a disk name from sdb to sdz"))]
 # IFNAMSIZ is 16 with its closing zero.
 InterfaceName = Annotated[
     str,
     _matching(
-        r"[a-z][a-z0-9_.-]{0,14}", Text("must be an interface's name of at most 15 characters, such as eth1")
+        r"[a-z][a-z0-9_.-]{0,14}", Text("must be an interface name of at most 15 characters, such as eth1")
     ),
 ]
-PropertyName = Annotated[str, _matching(r"[A-Za-z][A-Za-z0-9_-]*", Text("must be a cluster property's name"))]
+PropertyName = Annotated[
+    str, _matching(r"[A-Za-z][A-Za-z0-9_-]*", Text("must be a valid cluster property name"))
+]
 HostPath = Annotated[str, AfterValidator(_path)]
 PackageName = Annotated[
     str,
-    _matching(r"[A-Za-z0-9][A-Za-z0-9+._:~-]*", Text("must be the name of a package of the distribution")),
+    _matching(r"[A-Za-z0-9][A-Za-z0-9+._:~-]*", Text("must be a valid package name")),
 ]
 NetworkName = Annotated[
     str,
     _matching(
         r"[A-Za-z0-9][A-Za-z0-9_-]{0,30}",
-        Text("must be 1 to 31 letters, digits, hyphens or underscores, a letter or digit first"),
+        Text("must be 1 to 31 letters, digits, hyphens or underscores, starting with a letter or digit"),
     ),
 ]
 Port = Annotated[int, Field(strict=True, ge=1, le=65535)]

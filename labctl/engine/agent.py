@@ -54,7 +54,7 @@ def execute(
 
     at_most = max(LOOK_AT_MOST, LOOK_PER_PACE * pace)
     status = wait_until(
-        Text("{program} to end", program=argv[0]), ended, timeout=timeout, every=LOOK, at_most=at_most
+        Text("{program} to exit", program=argv[0]), ended, timeout=timeout, every=LOOK, at_most=at_most
     )
     # A shell's way to say that a signal ended it.
     code = status["exitcode"] if "exitcode" in status else 128 + int(status.get("signal", 0))

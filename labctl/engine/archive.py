@@ -46,5 +46,7 @@ def first_file(archive: bytes) -> bytes | None:
                 if content is not None:
                     return content.read()
     except tarfile.TarError as error:
-        raise ActionFailed(Text("A file could not be read whole."), details=str(error)) from None
+        raise ActionFailed(
+            Text("A file could not be read completely from the node."), details=str(error)
+        ) from None
     return None

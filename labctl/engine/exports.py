@@ -49,10 +49,10 @@ def program() -> Path:
     if found is None:
         raise HostLacks(
             Text(
-                "The disks of machines on another host are served by {program}, which is not here.",
+                "{program} is not installed; it is required to export disks to VMs on a remote host.",
                 program=PROGRAM,
             ),
-            fix=Text("install QEMU's tools: qemu-system-common (Debian, Ubuntu), qemu-img, or qemu-tools"),
+            fix=Text("install the QEMU tools: qemu-system-common (Debian, Ubuntu), qemu-img, or qemu-tools"),
         )
     return found
 
@@ -107,11 +107,11 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
     except (QMPError, OSError, TimeoutError, TimedOut) as error:
         raise ActionFailed(
             Text(
-                "The disks of {machine} cannot be served to the host of its virtual machine.", machine=machine
+                "Cannot export the disks of {machine} to the remote host that runs its VM.", machine=machine
             ),
             details=str(error) or type(error).__name__,
             fix=Text(
-                "labctl up --lab {lab}; its words are in {value}",
+                "labctl up --lab {lab}; for details, see the log {value}",
                 lab=paths.lab,
                 value=paths.logs / "exports.log",
             ),
@@ -137,7 +137,7 @@ def turn(folder: Path) -> contextlib.AbstractContextManager[object]:
 
     The connection's: the daemon listens to no more, and refuses who waits for too many before it.
     """
-    return files.locked(folder, Text("the daemon that serves the disks"), timeout=ANSWER_SECONDS)
+    return files.locked(folder, Text("access to the disk export daemon"), timeout=ANSWER_SECONDS)
 
 
 @contextlib.asynccontextmanager

@@ -42,7 +42,7 @@ class Hypervisor:
     @property
     def name(self) -> str:
         """For a sentence."""
-        return Text("the lab's own libvirt")
+        return Text("the lab's private libvirtd")
 
     @property
     def address(self) -> str:
@@ -108,7 +108,7 @@ class Hypervisor:
             return api.open(self.address)
         except api.libvirtError as error:
             raise ActionFailed(
-                Text("The lab's libvirt does not answer."),
+                Text("The lab's libvirtd is not responding."),
                 details=str(error),
                 fix=f"labctl up --lab {self.paths.lab}",
             ) from None

@@ -49,7 +49,7 @@ class HostHypervisor(Hypervisor):
 
     @property
     def name(self) -> str:
-        return Text("the libvirt at {uri}", uri=self.uri)
+        return Text("libvirt at {uri}", uri=self.uri)
 
     @property
     def address(self) -> str:
@@ -68,11 +68,11 @@ class HostHypervisor(Hypervisor):
         if len(os.fsencode(self.paths.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
             raise HostLacks(
                 Text(
-                    "The path {path} is too long for the sockets that would be the machines' networks.",
+                    "The path {path} is too long for the VMs' network sockets.",
                     path=self.paths.wires,
                 ),
                 fix=Text(
-                    "a shorter name for the lab, or a shorter folder: LABCTL_STATE=/var/lib/labctl"
+                    "use a shorter lab name or a shorter state directory: LABCTL_STATE=/var/lib/labctl"
                     " labctl up …"
                 ),
             )
@@ -121,7 +121,7 @@ class HostHypervisor(Hypervisor):
                 except binding().libvirtError as error:
                     raise ActionFailed(
                         Text(
-                            "The libvirt at {uri} does not take the machine {node}.",
+                            "libvirt at {uri} rejected the definition of the VM {node}.",
                             uri=self.uri,
                             node=file.parent.name,
                         ),
@@ -136,11 +136,11 @@ class HostHypervisor(Hypervisor):
             # Nobody knows then what still runs on the lab's disks.
             raise HostLacks(
                 Text(
-                    "The machines of lab {lab} cannot be ended: {refused}",
+                    "Cannot stop the VMs of lab {lab}: {refused}",
                     lab=self.paths.lab,
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
-                details=Text("They are in the libvirt at {uri}.", uri=self.uri),
+                details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
                 fix=self._fix(f"rm {self.paths.libvirt_uri_file}"),
             ) from None
         shutil.rmtree(self.paths.wires, ignore_errors=True)
@@ -154,7 +154,8 @@ class HostHypervisor(Hypervisor):
     def _fix(self, forget: str) -> str:
         """What may help when that libvirt does not answer. forget: the command that gives its machines up."""
         return Text(
-            "systemctl start libvirtd   (or virtqemud), and again; if it is gone for good: {command}",
+            "run systemctl start libvirtd (or virtqemud), then retry; if libvirt has been removed"
+            " permanently: {command}",
             command=forget,
         )
 
@@ -180,13 +181,13 @@ class HostHypervisor(Hypervisor):
         if domain.about(found.XMLDesc()).get("folder") != self.owner:
             raise ActionFailed(
                 Text(
-                    "The libvirt at {uri} has a machine {title} that is not of this lab.",
+                    "libvirt at {uri} already has a VM named {title} that does not belong to this lab.",
                     uri=self.uri,
                     title=title,
                 ),
                 fix=Text(
-                    "another name for this lab, or: virsh --connect '{libvirt_uri}' dumpxml {title}  "
-                    " (tells whose it is)",
+                    "choose another lab name, or find the VM's owner: virsh --connect '{libvirt_uri}'"
+                    " dumpxml {title}",
                     libvirt_uri=self.uri,
                     title=title,
                 ),

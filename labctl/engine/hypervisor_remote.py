@@ -55,7 +55,7 @@ class RemoteHypervisor(HostHypervisor):
         with self._visited() as (connection, _):
             self._look(connection)
         host = self.ssh.at.host
-        say(Text("the machines are to be on {host}: its memory and processors count", host=host))
+        say(Text("the VMs will run on {host} and are sized for that host's memory and CPUs", host=host))
 
     @contextlib.contextmanager
     def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
@@ -126,7 +126,7 @@ class RemoteHypervisor(HostHypervisor):
 
     def _fix(self, forget: str) -> str:
         return Text(
-            "fix the way to {host}, or its libvirtd, and again; if it is gone for good: {command}",
+            "check SSH access and libvirtd on {host}, then retry; if the host is permanently gone: {command}",
             host=self.ssh.at.host,
             command=forget,
         )
@@ -151,9 +151,11 @@ class RemoteHypervisor(HostHypervisor):
                 raise
             lab = self.paths.lab
             raise HostLacks(
-                Text("The connection to the host of the machines of lab {lab} has ended.", lab=lab),
+                Text("The SSH connection to the host that runs the VMs of lab {lab} was lost.", lab=lab),
                 details=error.details,
-                fix=Text("labctl up --lab {lab}   (boots them again: their disks went with it)", lab=lab),
+                fix=Text(
+                    "labctl up --lab {lab}   (reboots the VMs, which lost access to their disks)", lab=lab
+                ),
             ) from None
 
     def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
@@ -203,7 +205,7 @@ class RemoteHypervisor(HostHypervisor):
         self.ssh.shell('rm -f -- "$1"', self._log(machine))
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)
-        raise ActionFailed(Text("Another host's libvirt has it, and keeps it."))
+        raise ActionFailed(Text("The memory state of a VM on a remote host cannot be saved."))
 
     def console(self, machine: str) -> str:
         return self.ssh.read(self._log(machine), CONSOLE_BYTES)

@@ -84,7 +84,7 @@ class LibvirtEngine(Link):
 
     def _machines(self, role: str) -> Mapping[str, Machine]:
         machines = {}
-        with self._errors(Text("libvirt does not list the machines.")):
+        with self._errors(Text("libvirt failed to list the VMs.")):
             for found in self._connection().listAllDomains():
                 about = self._hypervisor.about(found)
                 if about.get("role") == role:
@@ -114,10 +114,10 @@ class LibvirtEngine(Link):
         hardware = self._hardware
         if hardware is None:
             raise ActionFailed(
-                Text("{node} cannot be made: the lab's machines are not described.", node=machine.name)
+                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=machine.name)
             )
         if self._found(machine.name) is not None:
-            raise ActionFailed(Text("There is a machine {node} already.", node=machine.name))
+            raise ActionFailed(Text("A VM named {node} already exists.", node=machine.name))
         shutil.rmtree(machine.folder, ignore_errors=True)
         machine.folder.mkdir(mode=0o700, parents=True)
         (machine.folder / "base").write_text(f"{hardware.disk}\n")
@@ -127,13 +127,13 @@ class LibvirtEngine(Link):
         # fmt: on
         pending.add(machine.files, files)
         connection = self._connection()
-        with self._errors(Text("libvirt refused to make {node}.", node=machine.name)):
+        with self._errors(Text("libvirt failed to create {node}.", node=machine.name)):
             self._hypervisor.define(connection, machine, hardware)
 
     def start(self, name: str) -> None:
         found = self._domain(name)
         self._require_room(name)
-        with self._hypervisor.turn(name), self._errors(Text("libvirt refused to start {node}.", node=name)):
+        with self._hypervisor.turn(name), self._errors(Text("libvirt failed to start {node}.", node=name)):
             state = self._state_of(found)
             if state is State.FROZEN:
                 found.resume()
@@ -151,7 +151,7 @@ class LibvirtEngine(Link):
         found = self._domain(name)
         if self._state_of(found) is State.ON:
             with contextlib.suppress(TimedOut):
-                with self._errors(Text("libvirt refused to shut {node} down.", node=name)):
+                with self._errors(Text("libvirt failed to shut down {node}.", node=name)):
                     found.shutdown()
                 wait_until(
                     f"{name} to shut down",
@@ -164,7 +164,7 @@ class LibvirtEngine(Link):
         found = self._found(name)
         if found is not None:
             self.power_off(name)
-            with self._errors(Text("libvirt refused to remove {node}.", node=name)):
+            with self._errors(Text("libvirt failed to remove {node}.", node=name)):
                 undefine(found)
         self._hypervisor.remove(name)
         shutil.rmtree(self._folder(name), ignore_errors=True)
@@ -191,13 +191,13 @@ class LibvirtEngine(Link):
         self.start(name)
 
     def freeze(self, name: str) -> None:
-        with self._errors(Text("libvirt refused to freeze {node}.", node=name)):
+        with self._errors(Text("libvirt failed to pause {node}.", node=name)):
             self._domain(name).suspend()
 
     def thaw(self, name: str) -> None:
         self._require_room(name)
         found = self._domain(name)
-        with self._errors(Text("libvirt refused to thaw {node}.", node=name)):
+        with self._errors(Text("libvirt failed to resume {node}.", node=name)):
             was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in found.diskErrors().values()
             found.resume()
         if was_full:
@@ -209,13 +209,13 @@ class LibvirtEngine(Link):
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
         path, found = self._hypervisor.memory_file(file), self._domain(name)
-        with self._errors(Text("libvirt does not keep the memory of {node}.", node=name)):
+        with self._errors(Text("libvirt failed to save the memory state of {node}.", node=name)):
             document = domain.memory_only(found.XMLDesc(), path)
             found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
 
     def held_in_memory(self, name: str) -> int:
         """At most so many bytes keep_memory() would write now."""
-        with self._errors(Text("libvirt does not tell the size of {node}.", node=name)):
+        with self._errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
     def wake(self, name: str, file: Path) -> None:
@@ -224,7 +224,7 @@ class LibvirtEngine(Link):
         Its disk must be what it was at that moment.
         """
         self._require_room(name)
-        with self._errors(Text("libvirt does not wake {node}.", node=name)):
+        with self._errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):
             self._connection().restoreFlags(str(file), None, binding().VIR_DOMAIN_SAVE_PAUSED)
 
     # -- inside ---------------------------------------------------------------------------
@@ -240,7 +240,7 @@ class LibvirtEngine(Link):
         send, patience = agent_binding().qemuAgentCommand, int(AGENT_SECONDS * self.pace)
 
         def ask(command: dict[str, Any]) -> Any:
-            with self._errors(Text("{node} does not answer.", node=name)):
+            with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
                 return agent.asked(send(found, json.dumps(command), patience, 0))
 
         return agent.execute(ask, argv, stdin, timeout, pace=self.pace)
@@ -253,7 +253,7 @@ class LibvirtEngine(Link):
         rc, _, err = self.execute(name, argv, pack(files), AGENT_SECONDS * self.pace)
         if rc != 0:
             raise ActionFailed(
-                Text("Files could not be placed on {node}.", node=name), details=err.decode(errors="replace")
+                Text("Cannot copy files to {node}.", node=name), details=err.decode(errors="replace")
             )
 
     def get(self, name: str, path: str) -> bytes:
@@ -262,7 +262,7 @@ class LibvirtEngine(Link):
             if found is None:
                 fix = f"labctl up --lab {self._paths.lab}"
                 raise ActionFailed(
-                    Text("{path} on {node} cannot be read: the machine is off.", path=path, node=name),
+                    Text("Cannot read {path} on {node}: the VM is powered off.", path=path, node=name),
                     fix=fix,
                 )
             return found

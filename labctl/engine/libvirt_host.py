@@ -18,7 +18,7 @@ from labctl.text import Text
 LOGS = Path("/var/log/libvirt/qemu")  # the system's; one file a machine
 CONNECT_SECONDS = 30.0
 LEAST_QEMU = 7_002_000  # as libvirt counts it: 7.2, the first with `-netdev stream`
-START = Text("systemctl start libvirtd   (or virtqemud; `virsh --connect URI list` tells whether it answers)")
+START = Text("systemctl start libvirtd   (or virtqemud; test the connection with `virsh --connect URI list`)")
 
 
 @dataclass(frozen=True)
@@ -66,9 +66,7 @@ def connect(uri: str, named: str = "") -> Any:
     if failed:
         raise _refusal(named, failed[0])
     raise HostLacks(
-        Text(
-            "The libvirt at {uri} does not answer within {seconds:.0f} s.", uri=named, seconds=CONNECT_SECONDS
-        ),
+        Text("libvirt at {uri} did not respond within {seconds:.0f} s.", uri=named, seconds=CONNECT_SECONDS),
         fix=START,
     )
 
@@ -80,11 +78,11 @@ def _refusal(uri: str, error: Any) -> LabError:
     )}  # fmt: skip
     if error.get_error_code() in denied or error.get_int1() in (errno.EACCES, errno.EPERM):
         return NotPermitted(
-            Text("The libvirt at {uri} does not let us in.", uri=uri),
+            Text("libvirt at {uri} denied access.", uri=uri),
             details=str(error),
-            fix=Text("see auth_unix_rw and unix_sock_group in that daemon's configuration in /etc/libvirt"),
+            fix=Text("check auth_unix_rw and unix_sock_group in the daemon's configuration in /etc/libvirt"),
         )
-    return HostLacks(Text("No libvirt answers at {uri}.", uri=uri), details=str(error), fix=START)
+    return HostLacks(Text("Cannot connect to libvirt at {uri}.", uri=uri), details=str(error), fix=START)
 
 
 def look(connection: Any, uri: str, folder: Path) -> Account:
@@ -94,17 +92,17 @@ def look(connection: Any, uri: str, folder: Path) -> Account:
         version, capabilities = int(connection.getVersion()), str(connection.getCapabilities())
     except api.libvirtError as error:
         raise HostLacks(
-            Text("The libvirt at {uri} has no QEMU.", uri=uri), details=str(error), fix=START
+            Text("libvirt at {uri} has no usable QEMU.", uri=uri), details=str(error), fix=START
         ) from None
     if version < LEAST_QEMU:
         found = f"{version // 1_000_000}.{version // 1000 % 1000}"
         raise HostLacks(
             Text(
-                "The libvirt at {uri} has QEMU {found}; the lab's networks need 7.2 or later.",
+                "libvirt at {uri} uses QEMU {found}, but the lab's networks require QEMU 7.2 or later.",
                 uri=uri,
                 found=found,
             ),
-            fix=Text("labctl up --mode vm   (the lab's own libvirtd does with what there is)"),
+            fix=Text("labctl up --mode vm   (without --libvirt-uri, older QEMU versions work)"),
         )
     return account_of(capabilities, folder)
 
@@ -154,10 +152,10 @@ def require_reachable(path: Path, account: Account) -> None:
         if not about.st_mode & bit:
             raise HostLacks(
                 Text(
-                    "The account {uid} of that libvirt's machines cannot enter {folder}.",
+                    "libvirt runs VMs as UID {uid}, which has no permission to enter {folder}.",
                     uid=account.uid,
                     folder=folder,
                 ),
-                details=Text("The machines' disks are below {path}.", path=path),
+                details=Text("The VM disks are stored under {path}.", path=path),
                 fix=Text("chmod o+x {folder}   (or LABCTL_STATE=/var/lib/labctl labctl up …)", folder=folder),
             )

@@ -55,13 +55,13 @@ class Link:
         except api.libvirtError as error:
             if error.get_error_code() == api.VIR_ERR_NO_DOMAIN:
                 return None
-            raise self._failed(Text("libvirt does not find {node}.", node=name), error) from None
+            raise self._failed(Text("libvirt failed to look up {node}.", node=name), error) from None
 
     def _domain(self, name: str) -> Any:
         found = self._found(name)
         if found is None:
             raise ActionFailed(
-                Text("There is no machine {node}.", node=name), fix=f"labctl up --lab {self._paths.lab}"
+                Text("The VM {node} does not exist.", node=name), fix=f"labctl up --lab {self._paths.lab}"
             )
         return found
 
@@ -71,7 +71,7 @@ class Link:
 
     def _state_of(self, found: Any) -> State:
         api = binding()
-        with self._errors(Text("libvirt does not tell a machine's state.")):
+        with self._errors(Text("libvirt failed to report the state of a VM.")):
             state, reason = found.state()
         if state == api.VIR_DOMAIN_PAUSED and reason == api.VIR_DOMAIN_PAUSED_STARTING_UP:
             return State.ON  # nobody has frozen it, and nobody needs to thaw it
@@ -114,7 +114,7 @@ class Link:
 
     def _full(self, name: str) -> LabError:
         return HostLacks(
-            Text("The disk that {node} writes to is full, so it stands still at its next write.", node=name),
-            details=Text("Its file is below {path}.", path=self._paths.vms / name),
-            fix=Text("make room, then labctl up"),
+            Text("The host's file system is full, so the VM {node} will pause at its next write.", node=name),
+            details=Text("The VM's disk image is in {path}.", path=self._paths.vms / name),
+            fix=Text("free up disk space, then run labctl up"),
         )

@@ -72,10 +72,10 @@ def require_usable(uri: str) -> None:
 
 def _no_uri(uri: str) -> UsageError:
     return UsageError(
-        Text("{uri!r} is no URI of a QEMU.", uri=uri),
+        Text("{uri!r} is not a valid libvirt URI for QEMU.", uri=uri),
         details=Text(
-            "There are qemu:///system, qemu:///session, qemu+unix:///system?socket=/absolute/path for "
-            "another socket, and qemu+ssh://USER@HOST/system for another host."
+            "Valid forms are qemu:///system, qemu:///session, qemu+unix:///system?socket=/absolute/path for"
+            " a custom socket, and qemu+ssh://USER@HOST/system for a remote host."
         ),
         fix="labctl up --mode vm --libvirt-uri qemu:///system",
     )
@@ -98,31 +98,37 @@ def parse(uri: str) -> RemoteUri:
         host = parts.netloc.rpartition("@")[2].lstrip("[")[: len(parts.hostname or "")]
         asked = parse_qs(parts.query, strict_parsing=bool(parts.query))
     except ValueError:
-        raise _refused(uri, Text("It is no URI.")) from None
+        raise _refused(uri, Text("The URI is malformed.")) from None
     if parts.scheme != SCHEME:
-        raise _refused(uri, Text("Another host is reached by ssh, which carries networks and disks, too."))
+        raise _refused(
+            uri,
+            Text(
+                "A remote host must be accessed with qemu+ssh, because network and disk traffic is also"
+                " tunnelled over SSH."
+            ),
+        )
     if not host or host.startswith("-") or user.startswith("-"):
-        raise _refused(uri, Text("It names no host."))
+        raise _refused(uri, Text("The URI contains no valid hostname."))
     if unknown := set(asked) - PARAMETERS:
         raise _refused(
             uri,
             Text(
-                "{names}: not known here; ssh_config(5) is the place for all else.",
+                "Unsupported URI parameters: {names}. Set other SSH options in ssh_config(5).",
                 names=", ".join(sorted(unknown)),
             ),
         )
     values = {name: found[0] for name, found in asked.items()}
     if parts.path not in KINDS:
-        raise _refused(uri, Text("It ends in /system or /session."))
+        raise _refused(uri, Text("The URI's path must be /system or /session."))
     if any(not value.startswith("/") or "\n" in value for value in values.values()):
-        raise _refused(uri, Text("Its files are absolute paths."))
+        raise _refused(uri, Text("File parameters in the URI must be absolute paths."))
     files = {name: values.get(name, "") for name in PARAMETERS}
     return RemoteUri(host, user, port, parts.path[1:], **files)
 
 
 def _refused(uri: str, why: str) -> UsageError:
     return UsageError(
-        Text("{uri!r} is no libvirt of another host that labctl can use.", uri=uri),
+        Text("{uri!r} is not a remote libvirt URI that labctl supports.", uri=uri),
         details=why,
         fix="labctl up --mode vm --libvirt-uri qemu+ssh://USER@HOST/system",
     )
@@ -142,8 +148,10 @@ def absolute(uri: str) -> str:
         if (folder / name).exists():
             return f"qemu+unix:///session?socket={folder / name}"
     raise HostLacks(
-        Text("No libvirt of a session answers: there is no socket in {folder}.", folder=folder),
-        fix=Text("virsh --connect qemu:///session list   (as that user; it starts one)"),
+        Text(
+            "The user's libvirt session daemon is not running: there is no socket in {folder}.", folder=folder
+        ),
+        fix=Text("virsh --connect qemu:///session list   (run it as that user to start the session daemon)"),
     )
 
 

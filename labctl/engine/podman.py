@@ -181,7 +181,7 @@ class PodmanEngine:
         """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""
         document = self._api.call("GET", f"/containers/{name}/json").json()
         if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
-            raise ActionFailed(Text("podman does not cut the power of {node}, which is frozen.", node=name))
+            raise ActionFailed(Text("podman cannot power off {node} while it is paused.", node=name))
         os.kill(int(document["State"]["Pid"]), signal.SIGKILL)
 
     def _wait_off(self, name: str) -> None:
@@ -216,7 +216,7 @@ class PodmanEngine:
         for line in self._api.lines(answer):
             told = json.loads(line)
             if "Actor" not in told:  # podman lost its event log's place and says so in the stream
-                raise ActionFailed(Text("podman's stream of events broke."), details=str(told)[:500])
+                raise ActionFailed(Text("podman's event stream failed."), details=str(told)[:500])
             attributes = told["Actor"]["Attributes"]
             yield attributes["name"], int(attributes["containerExitCode"])
 

@@ -100,7 +100,7 @@ class Api:
         try:
             yield from (line for line in answer.iter_lines() if line)
         except requests.exceptions.RequestException as error:
-            raise ActionFailed(Text("The lab's podman service ended."), details=str(error)) from None
+            raise ActionFailed(Text("The lab's podman service has exited."), details=str(error)) from None
 
     def close(self) -> None:
         """Give back this thread's connection."""

@@ -104,11 +104,11 @@ class SshConnection:
             kill_group(process)
             process.wait(timeout=10)
             raise HostLacks(
-                Text("ssh does not get to {host}.", host=self.at.destination),
+                Text("Cannot connect to {host} over SSH.", host=self.at.destination),
                 details=log.read_text(errors="replace").strip()[-2000:],
                 fix=Text(
-                    "make this work without a question, as root: ssh {to_type} true   (ssh-copy-id gives a"
-                    " host your key)",
+                    "make sure that this works as root without a prompt: ssh {to_type} true   (ssh-copy-id"
+                    " installs your key)",
                     to_type=self._to_type(),
                 ),
             )
@@ -126,7 +126,7 @@ class SshConnection:
         with contextlib.suppress(TimedOut):
             return (
                 wait_until(
-                    Text("the connection to {host}", host=self.at.host), told, timeout=3 * CONNECT_SECONDS
+                    Text("the SSH connection to {host}", host=self.at.host), told, timeout=3 * CONNECT_SECONDS
                 )
                 == "stands"
             )
@@ -166,7 +166,7 @@ class SshConnection:
             result = run(argv, timeout=timeout, check=False, stdin=stdin)
             return None if result.rc == 255 and NO_TURN in result.stderr else result
 
-        result = wait_until(Text("the connection to {host}", host=self.at.host), answer, timeout=timeout)
+        result = wait_until(Text("the SSH connection to {host}", host=self.at.host), answer, timeout=timeout)
         if check:
             result.required()
         return replace(result, stdout=result.stdout.partition(f"{BEGIN}\n")[2])
@@ -182,7 +182,9 @@ class SshConnection:
                     Text("{file} could not be copied to {host}.", file=file.name, host=self.at.host),
                     details=sent.describe(),
                     fix=Text(
-                        "make room there: ssh {to_type} df -h {there}", to_type=self._to_type(), there=there
+                        "free up disk space on the remote host; check it with: ssh {to_type} df -h {there}",
+                        to_type=self._to_type(),
+                        there=there,
                     ),
                 )
 
@@ -223,14 +225,14 @@ class SshConnection:
             return found.stdout
         raise HostLacks(
             Text(
-                "No libvirt answers on {host}: there is no socket {socket}.",
+                "libvirt is not running on {host}: the socket {socket} does not exist.",
                 host=self.at.host,
                 socket=" or ".join(paths),
             ),
             details=found.stderr.strip(),
             fix=Text(
-                "on {host}: systemctl start libvirtd   (or virtqemud.socket; a session's: virsh --connect"
-                " qemu:///session list)",
+                "on {host}: systemctl start libvirtd   (or virtqemud.socket; for a session daemon: virsh"
+                " --connect qemu:///session list)",
                 host=self.at.host,
             ),
         )
@@ -245,21 +247,23 @@ class SshConnection:
         if made.rc == SHARED:
             raise HostLacks(
                 Text(
-                    "Others on {host} may be in the group {group} of that account, and would reach the"
-                    " lab's disks.",
+                    "The primary group of the SSH account on {host} is {group}; other users in that group"
+                    " could access the lab's disks.",
                     host=self.at.host,
                     group=made.stdout.strip(),
                 ),
                 fix=Text(
-                    "give the account a group of its own name there: groupadd NAME && usermod -g NAME NAME"
+                    "give the account a private primary group on that host: groupadd NAME && usermod -g"
+                    " NAME NAME"
                 ),
             )
         if not made.ok:
             raise HostLacks(
-                Text("The folder {folder} cannot be made on {host}.", folder=there, host=self.at.host),
+                Text("Cannot create the directory {folder} on {host}.", folder=there, host=self.at.host),
                 details=made.describe(),
                 fix=Text(
-                    "make room and rights there: ssh {to_type} ls -ld {there} {folder}",
+                    "check free space and permissions on the remote host: ssh {to_type} ls -ld {there}"
+                    " {folder}",
                     to_type=self._to_type(),
                     there=there,
                     folder=FOLDER,

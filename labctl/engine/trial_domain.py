@@ -136,15 +136,15 @@ class ByLibvirt:
             if wait_until("the guest", told, timeout=limit, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
-            return Trial(None, Text("that libvirt says: {said}", said=str(error).partition(chr(10))[0]))
+            return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
         except TimedOut:
-            return Trial(None, Text("a guest ran for {seconds:.0f} s and had not booted", seconds=limit))
+            return Trial(None, Text("the test VM did not boot within {seconds:.0f} s", seconds=limit))
         finally:
             if guest is not None:
                 with contextlib.suppress(api.libvirtError):  # it ended by itself
                     guest.destroy()
             forget_log(self._name)
-        return Trial(None, Text("a guest ended by itself"))
+        return Trial(None, Text("the test VM exited unexpectedly"))
 
     def _document(self, kind: Kind, guest_files: GuestFiles) -> str:
         domain = ET.Element("domain", type="kvm" if kind == "kvm" else "qemu")

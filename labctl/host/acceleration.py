@@ -112,7 +112,7 @@ def unusable(device: Path = KVM) -> str:
     try:
         os.close(os.open(device, os.O_RDWR | os.O_CLOEXEC))
     except FileNotFoundError:
-        return Text("there is no {device}", device=device)
+        return Text("{device} does not exist", device=device)
     except OSError as error:
         return Text("{device} cannot be opened ({error})", device=device, error=error.strerror)
     return ""
@@ -125,7 +125,7 @@ def _try(
     if not why:
         say(
             Text(
-                "trying {device} with a small guest (at most {seconds:.0f} s, once)",
+                "testing {device} with a small VM (up to {seconds:.0f} s; the result is cached)",
                 device=device,
                 seconds=limits["kvm"],
             )
@@ -133,22 +133,27 @@ def _try(
         trial = by.attempt("kvm", image, limits["kvm"])
         if trial.boot_seconds is not None:
             reason = Text(
-                "Guests run on {device} (a small one takes {seconds:.1f} s to begin).",
+                "VMs use hardware acceleration through {device} (the test VM booted in {seconds:.1f} s).",
                 device=device,
                 seconds=trial.boot_seconds,
             )
             return Acceleration("kvm", reason, round(trial.boot_seconds, 2))
-        why = Text("{device} does not work here: {trial}", device=device, trial=trial.why)
-    say(Text("trying an emulated guest (at most {seconds:.0f} s, once)", seconds=limits["tcg"]))
+        why = Text("{device} does not work on this host: {trial}", device=device, trial=trial.why)
+    say(
+        Text(
+            "testing software emulation with a small VM (up to {seconds:.0f} s; the result is cached)",
+            seconds=limits["tcg"],
+        )
+    )
     trial = by.attempt("tcg", image, limits["tcg"])
     if trial.boot_seconds is None:
         raise HostLacks(
-            Text("This host runs no virtual machine, not even an emulated one."),
+            Text("This host cannot run virtual machines, not even with software emulation."),
             details=Text("KVM: {emulated}\nemulation: {trial}", emulated=why, trial=trial.why),
             fix="labctl up --mode container",
         )
     reason = Text(
-        "Guests are emulated, which is slow (a small one takes {seconds:.1f} s to begin): {emulated}",
+        "VMs use software emulation, which is slow (the test VM booted in {seconds:.1f} s): {emulated}",
         seconds=trial.boot_seconds,
         emulated=why,
     )
@@ -184,8 +189,8 @@ def _alone(cache: Path, *, timeout: float) -> Iterator[None]:
     cache.parent.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as lock:
         try:
-            other = Text("another labctl's trial guest")
+            other = Text("the test VM of another labctl process to finish")
             lock.enter_context(files.locked(cache.parent, other, timeout=timeout))
         except TimedOut as error:
-            raise Busy(error.message, fix=Text("see what it does: ps -ef | grep qemu")) from None
+            raise Busy(error.message, fix=Text("check on that process: ps -ef | grep qemu")) from None
         yield

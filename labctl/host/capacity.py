@@ -89,13 +89,14 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
     if floors > spare:
         raise HostLacks(
             Text(
-                "This host can spare {spare} of memory, and {count} virtual machines take at least {least}.",
+                "Not enough memory: {count} virtual machines need at least {least}, but only {spare} is"
+                " available for them.",
                 spare=_gib(host.spare_mib),
                 count=len(guests),
                 least=_gib(floors + overhead * len(guests)),
             ),
             details=Text(
-                "It keeps {kept} of the {available} that programs can still get.",
+                "Of the {available} of available memory, {kept} is reserved for the host.",
                 kept=_gib(host.available_mib - host.spare_mib),
                 available=_gib(host.available_mib),
             ),
@@ -110,7 +111,8 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
     if given != tuple(guests):
         reasons.append(
             Text(
-                "This host can spare {spare} of memory for {count} virtual machines, so {differences}.",
+                "Only {spare} of memory is available for {count} virtual machines, so their memory is"
+                " reduced: {differences}.",
                 spare=_gib(host.spare_mib),
                 count=len(guests),
                 differences=_differences(guests, given),
@@ -121,15 +123,15 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
         given = tuple(replace(guest, cpus=min(guest.cpus, most)) for guest in given)
         reasons.append(
             Text(
-                "This host has {processors} processors for {among} emulated machines, so none gets more"
-                " than {most}.",
+                "This host has {processors} CPUs for {among} emulated VMs, so each VM is limited to {most}"
+                " vCPUs.",
                 processors=host.processors,
                 among=len(guests),
                 most=most,
             )
             if kind == "tcg"
             else Text(
-                "This host has {processors} processors, so none gets more than {most}.",
+                "This host has {processors} CPUs, so each VM is limited to {most} vCPUs.",
                 processors=host.processors,
                 most=most,
             )
@@ -149,15 +151,15 @@ def require_memory(memory: Mapping[str, int], host: Host, overhead: int, lab: st
     if memory and needed > there:
         raise HostLacks(
             Text(
-                "This host can spare {spare} of memory now, and {names}, to be started, take {needed}.",
+                "Not enough memory to start {names}: {needed} is required, but only {spare} is available.",
                 spare=_gib(there),
                 names=", ".join(memory),
                 needed=_gib(needed),
             ),
-            details=Text("Lab {lab} has chosen the sizes of its machines when it was made.", lab=lab),
+            details=Text("The VM sizes of lab {lab} were fixed when the lab was created.", lab=lab),
             fix=Text(
-                "end other programs or labs (labctl ls), then call again; for smaller machines: labctl"
-                " down --lab {lab} && labctl up --lab {lab} --mode vm",
+                "stop other programs or labs (labctl ls) and retry, or recreate the lab with smaller VMs:"
+                " labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
                 lab=lab,
             ),
         )
@@ -191,13 +193,17 @@ def _require_disk(guests: int, host: Host, folder: Path, disks_mib: int) -> None
     if host.disk_mib < needed:
         raise HostLacks(
             Text(
-                "{folder} has {free} of room, and {count} virtual machines may take {needed}.",
+                "Not enough disk space: {count} virtual machines may need {needed}, but {folder} has only"
+                " {free} free.",
                 folder=folder,
                 free=_gib(host.disk_mib),
                 count=guests,
                 needed=_gib(needed),
             ),
-            fix=Text("free some room, or move the lab: LABCTL_STATE=/other/folder labctl up --mode vm"),
+            fix=Text(
+                "free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl"
+                " up --mode vm"
+            ),
         )
 
 
@@ -208,8 +214,10 @@ def _mend_memory(guests: Sequence[Guest], host: Host, overhead: int) -> str:
     for count in range(len(nodes) - 1, MIN_NODES - 1, -1):
         kept = [*nodes[:count], *others]
         if sum(_floor(guest) + overhead for guest in kept) <= host.spare_mib:
-            return Text("labctl up --mode vm --nodes {count}   (or end other programs)", count=count)
-    return Text("labctl up --mode container   (or end other programs)")
+            return Text(
+                "labctl up --mode vm --nodes {count}   (or stop other programs to free memory)", count=count
+            )
+    return Text("labctl up --mode container   (or stop other programs to free memory)")
 
 
 def _floor(guest: Guest) -> int:
@@ -238,7 +246,7 @@ def _differences(asked: Sequence[Guest], given: Sequence[Guest]) -> str:
         "; ",
         [
             Text(
-                "{names}: {got} instead of {wanted} MiB of memory",
+                "{names}: {got} MiB instead of {wanted} MiB",
                 names=", ".join(names),
                 got=got,
                 wanted=wanted,

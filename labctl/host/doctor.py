@@ -108,20 +108,30 @@ def _search_path() -> dict[str, str]:
 def _root() -> Finding:
     if os.geteuid() != 0:
         return Finding(
-            "root", False, Text("not root: namespaces, networks, mounts need it."), Text("run it with sudo")
+            "root",
+            False,
+            Text("not running as root, which is required to create namespaces, networks and mounts."),
+            Text("run labctl with sudo"),
         )
     if not has_capability("SYS_ADMIN") or not has_capability("NET_ADMIN"):
-        return Finding("root", False, Text("root, but without CAP_SYS_ADMIN and CAP_NET_ADMIN."),
-                       Text("inside a container: run that one privileged"))  # fmt: skip
+        return Finding("root", False, Text("running as root, but without CAP_SYS_ADMIN or CAP_NET_ADMIN."),
+                       Text("if labctl runs in a container, start that container with --privileged"))  # fmt: skip
     if has_capability("SYS_RESOURCE"):
-        return Finding("root", True, Text("root"))
-    return Finding("root", True, Text("root, without CAP_SYS_RESOURCE: limits stay as they are"))
+        return Finding("root", True, Text("running as root"))
+    return Finding(
+        "root",
+        True,
+        Text("running as root, but without CAP_SYS_RESOURCE, so resource limits cannot be raised"),
+    )
 
 
 def _python() -> Finding:
     ok = sys.version_info >= (3, 11)
     return Finding(
-        "python", ok, f"Python {platform.python_version()}", "" if ok else Text("./lab doctor installs one")
+        "python",
+        ok,
+        f"Python {platform.python_version()}",
+        "" if ok else Text("run ./lab doctor, which installs a supported Python version"),
     )
 
 
@@ -163,8 +173,7 @@ def _podman() -> Iterator[Finding]:
 def _kernel(state: Path) -> Iterator[Finding]:
     alone = try_out(["true"])
     yield needs.judge_trial("namespaces", Text("mount, network and PID namespaces"), alone,
-                            Text("sysctl -w user.max_mnt_namespaces=1024 user.max_net_namespaces=1024;"
-                                 " inside a container: run that one privileged"))  # fmt: skip
+                            Text("sysctl -w user.max_mnt_namespaces=1024 user.max_net_namespaces=1024; if labctl runs in a container, start that container with --privileged"))  # fmt: skip
     if alone is not None:
         return
     yield needs.judge_cgroups(
@@ -175,17 +184,17 @@ def _kernel(state: Path) -> Iterator[Finding]:
             "overlay",
             Text("overlay file system in {folder}", folder=existing(state)),
             try_out(["sh", "-c", _OVERLAY, "sh", folder]),
-            Text("put the lab on ext4 or xfs: LABCTL_STATE=/other/folder labctl …"),
+            Text("use a state directory on ext4 or XFS: LABCTL_STATE=/other/directory labctl …"),
         )
-    yield needs.judge_trial("bridge", Text("bridge and veth links"), try_out(["sh", "-c", _LINKS]),
+    yield needs.judge_trial("bridge", Text("bridge and veth interfaces"), try_out(["sh", "-c", _LINKS]),
                             _load("bridge veth"))  # fmt: skip
     yield needs.judge_trial(
-        "nftables", Text("nf_tables with address translation"), try_out(["nft", "-f", "-"], stdin=_NFT),
+        "nftables", Text("nftables with NAT"), try_out(["nft", "-f", "-"], stdin=_NFT),
         _load("nft_chain_nat nft_masq"),
     )  # fmt: skip
     tun = try_out(["ip", "tuntap", "add", "dev", "labctl0", "mode", "tap"])
     yield needs.judge_trial(
-        "tun", Text("tap device, for the nodes' way to the outside"), tun, _load("tun"), required=False
+        "tun", Text("TAP device for the nodes' external network access"), tun, _load("tun"), required=False
     )
 
 
@@ -201,7 +210,7 @@ def _room(state: Path, nodes: int) -> Iterator[Finding]:
 
 def _surroundings() -> Iterator[Finding]:
     if _runs_here("corosync"):
-        other = Text("corosync is running on this host; the lab does not touch it")
+        other = Text("corosync is running on this host; labs do not affect it")
         yield Finding("host-cluster", None, other, required=False)
     if _read(Path("/sys/fs/selinux/enforce")) == "1":
         yield Finding(
@@ -214,7 +223,7 @@ def _surroundings() -> Iterator[Finding]:
         yield Finding(
             "apparmor",
             True,
-            Text("AppArmor is on; profiles that attach by path also apply inside nodes"),
+            Text("AppArmor is enabled; profiles that attach by path also apply inside nodes"),
             required=False,
         )
     for name, device in (("fuse", "/dev/fuse"), ("loop", "/dev/loop-control")):
@@ -232,8 +241,8 @@ def existing(folder: Path) -> Path:
 
 def _load(modules: str) -> Text:
     return Text(
-        "load it (modprobe {modules}) or use a kernel that has it; inside a container: run that one"
-        " privileged",
+        "run modprobe {modules}, or use a kernel that has these modules; if labctl runs in a container,"
+        " start that container with --privileged",
         modules=modules,
     )
 

@@ -70,7 +70,7 @@ def load(
                 tried.append(f"{built}: {error}")
     raise HostLacks(
         Text(
-            "This Python ({version}) cannot load libvirt's binding.",
+            "Python {version} cannot load the libvirt bindings.",
             version=".".join(map(str, sys.version_info[:2])),
         ),
         details="\n".join(tried),
@@ -113,8 +113,8 @@ def _mend(name: str, root: Path) -> str:
     there = any((folder / f"{name}.py").is_file() for site in SITE_FOLDERS for folder in root.glob(site))
     if there:
         return Text(
-            "{python} -m pip install libvirt-python   (compiles it: needs gcc, pkg-config, the headers of"
-            " this Python and libvirt's)",
+            "{python} -m pip install libvirt-python   (builds from source; requires gcc, pkg-config, and"
+            " the Python and libvirt headers)",
             python=sys.executable,
         )
     needs = [need for need in packages.table() if need.group == "vm" and "libvirt.py" in need.name]

@@ -83,7 +83,9 @@ def judge_podman(output: str) -> Finding:
     shown = ".".join(map(str, version))
     if version < PODMAN_AT_LEAST:
         least = ".".join(map(str, PODMAN_AT_LEAST))
-        problem = Text("podman {version} is too old, {least} or newer is needed.", version=shown, least=least)
+        problem = Text(
+            "podman {version} is too old; version {least} or newer is required.", version=shown, least=least
+        )
         fix = Text("upgrade the distribution (Debian 12, Ubuntu 24.04, RHEL 9, or newer)")
         return Finding("podman-version", False, problem, fix)
     return Finding("podman-version", True, f"podman {shown}")
@@ -93,14 +95,17 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
     """mountable: a cgroup2 file system could be mounted in a private mount namespace."""
     if mountable:
         if mode is Cgroups.UNIFIED:
-            return Finding("cgroups", True, Text("control groups: {mode}", mode=mode))
-        own = Text("control groups: {mode}; the lab mounts a cgroup2 of its own", mode=mode)
+            return Finding("cgroups", True, Text("cgroups: {mode}", mode=mode))
+        own = Text("cgroups: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
         return Finding("cgroups", True, own)
     return Finding(
         "cgroups",
         False,
-        Text("control groups: {mode}, and no cgroup2 file system can be mounted.", mode=mode),
-        Text("boot with systemd.unified_cgroup_hierarchy=1; inside a container: run that one privileged"),
+        Text("cgroups: {mode}; a cgroup2 file system cannot be mounted.", mode=mode),
+        Text(
+            "boot with systemd.unified_cgroup_hierarchy=1; if labctl runs in a container, start that"
+            " container with --privileged"
+        ),
     )
 
 
@@ -109,10 +114,10 @@ def judge_disk(free: int, folder: str) -> Finding:
     good, enough = free >= DISK_GOOD, free >= DISK_NEEDED
     words = {"free": free / GIB, "folder": folder, "wanted": (DISK_GOOD if enough else DISK_NEEDED) / GIB}
     if good:
-        return Finding("disk", True, Text("{free:.1f} GiB free for {folder}", **words))
-    little = Text("{free:.1f} GiB free for {folder}, {wanted:.0f} GiB recommended", **words)
-    short = Text("{free:.1f} GiB free for {folder}, {wanted:.0f} GiB needed", **words)
-    fix = Text("free some room, or move the lab: LABCTL_STATE=/other/folder labctl …")
+        return Finding("disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **words))
+    little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **words)
+    short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **words)
+    fix = Text("free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl …")
     return Finding("disk", None, little, fix) if enough else Finding("disk", False, short, fix)
 
 
@@ -120,7 +125,7 @@ def judge_memory(available: int, nodes: int) -> Finding:
     """available: bytes that programs can still get (MemAvailable)."""
     needed = MEMORY_BASE + nodes * MEMORY_PER_NODE
     shown = Text(
-        "{available:.1f} GiB of memory available, {nodes} nodes take about {needed:.1f} GiB",
+        "{available:.1f} GiB of memory available; {nodes} nodes need about {needed:.1f} GiB",
         available=available / GIB,
         nodes=nodes,
         needed=needed / GIB,
@@ -143,7 +148,7 @@ def judge_nofile(hard: int) -> Finding:
     return Finding(
         "open-files",
         ok,
-        Text("open files: no limit") if hard < 0 else Text("open files: at most {limit}", limit=hard),
+        Text("open file limit: unlimited") if hard < 0 else Text("open file limit: {limit}", limit=hard),
         "" if ok else Text("raise the hard limit: ulimit -Hn {limit} (limits.conf(5))", limit=NOFILE_NEEDED),
     )
 
@@ -152,7 +157,15 @@ def judge_inotify(name: str, value: int) -> Finding:
     """name: a key of INOTIFY_GOOD; value: what /proc/sys/fs/inotify/NAME says."""
     good = INOTIFY_GOOD[name]
     ok = True if value >= good else None
-    fix = "" if ok else Text("with many nodes: sysctl -w fs.inotify.{name}={good}", name=name, good=good)
+    fix = (
+        ""
+        if ok
+        else Text(
+            "for labs with many nodes, raise the limit: sysctl -w fs.inotify.{name}={good}",
+            name=name,
+            good=good,
+        )
+    )
     return Finding(f"inotify-{name.replace('_', '-')}", ok, f"inotify {name}: {value}", fix, required=False)
 
 

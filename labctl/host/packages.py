@@ -140,7 +140,7 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
     name = manager()
     if name is None:
         raise HostLacks(
-            Text("There is no package manager here that labctl knows."),
+            Text("No supported package manager was found on this host."),
             fix=Text(
                 "install {packages} with the distribution's package manager", packages=" ".join(packages)
             ),
@@ -181,14 +181,20 @@ def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
     for need in lacking:
         on_line(Text("missing: {program} ({purposes})", program=need.name, purposes=need.purpose))
     if os.environ.get("LABCTL_NO_INSTALL"):
-        raise HostLacks(Text("LABCTL_NO_INSTALL is set."), fix=install_hint(lacking, name))
+        raise HostLacks(
+            Text("Missing packages were not installed because LABCTL_NO_INSTALL is set."),
+            fix=install_hint(lacking, name),
+        )
     packages = packages_for(lacking, name)
     if packages:
         install(packages, on_line=on_line)
     still = missing(groups)
     if still:
         raise HostLacks(
-            Text("The host lacks {programs}.", programs=", ".join(need.name for need in still)),
+            Text(
+                "These programs are missing on the host: {programs}.",
+                programs=", ".join(need.name for need in still),
+            ),
             fix=install_hint(still, name),
         )
 

@@ -63,7 +63,9 @@ def emulator() -> Path:
     if found is not None:
         return found
     needs = [need for need in packages.table() if need.group == "vm" and EMULATORS[0] in need.programs]
-    raise HostLacks(Text("This host has no QEMU."), fix=packages.install_hint(needs, packages.manager()))
+    raise HostLacks(
+        Text("QEMU is not installed on this host."), fix=packages.install_hint(needs, packages.manager())
+    )
 
 
 def version(program: Path) -> str:
@@ -117,16 +119,20 @@ def _processor_seconds(pid: int) -> float:
 def _hung(serial: str, limit: float) -> str:
     last = _last(serial)
     if not last:
-        return Text("a guest ran for {seconds:.0f} s and its kernel said nothing", seconds=limit)
+        return Text("the test VM's kernel printed nothing within {seconds:.0f} s", seconds=limit)
     return Text(
-        "a guest had not booted after {seconds:.0f} s; its last words: {said}", seconds=limit, said=last
+        "the test VM did not boot within {seconds:.0f} s; last console output: {said}",
+        seconds=limit,
+        said=last,
     )
 
 
 def _ended(result: Result) -> str:
     """What the emulator said, else the guest's own last line."""
     last = _last(result.stderr) or _last(result.stdout)
-    return Text("a guest ended by itself (exit code {rc})", rc=result.rc) + (f": {last}" if last else "")
+    return Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc) + (
+        f": {last}" if last else ""
+    )
 
 
 def _last(text: str) -> str:

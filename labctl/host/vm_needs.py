@@ -23,7 +23,7 @@ def lacks() -> HostLacks | None:
     if platform.machine() != ARCHITECTURE:
         return HostLacks(
             Text(
-                "Virtual machines are for x86_64 hosts, and this one is {machine}.",
+                "Virtual machines require an x86_64 host, but this host is {machine}.",
                 machine=platform.machine(),
             ),
             fix="labctl up --mode container",
@@ -36,7 +36,7 @@ def lacks() -> HostLacks | None:
     # What for rather than which file: the table's patterns tell a reader little.
     names = [need.purpose if need.programs[0].startswith("/") else need.programs[0] for need in missing]
     return HostLacks(
-        Text("This host cannot run virtual machines: it lacks {purposes}.", purposes=", ".join(names)),
+        Text("This host cannot run virtual machines. Missing: {purposes}.", purposes=", ".join(names)),
         fix=packages.install_hint(missing, packages.manager()),
     )
 
@@ -67,21 +67,27 @@ def findings(
     if error := lacks():
         yield note("vm-programs", None, error.message, error.fix)
     else:
-        yield note("vm-programs", True, Text("virtual machines (--mode vm): QEMU and libvirt are there"))
+        yield note("vm-programs", True, Text("virtual machines (--mode vm): QEMU and libvirt are installed"))
     if platform.machine() != ARCHITECTURE:
         return
     known = remembered(cache or cache_file())
     if known:
         yield note("vm-kvm", True, known.reason)
     elif why := unusable(device):
-        yield note("vm-kvm", True, Text("{emulated}: virtual machines are emulated", emulated=why))
+        yield note(
+            "vm-kvm", True, Text("{emulated}, so virtual machines use software emulation", emulated=why)
+        )
     else:
-        yield note("vm-kvm", True, Text("{device} opens; the first VM tries it", device=device))
+        yield note(
+            "vm-kvm",
+            True,
+            Text("{device} is accessible; it will be tested when the first VM starts", device=device),
+        )
     try:
         found = fit(guests, read_host(state), known.kind if known else "kvm", disk=state)
     except HostLacks as error:
         yield note("vm-room", None, error.message, error.fix)
         return
     nodes = sum(guest.node for guest in guests)
-    enough = Text("{count} virtual machines have room for what they want", count=nodes)
+    enough = Text("there is enough memory and disk space for {count} virtual machines", count=nodes)
     yield note("vm-room", True, found.reason or enough)

@@ -134,7 +134,9 @@ def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
             for start in range(0, len(chunk), FRAGMENT):
                 target.write(decompressor.decompress(chunk[start : start + FRAGMENT]))
                 if target.tell() > LARGEST_IMAGE:
-                    limit = Text("It expands to more than {size} GiB.", size=LARGEST_IMAGE // 1024**3)
+                    limit = Text(
+                        "The archive expands to more than {size} GiB.", size=LARGEST_IMAGE // 1024**3
+                    )
                     raise _bad_archive(path, limit)
     if not decompressor.eof:
         raise _bad_archive(path, Text("The file is truncated."))

@@ -110,7 +110,7 @@ def pull(store: ImageStore, family: Family, on_line: ProgressCallback) -> tuple[
         seconds = PULL_SECONDS
         result = store.podman_stream("pull", family.base, timeout=seconds, on_line=on_line)
     except TimedOut:
-        return None, Text("no answer within {seconds:.0f} s", seconds=seconds)
+        return None, Text("no response within {seconds:.0f} s", seconds=seconds)
     if result.ok:
         return BaseImage(family.base, "pulled"), ""
     return None, pull_reason(result.stdout)
@@ -177,13 +177,13 @@ def from_packages(
 
     Raises HostLacks, CommandFailed, TimedOut; BuildFailed if one of the node's packages cannot be installed.
     """
-    on_line(Text("Making {title} from packages.", title=family.title))
+    on_line(Text("Building the {title} base image from packages.", title=family.title))
     tag = bare_tag(family) if bare else packages_tag(family)
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as name:
         folder = Path(name)
         archive = folder / "base.tar"
         _make(store, family, suite, archive, on_line, bare=bare)
-        on_line(Text("Putting it into the image store."))
+        on_line(Text("Importing the base image into the image store."))
         write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
         pulled = store.podman("pull", "--quiet", f"dir:{folder}/image", timeout=600).stdout.split()[-1]
         former = [name for name in store.names(f"{BASES}:*") if name != tag and _stem(name) == _stem(tag)]
@@ -224,9 +224,11 @@ def _make(
     if log.tells_why:
         raise log.error(family.name, store.root, made.describe())
     raise CommandFailed(
-        Text("mmdebstrap could not make the base of {title}.", title=family.title),
+        Text("mmdebstrap failed to build the {title} base image.", title=family.title),
         details=made.describe(),
-        fix=Text("look at the line with E: above; can this host reach a Debian mirror?"),
+        fix=Text(
+            "see the line that starts with E: above, and check that this host can reach a Debian mirror"
+        ),
     )
 
 
@@ -244,7 +246,9 @@ def _install_mmdebstrap(on_line: ProgressCallback) -> None:
     The launcher installs what a lab needs; labctl itself changes no host without being asked.
     """
     if not os.environ.get("LABCTL_INVOKED_AS"):
-        raise HostLacks(Text("Only ./lab installs packages without being asked."))
+        raise HostLacks(
+            Text("Missing packages are installed automatically only when you run labctl through ./lab.")
+        )
     packages.ensure(["debian"], on_line=on_line)
 
 
@@ -262,7 +266,7 @@ def get_base(
     if pulled is not None:
         return pulled
     missing = HostLacks(
-        Text("{base} cannot be pulled ({failure}).", base=family.base, failure=why),
+        Text("Cannot pull the base image {base} ({failure}).", base=family.base, failure=why),
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),
     )
     if family.base_from_packages is None:
@@ -272,14 +276,17 @@ def get_base(
         try:
             _install_mmdebstrap(on_line)
         except HostLacks as error:
-            reason = Text("from packages: mmdebstrap is not installed ({refused})", refused=error.message)
+            reason = Text(
+                "cannot build the base image from packages instead: mmdebstrap is not installed ({refused})",
+                refused=error.message,
+            )
             missing.details = reason
             missing.fix = Text("labctl doctor --fix (installs mmdebstrap)")
             raise missing from error
     try:
         return from_packages(store, family, family.base_from_packages.suite, on_line, bare=bare)
     except (CommandFailed, TimedOut) as error:
-        reason = Text("from packages: {refused}", refused=error.message)
+        reason = Text("building the base image from packages also failed: {refused}", refused=error.message)
         missing.details = Joined("\n", [reason, error.details])
-        missing.fix = Text("make a registry or a Debian mirror reachable, then run the command again")
+        missing.fix = Text("make sure that a registry or a Debian mirror is reachable, then retry")
         raise missing from error

@@ -93,7 +93,7 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
             except (ActionFailed, HostLacks) as error:
                 on_line(
                     Text(
-                        "{failure} Family: {title} instead. To see the whole error: {command}",
+                        "{failure} Falling back to {title}. To see the full error: {command}",
                         failure=error.message,
                         title=following.title,
                         command=f"labctl build --family {candidate.name}",
@@ -111,7 +111,7 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)
     if not family.proven:
-        on_line(Text("{title} is unproven: labctl's own tests have not run on it.", title=family.title))
+        on_line(Text("labctl has not been tested with {title}.", title=family.title))
     bundle = get_bundle(store, family.name, on_line, fresh=force)
     log = BuildLog(on_line)
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
@@ -135,7 +135,7 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
     image = _find(family, store)
     if image is None:
         words = {"image": node_tag(family.name), "path": store.graph_root}
-        raise LabError(Text("The built image {image} is not in {path}.", **words))
+        raise LabError(Text("The image {image} was built, but cannot be found in {path}.", **words))
     return replace(image, seconds=time.monotonic() - start, rebuilt=True)
 
 

@@ -83,13 +83,17 @@ class BuildLog:
         if names:
             which = Text(": {packages} cannot be installed", packages=names)
         elif self.unfetched:
-            which = Text(": no mirror delivered {file}", file=self.unfetched)
-        fix = Text("labctl build --family {family} (what was downloaded is kept)", family=family)
+            which = Text(": {file} could not be downloaded from any mirror", file=self.unfetched)
+        fix = Text("labctl build --family {family} (downloaded packages are reused)", family=family)
         if group:
             file = f"images/{family}/packages/{group}.txt"
-            fix = Text("correct {file} or the mirror, then {command}", file=file, command=fix)
+            fix = Text(
+                "correct {file} or the mirror configuration, then run {command}", file=file, command=fix
+            )
         return BuildFailed(
-            Text("The {family} image's build failed{where}{which}.", family=family, where=where, which=which),
+            Text(
+                "Building the {family} image failed{where}{which}.", family=family, where=where, which=which
+            ),
             group=group,
             packages=tuple(self.packages),
             details="\n".join(self._tail),

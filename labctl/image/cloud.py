@@ -119,7 +119,7 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
     publish(work.folder, home)
     made = find(name, source)
     if made is None:
-        raise CommandFailed(Text("The disk in {path} is not whole.", path=home))
+        raise CommandFailed(Text("The VM disk image in {path} is incomplete.", path=home))
     return made
 
 
@@ -132,7 +132,9 @@ def taken(out: Path, target: Path) -> dict[str, str]:
         with tarfile.open(out, "r:") as tar:
             contents = {name: _member(tar, name, most) for name, most in _LIMITS.items()}
     except (tarfile.TarError, KeyError, OSError, ValueError) as error:
-        raise CommandFailed(Text("The image's preparation left no kernel."), details=str(error)) from None
+        raise CommandFailed(
+            Text("Preparing the cloud image produced no kernel."), details=str(error)
+        ) from None
     for name in ("vmlinuz", "initramfs"):
         (target / name).write_bytes(contents[name])
     lines = contents["about"].decode(errors="replace").splitlines()
@@ -155,7 +157,8 @@ def _require(guest: Mapping[str, str]) -> None:
     for key, form in forms.items():
         if not re.fullmatch(form, guest.get(key, "")):
             raise CommandFailed(
-                Text("The image's preparation reported nonsense."), details=f"{key}: {guest.get(key)!r}"
+                Text("Preparing the cloud image returned invalid system information."),
+                details=f"{key}: {guest.get(key)!r}",
             )
 
 

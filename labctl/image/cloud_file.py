@@ -25,13 +25,17 @@ CHECK_SECONDS = 300.0
 QCOW2 = b"QFI\xfb"
 # What people take for a disk image: first bytes, what it is, what to do.
 _OTHERS = (
-    (b"\xfd7zXZ", Text("compressed by {program}", program="xz"), "xz -dk {file}"),
-    (b"\x1f\x8b", Text("compressed by {program}", program="gzip"), "gzip -dk {file}"),
-    (b"BZh", Text("compressed by {program}", program="bzip2"), "bzip2 -dk {file}"),
-    (b"\x28\xb5\x2f\xfd", Text("compressed by {program}", program="zstd"), "zstd -dk {file}"),
+    (b"\xfd7zXZ", Text("compressed with {program}", program="xz"), "xz -dk {file}"),
+    (b"\x1f\x8b", Text("compressed with {program}", program="gzip"), "gzip -dk {file}"),
+    (b"BZh", Text("compressed with {program}", program="bzip2"), "bzip2 -dk {file}"),
+    (b"\x28\xb5\x2f\xfd", Text("compressed with {program}", program="zstd"), "zstd -dk {file}"),
     (b"PK\x03\x04", Text("a zip archive"), "unzip {file}"),
     (b"KDMV", Text("a VMware disk"), "qemu-img convert -O qcow2 {file} new.qcow2"),
-    (b"<", Text("a web page or a text, so the download failed"), Text("download it again")),
+    (
+        b"<",
+        Text("a web page or a text file, so the download probably failed"),
+        Text("download the image again"),
+    ),
 )
 
 
@@ -50,11 +54,12 @@ def inspect(path: Path) -> CloudFile:
     path = path.absolute()
     if not path.exists():
         raise UsageError(
-            Text("There is no file {path}.", path=path), fix=Text("name the image that you have downloaded")
+            Text("There is no file {path}.", path=path),
+            fix=Text("specify the path of the downloaded cloud image"),
         )
     if not path.is_file():
         raise BadFile(
-            Text("{path} is not a file.", path=path), fix=Text("name a disk image: --vm-image FILE.qcow2")
+            Text("{path} is not a file.", path=path), fix=Text("specify a disk image: --vm-image FILE.qcow2")
         )
     try:
         with path.open("rb") as file:
@@ -78,13 +83,13 @@ def told_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
     for magic, what, fix in _OTHERS:
         if start.startswith(magic):
             raise BadFile(
-                Text("{path} is no disk image: it is {form}.", path=path, form=what),
+                Text("{path} is not a disk image: it is {form}.", path=path, form=what),
                 fix=fix.format(file=path),
             )
     if start[510:512] == b"\x55\xaa":
         return "raw"
     raise BadFile(
-        Text("{path} is no disk image: neither qcow2 nor a raw disk with a partition table.", path=path),
+        Text("{path} is not a qcow2 image or a raw disk image with a partition table.", path=path),
         fix=Text("download a cloud image for x86_64, for example debian-12-generic-amd64.qcow2"),
     )
 
@@ -98,15 +103,15 @@ def require_alone(start: bytes, path: Path) -> None:
     version, backing = struct.unpack_from(">IQ", start, 4)
     features = struct.unpack_from(">Q", start, 72)[0] if version >= 3 else 0
     if backing:
-        raise _refused(path, Text("it is based on another image"))
+        raise _refused(path, Text("the image depends on a backing file"))
     if features & 4:
-        raise _refused(path, Text("it keeps its data in another file"))
+        raise _refused(path, Text("the image stores its data in an external file"))
 
 
 def _refused(path: Path, words: str) -> BadFile:
     return BadFile(
         Text("{path} cannot be used: {reason}.", path=path, reason=words),
-        fix=Text("use the image as the distribution publishes it"),
+        fix=Text("use the unmodified image from the distribution"),
     )
 
 
@@ -115,13 +120,13 @@ def require_size(size: int, path: Path) -> None:
     if not LEAST_MIB * MIB <= size <= DISK_MIB * MIB:
         raise BadFile(
             Text(
-                "The disk in {path} has {size:.0f} MiB; a node's has {least} to {most}.",
+                "The virtual size of {path} is {size:.0f} MiB, but must be between {least} and {most} MiB.",
                 path=path,
                 size=size / MIB,
                 least=LEAST_MIB,
                 most=DISK_MIB,
             ),
-            fix=Text("use the distribution's own cloud image"),
+            fix=Text("use the distribution's official cloud image"),
         )
 
 
@@ -131,11 +136,11 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
     refused = (
         (
             info.get("backing-filename") or info.get("full-backing-filename"),
-            Text("it is based on another image"),
+            Text("the image depends on a backing file"),
         ),
-        (special.get("data-file"), Text("it keeps its data in another file")),
-        (info.get("encrypted") or special.get("encrypt"), Text("it is encrypted")),
-        (special.get("corrupt"), Text("it is marked as damaged")),
+        (special.get("data-file"), Text("the image stores its data in an external file")),
+        (info.get("encrypted") or special.get("encrypt"), Text("the image is encrypted")),
+        (special.get("corrupt"), Text("the image is marked as corrupt")),
     )
     for found, words in refused:
         if found:
@@ -153,16 +158,16 @@ def _qcow2(path: Path) -> int:
         raise BadFile(
             Text("{path} is a damaged qcow2 image.", path=path),
             details=info.describe(),
-            fix=Text("download it again"),
+            fix=Text("download the image again"),
         )
     size = judge(json.loads(info.stdout), path)
     # A download that was cut short reads as zeros; only the check sees it. Exit code 3: leaks, no harm.
     checked = run.run(["qemu-img", "check", *words], timeout=CHECK_SECONDS, check=False)
     if checked.rc not in (0, 3):
         raise BadFile(
-            Text("{path} is damaged; perhaps its download was cut short.", path=path),
+            Text("{path} is damaged; the download may be incomplete.", path=path),
             details="\n".join(checked.stderr.splitlines()[:5]),
-            fix=Text("download it again and compare its checksum with the distribution's"),
+            fix=Text("download the image again and verify it against the distribution's checksum"),
         )
     return size
 
@@ -174,9 +179,9 @@ def require_boot_code(disk: Path, path: Path) -> None:
             return
     raise HostLacks(
         Text(
-            "{path} boots with EFI only, or is made for another processor; labctl boots x86_64 images with"
-            " BIOS.",
+            "{path} supports only EFI boot or is for another architecture; labctl requires an x86_64 image"
+            " that boots with BIOS.",
             path=path,
         ),
-        fix=Text("use the distribution's image for x86_64 that also boots with BIOS (most do)"),
+        fix=Text("use an x86_64 image that supports BIOS boot (most do)"),
     )

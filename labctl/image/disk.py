@@ -56,9 +56,9 @@ def add_layer(
     )
     if not result.ok:
         raise ActionFailed(
-            Text("The layer {tag} could not be built on {base}.", tag=tag, base=base),
+            Text("Cannot build the image {tag} on top of {base}.", tag=tag, base=base),
             details=result.describe(),
-            fix=Text("look at the last lines above; can this host reach the distribution's mirror?"),
+            fix=Text("see the output above, and check that this host can reach the distribution's mirror"),
         )
 
 

@@ -115,7 +115,8 @@ def _directories(search_path: str) -> dict[str, Path]:
         if not top.is_dir() or (top / FILE).exists():
             raise UsageError(
                 Text(
-                    "{variable} names {path}, which is not a directory of families.",
+                    "{variable} contains {path}, which is not a directory with node families as its"
+                    " subdirectories.",
                     variable=PATH_VARIABLE,
                     path=top,
                 ),
@@ -152,11 +153,11 @@ def _load(name: str, search_path: str) -> Family:
     if missing:
         raise BadFile(
             Text(
-                "{path} lacks these keys: {keys}.",
+                "These required keys are missing in {path}: {keys}.",
                 path=sources() / known[name] / FILE,
                 keys=", ".join(missing),
             ),
-            fix=Text("add them, or inherit them with the key extends"),
+            fix=Text("add the keys, or inherit them from another family with extends"),
         )
     for key in ("title", "base"):
         merged[key] = merged[key].replace("{release}", merged["release"])
@@ -176,7 +177,12 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         file = _read(path)
         if file.name != name:
             words = {"path": path, "family": file.name, "name": name}
-            raise BadFile(Text("{path} names the family {family!r}, its folder {name!r}.", **words))
+            raise BadFile(
+                Text(
+                    "{path} declares the family name {family!r}, but its directory is named {name!r}.",
+                    **words,
+                )
+            )
         lineage.insert(0, file)
         if file.extends is None:
             return lineage

@@ -163,7 +163,10 @@ def boot(
             wait_until("the guest's end", lambda: process.poll() is not None, timeout=limit.begin)
     except TimedOut:
         raise TimedOut(
-            Text("The image was not prepared within {minutes:.0f} minutes.", minutes=limit.end / 60),
+            Text(
+                "Preparing the cloud image did not finish within {minutes:.0f} minutes.",
+                minutes=limit.end / 60,
+            ),
             details=console.tail,
         ) from None
     finally:
@@ -178,9 +181,12 @@ def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
         return True
     text = emulator_said.read_text(errors="replace").strip()
     if not console.spoke and text:
-        raise HostLacks(Text("QEMU did not run the image ({kind}).", kind=kind), details=text[-2000:])
+        raise HostLacks(
+            Text("QEMU failed to start the cloud image (accelerator {kind}).", kind=kind),
+            details=text[-2000:],
+        )
     details = f"{text}\n{console.tail}".strip()
-    raise CommandFailed(Text("The machine ended before it was prepared."), details=details)
+    raise CommandFailed(Text("The VM stopped before the cloud image was fully prepared."), details=details)
 
 
 def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
@@ -188,23 +194,23 @@ def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
     refused = console.said("refused")
     if refused is not None:
         fix = Text("use another image, or another --family")
-        raise BadFile(Text("The image cannot be a node: {unfit}.", unfit=refused), fix=fix)
+        raise BadFile(Text("This cloud image cannot be used for nodes: {unfit}.", unfit=refused), fix=fix)
     if console.said("ok") is not None:
         return True
     if console.said("failed") is not None:
-        fix = Text("look at the lines above; is the distribution's mirror in reach?")
-        raise ActionFailed(Text("The image's preparation failed."), details=console.tail, fix=fix)
+        fix = Text("see the output above, and check that this host can reach the distribution's mirror")
+        raise ActionFailed(Text("Preparing the cloud image failed."), details=console.tail, fix=fix)
     if seconds > limit.first and not console.spoke and kind == "kvm":
         raise HostLacks(
-            Text("No guest begins to run on /dev/kvm within {seconds:.0f} s.", seconds=limit.first)
+            Text("The VM did not start booting with /dev/kvm within {seconds:.0f} s.", seconds=limit.first)
         )
     if seconds > limit.begin and not console.steps:
         raise BadFile(
             Text(
-                "The image did not begin its preparation within {minutes:.0f} minutes.",
+                "The cloud image did not start labctl's setup script within {minutes:.0f} minutes.",
                 minutes=limit.begin / 60,
             ),
-            details=console.tail or Text("It wrote nothing to its serial port."),
-            fix=Text("use a cloud image for x86_64 with cloud-init, as the distributions offer it"),
+            details=console.tail or Text("The VM printed nothing on its serial console."),
+            fix=Text("use an official x86_64 cloud image that includes cloud-init"),
         )
     return False

@@ -47,7 +47,7 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
     family = labels.get(FAMILY_LABEL, "")
     image = image_from_inspect(described, family)
     if image is None or not family:
-        raise BadFile(Text("{source} is not a node image of labctl.", source=source), fix="labctl build")
+        raise BadFile(Text("{source} is not a labctl node image.", source=source), fix="labctl build")
     if family not in families():
         raise BadFile(
             Text("{source} is an image of the unknown family {family!r}.", source=source, family=family),
@@ -62,12 +62,18 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
     rebuild = f"labctl build --family {family}"
     if described.get("Architecture") != architecture():
         words = {"source": source, "found": described.get("Architecture"), "wanted": architecture()}
-        raise BadFile(Text("{source} is for {found!r}, but this host is {wanted!r}.", **words), fix=rebuild)
+        raise BadFile(
+            Text("{source} is for the architecture {found!r}, but this host is {wanted!r}.", **words),
+            fix=rebuild,
+        )
     if image.inputs != current_inputs(family):
         raise BadFile(
-            Text("{source} was built from other inputs than those of this labctl.", source=source),
+            Text(
+                "{source} was built from different source files than this version of labctl uses.",
+                source=source,
+            ),
             details=Text(
-                "Expected inputs: {wanted!r}. Found: {found!r}, built by labctl {version!r}.",
+                "Expected source hash: {wanted!r}. Found: {found!r}, built by labctl {version!r}.",
                 wanted=current_inputs(family)[:16],
                 found=image.inputs[:16],
                 version=labels.get("labctl.version", "?"),

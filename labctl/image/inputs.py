@@ -59,8 +59,14 @@ def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
     removed = {name[1:] for name in names if name.startswith(b"-")}
     if absent := b", ".join(sorted(removed.difference(names))).decode(errors="replace"):
         raise BadFile(
-            Text("{path} removes packages that the inherited list lacks: {names}.", path=path, names=absent),
-            fix=Text("put each -NAME line into the file that has the same name as the list with NAME"),
+            Text(
+                "{path} removes packages that are not in the inherited package list: {names}.",
+                path=path,
+                names=absent,
+            ),
+            fix=Text(
+                "put each -NAME line in a file with the same name as the inherited list that contains NAME"
+            ),
         )
     return [line for line, name in zip(lines, names, strict=True) if name.removeprefix(b"-") not in removed]
 

@@ -97,15 +97,15 @@ def _built(
     tag = f"{NAME}:{digest}"
     known = store.inspect(tag)
     if known is None and make:
-        say(Text("building an image of your own"))
+        say(Text("building the custom node image"))
         options = ("--pull=never", *ulimit_options(container_limits()), "--label", f"{BASE}={base.id}")
         with store.locked(say):
             result = store.build(tag, text, *options, timeout=SECONDS, on_line=say, context=folder)
         if not result.ok:
             raise ActionFailed(
-                Text("The node image of your own could not be built."),
+                Text("Building the custom node image failed."),
                 details=result.describe(),
-                fix=Text("correct the Containerfile, or the names of packages, then labctl up"),
+                fix=Text("correct the Containerfile or the package names, then run labctl up"),
             )
         known = store.inspect(tag)
     return str(known["Id"]) if known else ""
@@ -150,9 +150,9 @@ def _require_family(found: str, wanted: Wanted, base: BuiltImage, store: ImageSt
     if labels.get(FAMILY) != base.family:
         raise BadFile(
             Text(
-                "{image} is no node image of {family}.",
+                "{image} is not based on labctl's {family} node image.",
                 image=wanted.build or wanted.image,
                 family=base.family,
             ),
-            fix=Text("begin it with: FROM {base}", base=base.tag),
+            fix=Text("start the Containerfile with: FROM {base}", base=base.tag),
         )

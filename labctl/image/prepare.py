@@ -38,7 +38,7 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
             if found is None:
                 say(
                     Text(
-                        "preparing {file}: it boots once and installs the lab's packages", file=file.path.name
+                        "preparing {file}: booting it once to install the lab's packages", file=file.path.name
                     )
                 )
                 work = _booted(name, file, archive, family, store=store, say=say)
@@ -56,7 +56,9 @@ def require_family(found: str, wanted: str, path: Path) -> None:
     """Raises UsageError when the image is not of the family that was asked for."""
     if wanted not in ("auto", found):
         raise UsageError(
-            Text("{file} is of the family {family}, not {wanted}.", file=path, family=found, wanted=wanted),
+            Text(
+                "{file} belongs to the family {family}, not {wanted}.", file=path, family=found, wanted=wanted
+            ),
             fix=f"labctl up --mode vm --vm-image {path} --family {found}",
         )
 
@@ -73,7 +75,7 @@ def _booted(
         try:
             work.seed.write_bytes(seed(archive, bundle, nonce, family))
             if kind == "tcg":
-                say(Text("the machine is emulated, so this takes long"))
+                say(Text("the VM uses software emulation, so this will be slow"))
             first_boot.boot(
                 kind,
                 word=word(nonce),
@@ -92,7 +94,9 @@ def _booted(
             _clear(work)
             raise
         return work
-    raise failure or HostLacks(Text("This host runs no virtual machine."), fix="labctl up --mode container")
+    raise failure or HostLacks(
+        Text("This host cannot run virtual machines."), fix="labctl up --mode container"
+    )
 
 
 def _clear(work: Work) -> None:

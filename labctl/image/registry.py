@@ -87,7 +87,7 @@ def pull_matching(family: str, store: ImageStore, say: ProgressCallback) -> Buil
         try:
             return _pull_first(family, reference, current, say, idle)[0]
         except LabError as error:
-            say(Text("{failure} The image is built instead.", failure=error.message))
+            say(Text("{failure} Building the image locally instead.", failure=error.message))
             return None
 
 
@@ -138,15 +138,17 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
         yield
     except TimedOut as error:
         raise TimedOut(
-            Text("The registry {host} does not respond.", host=host),
+            Text("The registry {host} is not responding.", host=host),
             details=error.message,
-            fix=Text("try again, or allow more seconds in {variable}", variable=TIMEOUT),
+            fix=Text("try again, or set a longer timeout in {variable}", variable=TIMEOUT),
         ) from None
     except CommandFailed as error:
         last = error.details.lower().rpartition("error: ")[2]
         if _REFUSED.search(last):
             raise NotPermitted(
-                Text("Access to {image} was refused: it needs a login, or does not exist.", image=name),
+                Text(
+                    "Access to {image} was denied: the image requires a login or does not exist.", image=name
+                ),
                 details=error.details,
                 fix=f"podman login {host}",
             ) from None

@@ -158,7 +158,7 @@ class ImageStore:
         self.prepare()
         return files.locked(
             self.root / "build.lock",
-            Text("the other build in {path}", path=self.root),
+            Text("another image build in {path} to finish", path=self.root),
             timeout=timeout,
             on_wait=lambda: on_line(
                 Text("Another build or transfer is using {path}; waiting for it.", path=self.root)
@@ -187,18 +187,18 @@ def require_room(folder: Path, needed: int, what: str) -> None:
     """Raises HostLacks where the folder's disk has less than needed bytes free. what: takes so many."""
     free = shutil.disk_usage(folder).free
     if free < needed:
-        raise no_room(folder, needed, what, Text("{free:.1f} GiB are free.", free=free / 1024**3))
+        raise no_room(folder, needed, what, Text("{free:.1f} GiB is free.", free=free / 1024**3))
 
 
 def no_room(folder: Path, needed: int, what: str, details: str) -> HostLacks:
     """The error for a full disk, which names the folder and the room that is needed."""
     return HostLacks(
         Text(
-            "{what} needs {needed:.0f} GiB free below {folder}.",
+            "{what} requires {needed:.0f} GiB of free space in {folder}.",
             what=what,
             needed=needed / 1024**3,
             folder=folder,
         ),
         details=details,
-        fix=Text("free some room, or point LABCTL_STATE at a folder on a larger disk"),
+        fix=Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk"),
     )

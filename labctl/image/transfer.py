@@ -118,7 +118,7 @@ def drain(lines: object) -> None:
 def _failure(current: Transaction, code: int, messages: str) -> Exception:
     if code == DEADLINE_REACHED:
         words = {"tool": "podman", "seconds": DEADLINE_SECONDS}
-        return TimedOut(Text("{tool} did not end within {seconds:.0f} s.", **words))
+        return TimedOut(Text("{tool} did not finish within {seconds:.0f} s.", **words))
     for number in (errno.ENOSPC, errno.EDQUOT):
         if os.strerror(number).lower() in messages.lower():
             return OSError(number, os.strerror(number), str(current.store.root))

@@ -98,7 +98,7 @@ def build_vm_image(
         if force and folder / identity in in_use(paths.labs_root()):
             raise ActionFailed(
                 Text(
-                    "Labs use the disk in {path}: building it again would damage theirs.",
+                    "Cannot rebuild the VM base disk in {path}: existing labs use it.",
                     path=folder / identity,
                 ),
                 fix="labctl down --all",
@@ -107,18 +107,18 @@ def build_vm_image(
         if force:
             store.podman("rmi", "--force", vm_tag(image.family), timeout=120, check=False)
         _add_kernel(image, source, store, on_line)
-        on_line(Text("Packing the disk of the virtual machines."))
+        on_line(Text("Creating the base disk for virtual machines."))
         _pack(store, image.family, folder / identity, source)
         remove_unused(folder, keep=identity, labs=paths.labs_root())
     made = _at(folder / identity, image.family)
     if made is None:
-        raise CommandFailed(Text("The disk in {path} is not whole.", path=folder / identity))
+        raise CommandFailed(Text("The VM disk image in {path} is incomplete.", path=folder / identity))
     return made
 
 
 def require_room(folder: Path) -> None:
     """Raises HostLacks where the folder's disk has no room for one more."""
-    images.require_room(folder, NEEDS, Text("The disk of the virtual machines"))
+    images.require_room(folder, NEEDS, Text("Building the base disk for virtual machines"))
 
 
 def image_id(node_image: str, source: Path, family: str) -> str:

@@ -28,7 +28,7 @@ def planned(changes: Changes | None, until: Until) -> list[Action]:
     if changes is None:
         return []
     return [
-        Action(Do.CHANGE_LAB, reason=Text("{keys} changed", keys=", ".join(keys)))
+        Action(Do.CHANGE_LAB, reason=Text("{keys} changed in the lab file", keys=", ".join(keys)))
         for part, keys in changes.parts.items()
         if until is not Until.NODES or part not in OF_CLUSTER
     ]
@@ -43,11 +43,17 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
     for part, keys in changes.parts.items():
         if part not in _DO or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
-        context.say(Text("changing {keys}", keys=", ".join(keys)))
+        context.say(Text("applying changes to {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
         if part is Component.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
             words = {"keys": ", ".join(keys)}
-            note(Text("corosync.conf was edited by hand and stays: {keys} not changed", **words))
+            note(
+                Text(
+                    "corosync.conf was edited manually, so labctl leaves it unchanged and does not apply"
+                    " {keys}",
+                    **words,
+                )
+            )
             left |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
         else:
             for own, old in pairs if part in OF_CLUSTER else [(context, before)]:

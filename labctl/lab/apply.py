@@ -46,13 +46,13 @@ DOING = {
     Do.REMOVE_NODE: Text("removing"),
     Do.CREATE_NODE: Text("creating"),
     Do.START_NODE: Text("starting"),
-    Do.THAW_NODE: Text("thawing"),
-    Do.JOIN_CLUSTER: Text("making it a member"),
-    Do.START_CLUSTER: Text("starting its cluster daemons"),
+    Do.THAW_NODE: Text("resuming"),
+    Do.JOIN_CLUSTER: Text("joining the cluster"),
+    Do.START_CLUSTER: Text("starting corosync and Pacemaker"),
     Do.START_QNETD: Text("starting corosync-qnetd"),
-    Do.SERVE_DISKS: Text("serving the shared disks"),
-    Do.UPDATE_TARGET: Text("changing its disks"),
-    Do.LOG_IN: Text("logging in to the target"),
+    Do.SERVE_DISKS: Text("exporting the shared disks"),
+    Do.UPDATE_TARGET: Text("updating the exported disks"),
+    Do.LOG_IN: Text("logging in to the iSCSI target"),
 }
 
 T = TypeVar("T")
@@ -215,7 +215,9 @@ def _on_storage(action: Action, context: Context) -> None:
     driver, lab = context.driver, context.lab
     if driver is None:
         raise ActionFailed(
-            Text("{action} was planned for a lab without shared disks.", action=action.do.value)
+            Text(
+                "Internal error: {action} was planned for a lab without shared disks.", action=action.do.value
+            )
         )
     if action.do is Do.SERVE_DISKS:
         mode = "container" if driver.disks_on_host else "vm"
@@ -228,13 +230,21 @@ def _on_storage(action: Action, context: Context) -> None:
             if busy:
                 raise ActionFailed(
                     Text(
-                        "{what} cannot go: the nodes must log out first, and disks are in use.",
+                        "Cannot remove {what}: the nodes must log out of the iSCSI target first, but shared"
+                        " disks are in use.",
                         what=", ".join(going),
                     ),
                     details="\n".join(busy),
-                    fix=Text("unmount them, or stop the cluster's resources on them, then labctl up"),
+                    fix=Text(
+                        "unmount the disks or stop the cluster resources that use them, then run labctl up"
+                    ),
                 )
-            context.say(Text("{disks} goes: the nodes log out first", disks=", ".join(going)))
+            context.say(
+                Text(
+                    "removing {disks}: logging the nodes out of the iSCSI target first",
+                    disks=", ".join(going),
+                )
+            )
             together(on, lambda node: driver.log_out(context.engine, lab, node))
         with disks.changing(lab, context.paths, on_host=driver.disks_on_host):
             driver.update(context.engine, lab, context.paths)
@@ -324,7 +334,7 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
     if len(known) < len(errors) or len(set(errors)) == 1:  # what the host lacks is one error for all nodes
         raise next((error for error in errors if error not in known), errors[0])
     raise ActionFailed(
-        Text("{count} nodes failed.", count=len(errors)),
+        Text("The operation failed on {count} nodes.", count=len(errors)),
         details=Joined("\n", [error.text for error in known]),
         fix=next((error.fix for error in known if error.fix), ""),
     )

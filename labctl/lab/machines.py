@@ -80,7 +80,7 @@ def choose(
 
     base = base or find_vm_image(image, store=store)
     if base is None:
-        say(Text("building the disk of the virtual machines; this happens once"))
+        say(Text("building the base disk for virtual machines (needed only once)"))
         base = build_vm_image(image, store=store, on_line=say)
     fast = hypervisor.tried(base, say)
     if fast.kind != "kvm":
@@ -146,8 +146,8 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
     """Whether the base that the machines' disks lie upon is still there. Raises HostLacks."""
     if hardware and not hardware.disk.exists():
         raise HostLacks(
-            Text("The base disk of the machines of lab {lab} is missing.", lab=lab),
-            details=Text("The machines' disks lie upon {disk}.", disk=hardware.disk),
+            Text("The VM base disk of lab {lab} is missing.", lab=lab),
+            details=Text("The VM disks use {disk} as their backing file.", disk=hardware.disk),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
         )
 

@@ -94,7 +94,9 @@ def plan(
     if not observed.bubble:
         actions.append(Action(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running")))
     surplus = sorted(set(observed.machines) - {node.name for node in lab.nodes})
-    actions += [Action(Do.REMOVE_NODE, name, Text("the description has no such node")) for name in surplus]
+    actions += [
+        Action(Do.REMOVE_NODE, name, Text("the node is no longer in the lab file")) for name in surplus
+    ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
     for cluster in lab.clusters:
@@ -108,13 +110,13 @@ def plan(
 
 def _for_target(storage: ObservedStorage) -> list[Action]:
     if storage.target is State.MISSING:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("there is no target yet"))]
+        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target does not exist yet"))]
     if not storage.machine_current:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("the target's description changed"))]
+        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target's configuration changed"))]
     if storage.target is not State.ON:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("the target's machine is {state}", state=storage.target))]
+        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target is {state}", state=storage.target))]
     if not storage.config_current:
-        return [Action(Do.UPDATE_TARGET, TARGET, Text("the lab's disks changed"))]
+        return [Action(Do.UPDATE_TARGET, TARGET, Text("the shared disk configuration changed"))]
     return []
 
 
@@ -130,18 +132,18 @@ def _for_node(
     member = observed.members[node.name]
     actions = []
     if not member.conf and setup is not ClusterSetup.NONE:
-        actions.append(Action(Do.JOIN_CLUSTER, node.name, Text("it is in no cluster"), setup))
+        actions.append(Action(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup))
     elif member.conf and not (member.corosync and member.pacemaker):
         actions.append(
             Action(
-                Do.START_CLUSTER, node.name, Text("its cluster daemons are not running"), ClusterSetup.KEEP
+                Do.START_CLUSTER, node.name, Text("corosync or Pacemaker is not running"), ClusterSetup.KEEP
             )
         )
     if not member.pcsd:
         actions.append(Action(Do.START_PCSD, node.name, Text("pcsd is not running")))
     served = observed.storage.wanted and observed.storage.target is State.ON
     if served and member.booted and (lacking := observed.storage.lacking(lab, node.name)):
-        actions.append(Action(Do.LOG_IN, node.name, Text("it lacks {disks}", disks=", ".join(lacking))))
+        actions.append(Action(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking))))
     return actions
 
 
@@ -167,23 +169,23 @@ def _for_machine(
     """What it takes to have the machine there and answering; nothing when it is."""
     machine = observed.machines.get(node.name)
     if machine is None:
-        return [Action(Do.CREATE_NODE, node.name, Text("it does not exist"), setup)]
+        return [Action(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
     if machine.spec_hash != node.spec_hash(lab):
-        reason = Text("its description changed")
+        reason = Text("the node's configuration changed")
         if changed:
-            reason = Text("{keys} changed", keys=", ".join(changed))
+            reason = Text("{keys} changed in the lab file", keys=", ".join(changed))
         return [Action(Do.REMOVE_NODE, node.name, reason), Action(Do.CREATE_NODE, node.name, reason, setup)]
     if machine.state is State.OFF:
-        return [Action(Do.START_NODE, node.name, Text("it is switched off"), ClusterSetup.KEEP)]
+        return [Action(Do.START_NODE, node.name, Text("the node is powered off"), ClusterSetup.KEEP)]
     if machine.state is State.FROZEN:
-        return [Action(Do.THAW_NODE, node.name, Text("it is frozen"), ClusterSetup.KEEP)]
+        return [Action(Do.THAW_NODE, node.name, Text("the node is frozen"), ClusterSetup.KEEP)]
     member = observed.members[node.name]
     if member.silent:
         return [
             Action(
                 Do.START_NODE,
                 node.name,
-                Text("it does not answer: {reason}", reason=member.silent),
+                Text("the node is not responding: {reason}", reason=member.silent),
                 ClusterSetup.KEEP,
             )
         ]

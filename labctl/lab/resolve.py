@@ -39,7 +39,11 @@ def with_own_images(
                 if wanted.image and not found[wanted]:
                     words = {"image": wanted.image, "base": base.tag}
                     progress.notes.append(
-                        Text("No effect: image {image}, which is not here, or not made from {base}", **words)
+                        Text(
+                            "The image {image} is ignored: it does not exist locally, or is not based on"
+                            " {base}",
+                            **words,
+                        )
                     )
             extras = extras.model_copy(update={"image": found[wanted]})
         nodes.append(node.model_copy(update={"extras": extras}))
@@ -74,7 +78,7 @@ def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage
     with progress.during(Text("image")), staged(store, progress.say) as say:
         if image := find_image(family, store=store) or pull_matching(family, store, say):
             return image
-        say(Text("building the node image of {family}; this happens once", family=family))
+        say(Text("building the {family} node image (needed only once)", family=family))
         return build(family, store=store, on_line=say)
 
 

@@ -118,9 +118,9 @@ def _read(path: Path, lab: str) -> dict[str, Any] | None:
     if not isinstance(raw, dict) or raw.get("format") not in (1, FORMAT):
         version = raw.get("version", "an unknown version") if isinstance(raw, dict) else "an unknown version"
         raise BadFile(
-            Text("Lab {lab} was made by labctl {version}.", lab=lab, version=version),
+            Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),
             details=Text(
-                "This labctl ({version}) cannot carry on with the labs of that version.",
+                "This version of labctl ({version}) cannot manage labs created by that version.",
                 version=labctl.__version__,
             ),
             fix=_from_scratch(lab),
@@ -140,7 +140,7 @@ def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:
 
 def _damaged(path: Path, lab: str, error: Exception) -> BadFile:
     return BadFile(
-        Text("The record of lab {lab}, {path}, is damaged.", lab=lab, path=path),
+        Text("The state file of lab {lab} is damaged: {path}.", lab=lab, path=path),
         details=str(error),
         fix=_from_scratch(lab),
     )

@@ -84,7 +84,7 @@ def serve(driver: Driver, engine: Engine, lab: Lab, paths: LabPaths, image: str)
 def look(engine: Engine, lab: Lab, until: Until, *, try_it: bool) -> StorageFacts:
     """The lab's side of the shared disks. try_it: also write, read and send a stranger away."""
     if not until.with_storage:
-        return StorageFacts(NONE, Text("the lab was brought up without them, --until {until}", until=until))
+        return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
     if (used := driver(lab, until)) is None:
         return StorageFacts(NONE, reason_of(lab))
     target = used.show(engine, lab)

@@ -61,10 +61,10 @@ class Verdict:
     def error(self) -> HostLacks:
         """For a container that did not start."""
         if not self.at_fault:
-            return HostLacks(self.said, fix=Text("podman info tells more"))
+            return HostLacks(self.said, fix=Text("run podman info for details"))
         return HostLacks(
             Text(
-                "{program} does not fit {podman}.",
+                "{program} is not compatible with {podman}.",
                 program=self.parts[self.at_fault],
                 podman=self.parts["podman"],
             ),
@@ -75,7 +75,7 @@ class Verdict:
     def finding(self) -> Finding:
         if not self.said:
             ran = ", ".join(map(str, self.parts.values()))
-            return Finding(ID, True, Text("a container starts: {parts}", parts=ran))
+            return Finding(ID, True, Text("a test container started successfully with {parts}", parts=ran))
         error, manager = self.error(), packages.manager()
         wanted = packages.packages_for(self._needs(), manager)
         repair = packages.install_command(manager, wanted) if manager and wanted else None
@@ -87,7 +87,7 @@ class Verdict:
 
 
 def _failed(reason: str, fix: str, **more: Any) -> Finding:
-    return Finding(ID, False, Text("No container starts: {reason}", reason=reason), fix, **more)
+    return Finding(ID, False, Text("Cannot start a test container: {reason}", reason=reason), fix, **more)
 
 
 def finding(state: Path) -> Finding:
@@ -160,7 +160,7 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
     """What the runtime says of the container that podman has written for it, without podman and conmon."""
     found = bubble.find(paths)
     if found is None:
-        raise ActionFailed(Text("The lab's podman service ended."))
+        raise ActionFailed(Text("The lab's podman service has exited."))
     bundle = paths.storage / "overlay-containers" / identity / "userdata"
     words = [
         runtime.path,

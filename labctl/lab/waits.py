@@ -73,11 +73,11 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
                 last_on = time.monotonic()
             elif time.monotonic() - last_on > limit or gave_up(context.engine, node.name):
                 raise ActionFailed(
-                    Text("{node} went off while it booted.", node=node.name), details=member.silent
+                    Text("{node} powered off while booting.", node=node.name), details=member.silent
                 )
             if member.silent and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
                 raise ActionFailed(
-                    Text("{node} does not boot: {where}", node=node.name, where=where), details=member.silent
+                    Text("{node} failed to boot: {where}", node=node.name, where=where), details=member.silent
                 )
             booting[node.name] = not member.booted
             if not member.booted:
@@ -145,10 +145,12 @@ def await_cluster(context: Context) -> None:
                 off_since.pop(name, None)
             elif time.monotonic() - off_since.setdefault(name, time.monotonic()) > limit:
                 raise ActionFailed(
-                    Text("{node} went down while the cluster formed and does not come back.", node=name),
+                    Text("{node} went down while the cluster was forming and has not restarted.", node=name),
                     details=last_words(context.engine, name),
                     fix=Text(
-                        "labctl logs {name} --lab {lab}, then labctl up", name=name, lab=context.lab.name
+                        "check labctl logs {name} --lab {lab}, then run labctl up",
+                        name=name,
+                        lab=context.lab.name,
                     ),
                 )
 
@@ -186,7 +188,7 @@ def await_cluster(context: Context) -> None:
     except TimedOut as error:
         words = [
             Text(
-                "{node}, its last words:\n{lines}",
+                "Last log lines of {node}:\n{lines}",
                 node=node.name,
                 lines=last_words(context.engine, node.name),
             )
@@ -206,7 +208,9 @@ def telling_of_target(context: Context) -> Iterator[None]:
         if not trouble:
             raise
         lines = context.engine.console(TARGET).strip().splitlines()[-15:]
-        heading = Text("{target}: {trouble}; the last lines of its console:", target=TARGET, trouble=trouble)
+        heading = Text(
+            "{target}: {trouble}; last lines of its console output:", target=TARGET, trouble=trouble
+        )
         told = [heading, *(f"  {line}" for line in lines)]
         raise _with(error, *told, fix=f"labctl logs {TARGET} --lab {context.lab.name}") from None
 
@@ -232,7 +236,7 @@ def await_storage(context: Context) -> None:
 
         try:
             wait_until(
-                Text("{node} to have its disks", node=node.name),
+                Text("the shared disks to appear on {node}", node=node.name),
                 there,
                 timeout=context.timeout(STORAGE_SECONDS),
                 every=0.15 * context.pace,

@@ -27,17 +27,26 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
         if lacks[wanted]:
             raise HostLacks(
                 Text(
-                    "The storage driver {driver} cannot run here: {lack}.", driver=wanted, lack=lacks[wanted]
+                    "The storage driver {driver} cannot run on this host: {lack}.",
+                    driver=wanted,
+                    lack=lacks[wanted],
                 ),
                 fix=_other_driver(wanted, userspace if wanted == LIO else lio),
             )
         return DriverChoice(wanted, ASKED_FOR)
     if not userspace:
-        return DriverChoice(USERSPACE, Text("the default, which needs no iSCSI in the host's kernel"))
+        return DriverChoice(
+            USERSPACE, Text("the default driver, which needs no iSCSI support in the host kernel")
+        )
     if not lio:
         return DriverChoice(LIO, Text("the userspace driver is not available: {lack}", lack=userspace))
     return DriverChoice(
-        NONE, Text("neither driver can run here (lio: {lack}; userspace: {other})", lack=lio, other=userspace)
+        NONE,
+        Text(
+            "neither storage driver can run on this host (lio: {lack}; userspace: {other})",
+            lack=lio,
+            other=userspace,
+        ),
     )
 
 
@@ -51,22 +60,25 @@ def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
         return DriverChoice(NONE, ASKED_FOR)
     if wanted == USERSPACE:
         raise UsageError(
-            Text("Virtual machines have kernels of their own; the userspace driver is for containers."),
+            Text(
+                "The userspace storage driver is only for containers; virtual machines use their own"
+                " kernel's iSCSI support."
+            ),
             fix="labctl up --mode vm --storage lio",
         )
     if containers_lack and wanted == LIO:
         raise HostLacks(
             Text(
-                "The nodes that are containers cannot reach the machines' disks: {lack}.",
+                "The container nodes of this lab cannot access the shared disks: {lack}.",
                 lack=containers_lack,
             ),
             fix="labctl up --storage none",
         )
     if containers_lack:
         return DriverChoice(
-            NONE, Text("the nodes that are containers cannot reach disks: {lack}", lack=containers_lack)
+            NONE, Text("the container nodes cannot access shared disks: {lack}", lack=containers_lack)
         )
-    return DriverChoice(LIO, Text("every machine has a kernel of its own, with target and initiator"))
+    return DriverChoice(LIO, Text("virtual machines use their own kernel's iSCSI target and initiator"))
 
 
 def _other_driver(wanted: str, other: str) -> str:
@@ -101,5 +113,7 @@ def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
             with contextlib.suppress(LabError):  # a module may be there, not loaded yet
                 run(["modprobe", module], timeout=20, check=False)
             if not (dev / device).exists():
-                return Text("there is no {device} (modprobe {module})", device=dev / device, module=module)
+                return Text(
+                    "{device} does not exist (run modprobe {module})", device=dev / device, module=module
+                )
     return ""

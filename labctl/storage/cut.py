@@ -52,7 +52,10 @@ def cut_by_machine(engine: Engine, addresses: Sequence[str]) -> None:
 
 def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
     return ActionFailed(
-        Text("The target does not confirm that {address} is cut off from the disks.", address=addresses[0]),
+        Text(
+            "The iSCSI target did not confirm that {address} is disconnected from the shared disks.",
+            address=addresses[0],
+        ),
         details=details,
     )
 

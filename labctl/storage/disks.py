@@ -48,9 +48,9 @@ def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
         files.write(paths.target / CONFIG_NAME, text, mode=0o600)
     except OSError as error:
         raise HostLacks(
-            Text("The disks of the target could not be made."),
+            Text("Cannot create the backing files of the shared disks."),
             details=str(error),
-            fix=Text("make room, then labctl up"),
+            fix=Text("free up disk space, then run labctl up"),
         ) from None
 
 
@@ -100,12 +100,13 @@ def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: 
     for path, size in _images(lab, paths).items():
         had = before.get(path)
         if on_host and had is not None and not path.exists():
-            problems.append(Text("{path} is gone", path=path))
+            problems.append(Text("{path} is missing", path=path))
         elif on_host and path.exists() and path.stat().st_size < size:
             found = path.stat().st_size
             problems.append(
                 Text(
-                    "{path} has {found} bytes, not {size}: truncated, or the disk was made larger",
+                    "{path} has {found} bytes instead of {size}: the file was truncated, or the disk size"
+                    " was increased in the lab file",
                     path=path,
                     found=found,
                     size=size,
@@ -115,7 +116,7 @@ def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: 
             shown = path if on_host else path.name
             problems.append(
                 Text(
-                    "{path} was made with {had} bytes; the lab's file now says {size}",
+                    "{path} was created with {had} bytes, but the lab file now specifies {size}",
                     path=shown,
                     had=had,
                     size=size,
@@ -123,7 +124,7 @@ def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: 
             )
     if problems:
         raise ActionFailed(
-            Text("{count} of the target's disks cannot be served.", count=len(problems)),
+            Text("{count} of the shared disks cannot be exported.", count=len(problems)),
             details="\n".join(problems),
             fix=Text(
                 "labctl snapshot restore NAME --lab {lab}, or start from scratch: labctl down --lab {lab} &&"

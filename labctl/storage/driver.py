@@ -158,7 +158,9 @@ def _failed(what: Text, node: str, lab: Lab, done: Result) -> ActionFailed:
     return ActionFailed(
         what,
         details=done.describe(),
-        fix=Text("labctl logs {node} --lab {lab}, then labctl up --lab {lab}", node=node, lab=lab.name),
+        fix=Text(
+            "check labctl logs {node} --lab {lab}, then run labctl up --lab {lab}", node=node, lab=lab.name
+        ),
     )
 
 

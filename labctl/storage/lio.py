@@ -39,7 +39,7 @@ class Lio(Driver):
         found = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
         if found:
             raise HostLacks(
-                Text("The storage driver lio cannot run here."),
+                Text("The storage driver lio cannot run on this host."),
                 details="\n".join(lack.what for lack in found),
                 fix=found[0].fix,
             )
@@ -87,7 +87,7 @@ class Lio(Driver):
         paths = lab_paths(lab.name)
         # prepare() runs in parallel with the nodes' start.
         wait_until(
-            Text("the target to serve"),
+            Text("the iSCSI target to accept connections"),
             lambda: _claim(lab.name, paths),
             timeout=SERVING_SECONDS * engine.pace,
         )
@@ -175,7 +175,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
             problems += lio_kernel.remove_fabric(sys)
     if problems:
         raise ActionFailed(
-            Text("The kernel still has objects of lab {lab}.", lab=lab),
+            Text("Some iSCSI objects of lab {lab} could not be removed from the host kernel.", lab=lab),
             details="\n".join(problems),
             fix=f"labctl down --lab {lab}",
         )
@@ -209,7 +209,7 @@ def _link(lab: Lab) -> DiskAccess:
     paths = lab_paths(lab.name)
     claim = _claim(lab.name, paths)
     if claim is None:
-        raise ActionFailed(Text("Lab {lab} has no claim on the kernel's target.", lab=lab.name),
+        raise ActionFailed(Text("Lab {lab} has not reserved an iSCSI target in the host kernel.", lab=lab.name),
                            fix=f"labctl up --lab {lab.name}")  # fmt: skip
     return DiskAccess(access_plan(lab, paths, claim.port), Initiator())
 

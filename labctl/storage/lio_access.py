@@ -174,14 +174,14 @@ class DiskAccess:
                 lio_kernel.deny(target, initiator, sys)
         try:
             wait_until(
-                Text("the target to be rid of {initiator}", initiator=initiator),
+                Text("the iSCSI target to close the session of {initiator}", initiator=initiator),
                 lambda: self._idle(initiator),
                 timeout=self.patience,
                 every=0.05,
             )
         except LabError as error:
             raise ActionFailed(
-                Text("It is not certain that {node} is cut off from the disks.", node=node),
+                Text("Cannot confirm that {node} is disconnected from the shared disks.", node=node),
                 details="\n".join([*problems, str(error)]),
                 fix=f"labctl down --lab {self.plan.lab}",
             ) from None
@@ -198,7 +198,7 @@ class DiskAccess:
 
     def _await_target(self, engine: Engine) -> None:
         wait_until(
-            Text("the target to serve"),
+            Text("the iSCSI target to accept connections"),
             lambda: lio_kernel.is_serving(self.plan.target, self.host.sys),
             timeout=SERVING_SECONDS * engine.pace,
             every=0.1,
@@ -223,9 +223,15 @@ class DiskAccess:
             made = run([*self.host.enter, "mkdir", portal], timeout=15, check=False, pass_fds=self.host.fds)
             if not made.ok and not portal.is_dir():
                 raise ActionFailed(
-                    Text("The target cannot listen on {address}:{port}.", address=LOOPBACK, port=plan.port),
+                    Text(
+                        "The iSCSI target cannot listen on {address}:{port}.",
+                        address=LOOPBACK,
+                        port=plan.port,
+                    ),
                     details=made.describe(),
-                    fix=Text("labctl down --lab {lab}, then up: it takes another port", lab=plan.lab),
+                    fix=Text(
+                        "run labctl down --lab {lab}, then labctl up, which picks another port", lab=plan.lab
+                    ),
                 )
 
     def _probed(self, session: IscsiSession) -> IscsiSession:
@@ -239,7 +245,7 @@ class DiskAccess:
             return seen if len(seen.luns) >= wanted and all(lun.size for lun in seen.luns) else None
 
         return wait_until(
-            Text("the disks of {initiator}", initiator=session.initiator),
+            Text("the shared disks of {initiator} to become available", initiator=session.initiator),
             complete,
             timeout=PROBED_SECONDS,
             every=0.05,
@@ -254,7 +260,11 @@ class DiskAccess:
     def _held(self, node: str, what: str) -> AbstractContextManager[object]:
         """`up` and the lab's daemon may want the same at the same time. what: session or devices."""
         lock = Path(self.plan.conf) / f"lio-{node}.{what}.lock"
-        return files.locked(lock, Text("the disks of {initiator}", initiator=node), timeout=HELD_SECONDS)
+        return files.locked(
+            lock,
+            Text("the shared disks of {initiator} to become available", initiator=node),
+            timeout=HELD_SECONDS,
+        )
 
 
 def through(plan: AccessPlan, network: int) -> DiskAccess:

@@ -82,12 +82,13 @@ def lacks(host: HostFacts) -> list[Lack]:
     """All that keeps the host from running the driver, with the commands that fix it. Pure."""
     found: list[Lack] = []
     if not host.root:
-        found.append(Lack(Text("labctl is not root"), Text("run ./lab or use sudo")))
+        found.append(Lack(Text("labctl is not running as root"), Text("run ./lab or use sudo")))
     if not host.first_network:
         found.append(
             Lack(
                 Text(
-                    "labctl is in a network namespace of its own, and the kernel's initiator is in the first"
+                    "labctl is running in a separate network namespace, but the kernel's iSCSI initiator"
+                    " works only in the host's"
                 ),
                 Text("run labctl outside the container"),
             )
@@ -96,18 +97,24 @@ def lacks(host: HostFacts) -> list[Lack]:
     if missing:
         found.append(
             Lack(
-                Text("the kernel has no {modules}", modules=", ".join(missing)),
+                Text("these kernel modules are missing: {modules}", modules=", ".join(missing)),
                 Text(
-                    "modprobe -a {modules}   (Debian: kernel package linux-image-amd64, not -cloud)",
+                    "modprobe -a {modules}   (on Debian, use the kernel package linux-image-amd64, not the"
+                    " cloud kernel)",
                     modules=" ".join(missing),
                 ),
             )
         )
     if not (host.iscsiadm and host.iscsid):
         what = "iscsiadm" if not host.iscsiadm else "iscsid"
-        found.append(Lack(Text("the host has no {program}", program=what), host.install))
+        found.append(Lack(Text("{program} is not installed on the host", program=what), host.install))
     if host.busy:
-        found.append(Lack(host.busy, Text("labctl up --storage userspace, or end the other one first")))
+        found.append(
+            Lack(
+                host.busy,
+                Text("labctl up --storage userspace, or remove the conflicting lab or iSCSI target first"),
+            )
+        )
     return found
 
 
@@ -141,14 +148,16 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
     for claim in others:
         if target in claim.targets or claim.lab == lab:
             return Text(
-                "lab {lab} of {root} serves {target} with this kernel",
+                "lab {lab} in {root} already uses the iSCSI target {target} in the host kernel",
                 lab=claim.lab,
                 root=claim.root,
                 target=target,
             )
     mine = any(target in claim.targets for claim in read_claims(claims) if claim not in others)
     if not mine and lio_kernel.target_folder(target, sys).is_dir():
-        return Text("this kernel serves a target {target} that is not labctl's", target=target)
+        return Text(
+            "the host kernel already has an iSCSI target {target} that labctl did not create", target=target
+        )
     return ""
 
 

@@ -139,11 +139,11 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
         if now and now not in ("offline", "transport-offline", "cancel", "deleted"):
             raise ActionFailed(
                 Text(
-                    "{disk} of {session} cannot be set offline.",
+                    "Cannot set disk {disk} of iSCSI session {session} offline.",
                     disk=lun.disk.kernel_name,
                     session=session.iface,
                 ),
-                details=Text("its state is {now}; {problem}", now=now, problem=problem),
+                details=Text("the disk's state is {now}; {problem}", now=now, problem=problem),
             )
 
 

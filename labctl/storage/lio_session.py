@@ -61,7 +61,7 @@ class Initiator:
         """Raises CommandFailed for an exit code that is neither 0 nor accepted, HostLacks, TimedOut."""
         result = run([*self.enter, "iscsiadm", *words], timeout=timeout, check=False, pass_fds=self.fds)
         if not result.ok and result.rc not in accept:
-            raise ActionFailed(Text("The host's iscsiadm failed."), details=result.describe(),
+            raise ActionFailed(Text("iscsiadm failed on the host."), details=result.describe(),
                                fix=Text("systemctl status iscsid.service   (on the host)"))  # fmt: skip
         return result
 
@@ -95,7 +95,7 @@ class Initiator:
         found = self.session(iface)
         if found is None:
             raise ActionFailed(
-                Text("The session of {initiator} ended immediately.", initiator=initiator),
+                Text("The iSCSI session of {initiator} closed immediately after login.", initiator=initiator),
                 details=result.describe(),
             )
         return found
@@ -118,7 +118,7 @@ class Initiator:
                 "-m", "session", "-r", str(session.sid), "-u", timeout=LOGOUT_SECONDS, accept=range(1, 256)
             )
         wait_until(
-            Text("session {sid} of {initiator} to end", sid=session.sid, initiator=session.initiator),
+            Text("iSCSI session {sid} of {initiator} to close", sid=session.sid, initiator=session.initiator),
             lambda: all(one.sid != session.sid for one in lio_kernel.sessions(self.sys)),
             timeout=GONE_SECONDS,
             every=0.05,
@@ -159,7 +159,7 @@ class Initiator:
         """Change the node record in its file: passwords do not belong in a command line."""
         records = self._records(iface)
         if not records:
-            raise ActionFailed(Text("iscsiadm made no record for {iface}.", iface=iface),
+            raise ActionFailed(Text("iscsiadm did not create a node record for the interface {iface}.", iface=iface),
                                details=", ".join(str(root) for root in self.roots))  # fmt: skip
         for path in records:
             path.chmod(0o600)
@@ -205,10 +205,10 @@ def explain(code: int) -> str:
         6: Text("the host's iscsid cannot be reached, or failed"),
         8: Text("the connection timed out"),
         11: Text("iscsid cannot be reached"),
-        12: Text("the portal cannot be reached"),
-        18: Text("iscsid did not answer in time"),
-        19: Text("the target refused for an error of its own"),
+        12: Text("the iSCSI portal cannot be reached"),
+        18: Text("iscsid did not respond in time"),
+        19: Text("the iSCSI target rejected the login because of an internal error"),
         20: Text("iscsid is not running"),
-        22: Text("the target refused the initiator"),
-        24: Text("the target refused the login: no ACL for this initiator, or wrong CHAP credentials"),
+        22: Text("the iSCSI target rejected the initiator"),
+        24: Text("the iSCSI target rejected the login: no ACL for this initiator, or wrong CHAP credentials"),
     }.get(code, f"exit code {code}")

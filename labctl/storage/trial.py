@@ -51,7 +51,9 @@ def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
         reader=reader.name,
         written=written,
         read=read,
-        stranger="" if let_in else Text("{initiator} could log in and read", initiator=stranger),
+        stranger=""
+        if let_in
+        else Text("the unauthorised initiator {initiator} could log in and read data", initiator=stranger),
     )
 
 

@@ -46,9 +46,9 @@ def bad_file(mistakes: Iterable[Mistake], fix: str) -> BadFile:
     listed = sorted(set(mistakes), key=lambda one: (one.where.file, one.where.line, str(one)))
     files = ", ".join(dict.fromkeys(one.where.file for one in listed))
     return BadFile(
-        Text("There is a mistake in {files}.", files=files)
+        Text("Found an error in {files}.", files=files)
         if len(listed) == 1
-        else Text("There are {count} mistakes in {files}.", count=len(listed), files=files),
+        else Text("Found {count} errors in {files}.", count=len(listed), files=files),
         details=Joined("\n", (one.message for one in listed)),
         fix=fix,
     )

@@ -32,7 +32,7 @@ def read_tree(
         text = re.sub(r"(?m)^[ \t]+", lambda found: " " * len(found[0]), text)
     root, mistakes = parse(text, str(path), fill)
     if root is not None and not isinstance(root.value, Mapping):
-        top = Text("must be a mapping (key: value) at its top")
+        top = Text("the top level of the file must be a mapping (key: value)")
         return None, mistakes or [Mistake(Where(str(path), 1), (), "type", top)]
     return root and replace(root, mark=""), mistakes
 
@@ -49,7 +49,7 @@ def read_text(path: Path, *, most: int = MAX_BYTES) -> tuple[str | None, list[Mi
         with path.open("rb") as stream:
             content = stream.read(most + 1)
     except FileNotFoundError:
-        return wrong(Text("there is no such file"))
+        return wrong(Text("the file does not exist"))
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
         return wrong(Text("cannot be read: {reason}", reason=reason))
@@ -59,9 +59,9 @@ def read_text(path: Path, *, most: int = MAX_BYTES) -> tuple[str | None, list[Mi
         text = content.decode(encoding_of(content))
     except UnicodeDecodeError as error:
         line = content.count(b"\n", 0, error.start) + 1
-        return wrong(Text("is not UTF-8 here: save the file in that encoding"), line)
+        return wrong(Text("this line is not valid UTF-8; save the file as UTF-8"), line)
     if "\0" in text:
-        return wrong(Text("holds zero bytes: it is not text, or not saved as UTF-8"))
+        return wrong(Text("contains NUL bytes: the file is binary, or is not saved as UTF-8"))
     return text, []
 
 

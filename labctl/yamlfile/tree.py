@@ -20,18 +20,20 @@ MAX_DEPTH: Final = 32
 MAX_ITEMS: Final = 5_000
 
 _LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-TOO_DEEP: Final = Text("nested more than {most} deep", most=MAX_DEPTH)
+TOO_DEEP: Final = Text("values are nested more than {most} levels deep", most=MAX_DEPTH)
 # libyaml reads ahead of its events, so its own bound (1000, in newer builds) may come before ours.
 _LIBYAML_TOO_DEEP: Final = "exceeded maximum nesting depth"
 # What people do not see in a line that is not YAML.
 _UNSEEN: Final = (
-    (re.compile(r"^ *\t"), Text("not YAML: a tab indents this line; use spaces")),
-    (re.compile(r"^\s*```"), Text("not YAML: remove this line of Markdown")),
+    (re.compile(r"^ *\t"), Text("invalid YAML: this line is indented with a tab; use spaces")),
+    (re.compile(r"^\s*```"), Text("invalid YAML: remove this Markdown code fence")),
     (
         re.compile("[\u00a0\u2000-\u200b\u202f\u3000\ufeff]"),
-        Text("not YAML: a no-break space, or another special one, is in this line; type a normal space"),
+        Text(
+            "invalid YAML: this line contains a no-break space or another special space; use a normal space"
+        ),
     ),
-    (re.compile("\uff1a"), Text("not YAML: a full-width colon is in this line; type a normal one")),
+    (re.compile("\uff1a"), Text("invalid YAML: this line contains a full-width colon; use an ASCII colon")),
 )
 _TAG: Final = "tag:yaml.org,2002:"
 _WORDS: Final = dict.fromkeys(("", "~", "null", "Null", "NULL")) | {
@@ -129,7 +131,7 @@ class _Reader:
         for event in self.events:
             if isinstance(event, yaml.DocumentStartEvent) and root is not None:
                 self.stop(
-                    self.where(event), (), "documents", Text("there is more than one document in the file")
+                    self.where(event), (), "documents", Text("the file contains more than one YAML document")
                 )
             if isinstance(event, yaml.NodeEvent):
                 root = self.item(event, ())
@@ -167,9 +169,9 @@ class _Reader:
                 where,
                 path,
                 "alias",
-                Text("*{name} contains itself", **words)
+                Text("the alias *{name} refers to a value that contains the alias itself", **words)
                 if name in self.anchors
-                else Text("*{name} has no anchor before it", **words),
+                else Text("the alias *{name} refers to an anchor that is not defined above it", **words),
             )
         return found or Item(where, None)
 
@@ -177,7 +179,9 @@ class _Reader:
         if tag in ("!reset", "!override"):
             return tag[1:]
         if tag not in (None, "!") and tag not in {_TAG + kind for kind in kinds}:
-            self.wrong(where, path, "tag", Text("the tag {tag} is unknown here", tag=shown(str(tag))))
+            self.wrong(
+                where, path, "tag", Text("the YAML tag {tag} is not supported here", tag=shown(str(tag)))
+            )
         return ""
 
     def scalar(self, event: yaml.ScalarEvent, where: Where, path: KeyPath, *, is_key: bool) -> Item:
@@ -207,7 +211,12 @@ class _Reader:
         made = Item(where, value, mark, 1 + sum(item.size for item in below),
                     1 + max((item.depth for item in below), default=0))  # fmt: skip
         if made.size > MAX_ITEMS:
-            self.stop(where, path, "too-large", Text("more than {most} values, with aliases", most=MAX_ITEMS))
+            self.stop(
+                where,
+                path,
+                "too-large",
+                Text("the file has more than {most} values after expanding aliases", most=MAX_ITEMS),
+            )
         if len(path) + made.depth > MAX_DEPTH:
             self.stop(where, path, "too-deep", TOO_DEEP)
         return made
@@ -221,10 +230,10 @@ class _Reader:
             key = self.item(event, path, is_key=True)
             name = key.value if isinstance(key.value, str) else ""
             if not isinstance(key.value, str):
-                self.wrong(key.where, path, "key", Text("a key must be text"))
+                self.wrong(key.where, path, "key", Text("a key must be a string"))
             here = (*path, name)
             if name in entries or (name == "<<" and merged):
-                self.wrong(key.where, here, "duplicate-key", Text("this key is there twice"))
+                self.wrong(key.where, here, "duplicate-key", Text("duplicate key"))
             value = self.item(next(self.events), here)
             below += [key, value]
             if name != "<<":
@@ -232,7 +241,12 @@ class _Reader:
                 continue
             merged += value.value if isinstance(value.value, tuple) else [value]
             if not all(isinstance(source.value, Mapping) for source in merged):
-                self.wrong(key.where, here, "merge-key", Text("<< takes a mapping or a list of mappings"))
+                self.wrong(
+                    key.where,
+                    here,
+                    "merge-key",
+                    Text("the merge key << requires a mapping or a list of mappings"),
+                )
         for source in merged:
             if isinstance(source.value, Mapping):
                 entries = {**source.value, **entries}
@@ -268,7 +282,7 @@ def _syntax(error: Exception, text: str, file: str) -> Mistake:
             if line < len(lines) and form.search(lines[line]):
                 return Mistake(Where(file, line + 1), (), "yaml", cause)
     reason = " ".join(filter(None, (getattr(error, "context", ""), problem))) or shown(str(error))
-    return Mistake(Where(file, at + 1), (), "yaml", Text("not YAML: {reason}", reason=reason))
+    return Mistake(Where(file, at + 1), (), "yaml", Text("invalid YAML: {reason}", reason=reason))
 
 
 def core_value(text: str) -> Scalar:

@@ -22,10 +22,10 @@ M = TypeVar("M", bound=BaseModel)
 # Looking for a near word costs a millisecond; a file of nothing but wrong keys has thousands.
 MAX_SUGGESTIONS: Final = 50
 _MAPPING: Final = Text("must be a mapping (key: value)")
-_UNFIT: Final = Text("is nothing that this key can have; the documentation has an example")
+_UNFIT: Final = Text("is not a valid value for this key; see the documentation for an example")
 _TYPES: Final = {
-    "string_type": Text("must be text (in quotes, where it looks like something else)"),
-    "int_type": Text("must be a whole number, without quotes"),
+    "string_type": Text("must be a string (quote it if it looks like a number or a boolean)"),
+    "int_type": Text("must be an integer, without quotes"),
     "float_type": Text("must be a number, without quotes"),
     "bool_type": Text("must be true or false, without quotes"),
     "tuple_type": Text("must be a list"),
@@ -106,16 +106,18 @@ def _mistake(
     if kind == "missing":
         others = set(keys_at(data, *path[:-1])) - set(known) if suggest else ()
         if near := nearest(str(path[-1]), others):
-            return mistake("missing", Text("is missing, or misspelled as {word}", word=near))
-        return mistake("missing", Text("is missing"))
+            return mistake(
+                "missing", Text("this required key is missing, or misspelled as {word}", word=near)
+            )
+        return mistake("missing", Text("this required key is missing"))
     if kind in ("union_tag_invalid", "union_tag_not_found"):
         [union] = _walk(model, detail["loc"])[1]
         at = (*path, union["discriminator"]["propertyName"])
         given, kinds = str(value_at(data, at)), union["discriminator"]["mapping"]
         if kind == "union_tag_not_found":
-            return mistake("missing", Text("is missing"), at)
+            return mistake("missing", Text("this required key is missing"), at)
         unknown = Text(
-            "there is no {key} {word!r}{near}; there are {names}",
+            "unknown {key} {word!r}{near}; valid values: {names}",
             key=at[-1],
             word=given,
             near=did_you_mean(given, kinds),
@@ -128,7 +130,9 @@ def _mistake(
         like = next(
             (one for schema in _walk(model, detail["loc"])[1] for one in schema.get("examples", ())), ""
         )
-        return mistake("value", Text("must have a form such as {example}", example=like) if like else _UNFIT)
+        return mistake(
+            "value", Text("has an invalid format; example: {example}", example=like) if like else _UNFIT
+        )
     return mistake("value", _rule(detail))
 
 

@@ -53,11 +53,17 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
 def _count(nodes: Collection[str] | None, others: int, networks: Collection[str]) -> Iterator[Problem]:
     """nodes: the clusters' members.  others: how many machines are none."""
     if len(networks) > MAX_NETWORKS:
-        found = Text("a lab has at most {most} networks, not {count}", most=MAX_NETWORKS, count=len(networks))
+        found = Text(
+            "a lab can have at most {most} networks, but this one has {count}",
+            most=MAX_NETWORKS,
+            count=len(networks),
+        )
         yield ("networks",), "network-count", found
     if nodes is not None and not MIN_NODES <= len(nodes) <= MAX_NODES - others:
         bounds = {"least": MIN_NODES, "most": MAX_NODES - others}
-        found = Text("a lab has {least} to {most} nodes, not {count}", count=len(nodes), **bounds)
+        found = Text(
+            "a lab must have {least} to {most} nodes, but this one has {count}", count=len(nodes), **bounds
+        )
         yield ("services",), "node-count", found
 
 
@@ -68,7 +74,10 @@ def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
         if service.x_lab.role == "member":
             sizes.setdefault(service.x_lab.cluster or form.x_lab.cluster.name, []).append(name)
         elif service.x_lab.cluster:
-            found = Text("only a member belongs to a cluster, and this is a {role}", role=service.x_lab.role)
+            found = Text(
+                "only a node with role member can belong to a cluster, but this node has role {role}",
+                role=service.x_lab.role,
+            )
             yield ("services", name, "x-lab", "cluster"), "no-member", found
     if len(form.services) < len(nodes) or len(sizes) < 2:
         return
@@ -89,17 +98,17 @@ def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
 
 
 def _names(form: ComposePart) -> Iterator[Problem]:
-    taken: dict[str, str] = {"localhost": Text("every node itself")}
+    taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
         if service.hostname.partition(".")[0] != name:
-            right = Text("must begin with the service's name: {name}.example.com", name=name)
+            right = Text("must start with the service name, e.g. {name}.example.com", name=name)
             yield (*path, "hostname"), "host-name", right
         aliases: KeyPath = (*path, "x-lab", "aliases")
         words = [(word, path) for word in dict.fromkeys((name, service.hostname))]
         for word, place in [*words, *((alias, aliases) for alias in service.x_lab.aliases)]:
             if word in taken:
-                found = Text("the name {name} is taken by {other}", name=word, other=taken[word])
+                found = Text("the name {name} is already used by {other}", name=word, other=taken[word])
                 yield place, "duplicate-name", found
             taken.setdefault(word, f"services.{name}")
 
@@ -111,9 +120,9 @@ def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Pro
             path: KeyPath = ("services", name, "networks", network)
             if network not in networks:
                 near = did_you_mean(network, networks)
-                yield path, "unknown-network", Text("there is no such network{near}", near=near)
+                yield path, "unknown-network", Text("this network is not defined{near}", near=near)
             if nic.interface_name in taken:
-                found = Text("{interface} is already the interface in {network}",
+                found = Text("the interface name {interface} is already used for network {network}",
                              interface=nic.interface_name, network=taken[nic.interface_name])  # fmt: skip
                 yield (*path, "interface_name"), "duplicate-interface", found
             taken[nic.interface_name] = network
@@ -137,7 +146,12 @@ def _subnets(form: ComposePart) -> Iterator[Problem]:
         for other, taken in seen.items():
             if subnet.overlaps(taken):
                 path: KeyPath = ("networks", name, "ipam", "config", 0, "subnet")
-                found = Text("{subnet} overlaps {taken} of {other}", subnet=subnet, taken=taken, other=other)
+                found = Text(
+                    "subnet {subnet} overlaps subnet {taken} of network {other}",
+                    subnet=subnet,
+                    taken=taken,
+                    other=other,
+                )
                 yield path, "subnet-overlap", found
         seen[name] = subnet
 
@@ -163,11 +177,15 @@ def _addresses(form: ComposePart) -> Iterator[Problem]:
         if address == OPEN_ADDRESS:
             if network in form.networks:
                 subnet = form.networks[network].ipam.config[0].subnet
-                full = Text("no address is left in {subnet} of {network}", subnet=subnet, network=network)
+                full = Text(
+                    "subnet {subnet} of network {network} has no free address left",
+                    subnet=subnet,
+                    network=network,
+                )
                 yield path, "subnet-full", full
             continue
         if address in taken:
-            found = Text("{address} is taken by {other}", address=address, other=taken[address])
+            found = Text("{address} is already used by {other}", address=address, other=taken[address])
             yield path, "duplicate-address", found
         taken.setdefault(address, ".".join(str(part) for part in path[:-1]))
         if network not in form.networks:
@@ -175,13 +193,21 @@ def _addresses(form: ComposePart) -> Iterator[Problem]:
         config = form.networks[network].ipam.config[0]
         words = {"address": address, "subnet": config.subnet, "network": network}
         if address not in config.subnet:
-            yield path, "outside-subnet", Text("{address} is not in {subnet} of {network}", **words)
+            yield (
+                path,
+                "outside-subnet",
+                Text("{address} is outside subnet {subnet} of network {network}", **words),
+            )
         elif address == config.subnet.network_address:
-            yield path, "reserved-address", Text("{address} is the address of {subnet} itself", **words)
+            yield path, "reserved-address", Text("{address} is the network address of {subnet}", **words)
         elif address == config.subnet.broadcast_address:
             yield path, "reserved-address", Text("{address} is the broadcast address of {subnet}", **words)
         elif config.gateway is None and address == config.subnet[1]:
-            yield path, "reserved-address", Text("{address} belongs to the bridge of {network}", **words)
+            yield (
+                path,
+                "reserved-address",
+                Text("{address} is reserved for the bridge of network {network}", **words),
+            )
 
 
 def _references(form: ComposePart, networks: Collection[str], data: Data) -> Iterator[Problem]:
@@ -191,7 +217,7 @@ def _references(form: ComposePart, networks: Collection[str], data: Data) -> Ite
         (("x-lab", "cluster", "links", position), link) for position, link in enumerate(links)
     ]
     if len(set(links)) < len(links):
-        yield ("x-lab", "cluster", "links"), "duplicate-link", Text("a network is in this list twice")
+        yield ("x-lab", "cluster", "links"), "duplicate-link", Text("a network is listed twice")
     wanted.append((("x-lab", "storage", "network"), lab.storage.network))
     wanted.append((("x-lab", "fencing", "network"), lab.fencing.network))
     for path, network in wanted:
@@ -202,7 +228,7 @@ def _references(form: ComposePart, networks: Collection[str], data: Data) -> Ite
             yield (
                 path,
                 "unknown-network",
-                Text("there is no network {name}{near}", name=network[:60], near=near),
+                Text("network {name} is not defined{near}", name=network[:60], near=near),
             )
             continue
         absent = [
@@ -212,7 +238,9 @@ def _references(form: ComposePart, networks: Collection[str], data: Data) -> Ite
         ]
         if absent:
             found = Text(
-                "these nodes are not in {network}: {nodes}", network=network, nodes=", ".join(absent)
+                "these nodes are not attached to network {network}: {nodes}",
+                network=network,
+                nodes=", ".join(absent),
             )
             yield path, "not-in-network", found
 
@@ -221,7 +249,7 @@ def _time(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     time = form.x_lab.time
     if nodes and time.server not in nodes:
         near = did_you_mean(time.server, nodes)
-        found = Text("there is no node {name}{near}", name=time.server[:60], near=near)
+        found = Text("node {name} is not defined{near}", name=time.server[:60], near=near)
         yield ("x-lab", "time", "server"), "unknown-node", found
 
 
@@ -238,7 +266,7 @@ def _ports(form: ComposePart) -> Iterator[Problem]:
         free = next((number for number in range(first, last + 1) if number not in used), None)
         if free is None:
             found = Text(
-                "no port of {range} is free: this file uses all of them elsewhere", range=port.published
+                "all ports in {range} are already published elsewhere in this file", range=port.published
             )
             yield path, "duplicate-port", found
         else:
@@ -250,7 +278,9 @@ def _fencing(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     last = fencing.first_port + max(len(nodes), 1) - 1
     if last > 65535:
         found = Text(
-            "the last of {count} BMCs would need port {port}, above 65535", count=len(nodes), port=last
+            "is too high: the last of the {count} BMCs would need port {port}, and the maximum is 65535",
+            count=len(nodes),
+            port=last,
         )
         yield ("x-lab", "fencing", "first_port"), "bmc-port", found
 
@@ -261,10 +291,10 @@ def _disks(form: ComposePart) -> Iterator[Problem]:
     for position, name in enumerate(names):
         if name in names[:position]:
             path: KeyPath = ("x-lab", "storage", "disks", position, "name")
-            yield path, "duplicate-disk", Text("{name} is in this list twice", name=name)
+            yield path, "duplicate-disk", Text("disk {name} is listed twice", name=name)
     for node in form.services:
         if len(storage.initiator.replace("{node}", node)) > 223:
-            found = Text("is too long for {node}: more than 223 bytes", node=node)
+            found = Text("the initiator name of {node} would be longer than 223 bytes", node=node)
             yield ("x-lab", "storage", "initiator"), "iqn", found
 
 
@@ -274,13 +304,17 @@ def _chap(form: ComposePart) -> Iterator[Problem]:
         return
     path: KeyPath = ("x-lab", "storage", "chap")
     if (chap.mutual_userid is None) != (chap.mutual_password is None):
-        yield path, "chap", Text("mutual_userid and mutual_password need each other")
+        yield path, "chap", Text("mutual_userid and mutual_password must be set together")
     elif chap.mutual_userid == chap.userid:
-        yield (*path, "mutual_userid"), "chap", Text("must differ from userid: each direction has its own")
+        yield (
+            (*path, "mutual_userid"),
+            "chap",
+            Text("must differ from userid: mutual CHAP needs separate credentials for each direction"),
+        )
     elif chap.mutual_password == chap.password:
         # RFC 7143, section 9.2.1: with one secret for both, each answer to the target also answers for it.
         yield (
             (*path, "mutual_password"),
             "chap",
-            Text("must differ from password: each direction has its own"),
+            Text("must differ from password: mutual CHAP needs separate credentials for each direction"),
         )

@@ -61,8 +61,8 @@ class Surroundings:
             path = self._path(file.path)
             if file.required and not path.is_file():
                 raise BadFile(
-                    Text("services.{node}.env_file: there is no file {path}.", node=node, path=path),
-                    fix=Text("make it, or write {words}", words="required: false"),
+                    Text("services.{node}.env_file: the file {path} does not exist.", node=node, path=path),
+                    fix=Text("create the file, or set {words}", words="required: false"),
                 )
             values, mistakes = read_dotenv(path, self.environment, raw=bool(file.format))
             if mistakes:
@@ -77,11 +77,20 @@ class Surroundings:
             source = str(path)
             words = {"node": node, "path": path}
             if not path.exists():
-                self.say(Text("services.{node}.volumes: {path} is missing: made, and empty", **words))
+                self.say(
+                    Text(
+                        "services.{node}.volumes: {path} does not exist and will be created as an empty"
+                        " directory",
+                        **words,
+                    )
+                )
             if any(path.is_relative_to(own) for own in OF_LAB):
                 raise BadFile(
-                    Text("services.{node}.volumes: a lab cannot see {path} of this host.", **words),
-                    fix=Text("put it elsewhere than below {folders}", folders=", ".join(OF_LAB)),
+                    Text(
+                        "services.{node}.volumes: the host path {path} cannot be mounted into a node.",
+                        **words,
+                    ),
+                    fix=Text("use a path outside {folders}", folders=", ".join(OF_LAB)),
                 )
         return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)
 
@@ -94,5 +103,10 @@ class Surroundings:
             return str(path)
         if path and path.name != OURS:
             words = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
-            self.say(Text("services.{node}.build: no effect, since {path} has no {base}", **words))
+            self.say(
+                Text(
+                    "services.{node}.build is ignored because {path} does not contain the line {base}",
+                    **words,
+                )
+            )
         return ""

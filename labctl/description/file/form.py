@@ -35,7 +35,7 @@ from labctl.text import Text
 
 # Keys of the specification that would change what a node is; ignoring them would mislead.
 REFUSED: Final = dict.fromkeys(
-    ("include", "extends", "network_mode"), Text("labctl does not support this key of Compose")
+    ("include", "extends", "network_mode"), Text("labctl does not support this Compose key")
 )
 
 

@@ -66,7 +66,9 @@ def _closing_brace(text: str, start: int) -> int:
     return last
 
 
-_BAD: Final = Text("a single $ begins a variable such as ${NAME:-default}; write $$ for a dollar")
+_BAD: Final = Text(
+    "invalid variable syntax: use ${NAME} or ${NAME:-default}, or $$ for a literal dollar sign"
+)
 
 
 class _Any(dict[str, str]):

@@ -55,7 +55,7 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
     if named_base is not None and named_over is not None:
         return replace(base, value=_mappings(named_base, named_over, mistakes, path))
     clash = Text(
-        "a {kind} cannot be merged into the {other} at {place}",
+        "a {kind} cannot be merged with the {other} defined at {place}",
         kind=_kind(over),
         other=_kind(base),
         place=f"{base.where.file}:{base.where.line}",

@@ -33,9 +33,11 @@ class VolumeForm(Standard):
     def _check(self) -> VolumeForm:
         if not self.target.startswith("/") or self.target.rstrip("/") in ("", *OWN):
             own = ", ".join(OWN)
-            raise ValueError(Text("must lead to an absolute path in the node, and not to {own}", own=own))
+            raise ValueError(
+                Text("the mount target must be an absolute path in the node, other than {own}", own=own)
+            )
         if self.type == "bind" and not self.source:
-            raise ValueError(Text("must name the path on this host"))
+            raise ValueError(Text("a bind mount needs a source path on the host"))
         return self
 
 
@@ -45,7 +47,7 @@ def as_long(value: object) -> object:
         return value
     found = _SHORT.fullmatch(value)
     if found is None:
-        raise ValueError(Text("must be PATH:/PATH/IN/NODE or NAME:/PATH/IN/NODE; :ro may follow"))
+        raise ValueError(Text("must be PATH:/PATH/IN/NODE or NAME:/PATH/IN/NODE, optionally followed by :ro"))
     source = found["source"] or ""
     kind = "bind" if source.startswith((".", "/", "~")) else "volume"
     read_only = "ro" in (found["options"] or "").split(",")
@@ -84,7 +86,9 @@ def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:
     for name in value:
         if not re.fullmatch(r"net\.[\w./-]+|fs\.mqueue\.\w+|kernel\.(msg\w+|sem|shm\w+)", name):
             words = {"name": name, "own": "net.*, fs.mqueue.*, kernel.shm*"}
-            raise ValueError(Text("{name} belongs to the host; nodes have their own {own}", **words))
+            raise ValueError(
+                Text("the sysctl {name} would affect the host; only {own} can be set per node", **words)
+            )
     return value
 
 

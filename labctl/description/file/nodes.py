@@ -20,8 +20,8 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
     names = tuple(name for name in keys(root, "services") if _word(root, name, "role") in ("", "member"))
     if len({_word(root, name, "cluster") for name in names}) > 1:
         raise UsageError(
-            Text("--nodes is for a lab with one cluster, and this one has several."),
-            fix=Text("leave --nodes out, or describe the nodes in a file: labctl up --override FILE"),
+            Text("--nodes cannot be used with a lab that has several clusters."),
+            fix=Text("omit --nodes, or define the nodes in a file: labctl up --override FILE"),
         )
     kept, gone = names[:count], frozenset(names[count:])
     inherited = [alias for name in names[count:] for alias in _aliases(root, name)]

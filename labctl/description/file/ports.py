@@ -39,10 +39,15 @@ class PortForm(Standard):
             raise ValueError(Text("the published port must be a port or a range such as 2224-2323"))
         first, last = self.host_ports
         if not 1 <= first <= last <= 65535:
-            raise ValueError(Text("the published ports must be from 1 to 65535, the first before the last"))
+            raise ValueError(
+                Text("published ports must be from 1 to 65535, and a range must start with the lower port")
+            )
         if self.host_ip not in ("", LOCAL):
             raise ValueError(
-                Text("the host's address must be 127.0.0.1: nothing of a lab listens beyond this host")
+                Text(
+                    "the host address must be 127.0.0.1: a lab's ports are only published on the loopback"
+                    " interface"
+                )
             )
         return self
 

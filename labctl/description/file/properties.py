@@ -54,7 +54,7 @@ _FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
             priority-fencing-delay shutdown-escalation shutdown-lock-limit stonith-timeout
             transition-delay"""
         ),
-        (_TIME, Text("must be a time with its unit, such as 500ms, 2s or 1min")),
+        (_TIME, Text("must be a duration with a unit, such as 500ms, 2s or 1min")),
     ),
     **dict.fromkeys(
         words(
@@ -62,7 +62,7 @@ _FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
             node-health-green node-health-red node-health-yellow pe-error-series-max
             pe-input-series-max pe-warn-series-max stonith-max-attempts"""
         ),
-        (_NUMBER, Text("must be a whole number")),
+        (_NUMBER, Text("must be an integer")),
     ),
     "load-threshold": (re.compile(r"\s*\d[\d.]*%.*"), Text("must be a percentage such as 80%")),
 }
@@ -77,7 +77,11 @@ def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
     for name, value in properties.items():
         path: KeyPath = (*PLACE, name)
         if name not in KNOWN and (near := _meant(name)):
-            yield path, "unknown-property", Text("no property of Pacemaker (did you mean {near}?)", near=near)
+            yield (
+                path,
+                "unknown-property",
+                Text("unknown Pacemaker cluster property (did you mean {near}?)", near=near),
+            )
         choices = _CHOICES.get(name)
         if choices and value.lower() not in choices:
             named = ", ".join(choices[:2] if choices is _BOOLEANS else choices)

@@ -61,7 +61,9 @@ def remarks(root: Item, form: ComposeForm, *, own: Sequence[Path]) -> Iterator[s
             f"{key} ({', '.join(dict.fromkeys(where))})" if any(where) else key
             for key, where in unused.items()
         )
-        yield Text("No effect in a lab, whose nodes run systemd: {keys}", keys=", ".join(keys))
+        yield Text(
+            "These Compose keys are ignored because lab nodes run systemd: {keys}", keys=", ".join(keys)
+        )
     open_ports = [
         f"{name}:{port.published}"
         for name, service in form.services.items()
@@ -69,12 +71,15 @@ def remarks(root: Item, form: ComposeForm, *, own: Sequence[Path]) -> Iterator[s
         if not port.host_ip
     ]
     if open_ports:
-        yield Text("Published on {address} alone: {ports}", address=LOCAL, ports=", ".join(open_ports))
+        yield Text(
+            "These ports are published on {address} only: {ports}", address=LOCAL, ports=", ".join(open_ports)
+        )
     for name, problem in replaced_values(form.x_lab.cluster.properties):
-        yield Text("{place}: no effect, since it {problem}", place=".".join((*PLACE, name)), problem=problem)
+        yield Text("{place} is ignored: the value {problem}", place=".".join((*PLACE, name)), problem=problem)
     if names := unknown_properties(form.x_lab.cluster.properties):
         yield Text(
-            "{place}: Pacemaker 3.0 does not know {names}; only a newer one, or a script, uses that.",
+            "{place}: {names} is not a Pacemaker 3.0 property; it has no effect unless a newer version or a"
+            " script reads it.",
             place=".".join(PLACE),
             names=", ".join(names),
         )

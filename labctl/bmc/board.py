@@ -164,7 +164,7 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
         if not self._lamp_readers:  # a switch began meanwhile, and they have their answer
             return
         if failure is not None:
-            self.say(f"the power lamp cannot be read: {_line(failure)}")
+            self.say(f"cannot read the power state: {_line(failure)}")
             self._show_lamp(None)
         elif switched != self._switched:
             self._start_look()  # seen before the last switch: old news

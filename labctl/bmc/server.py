@@ -61,11 +61,12 @@ def _bind(spec: BmcSpec) -> socket.socket:
                 reason=reason,
             ),
             fix=fix,
+            code="bmc.cannot_listen",
         )
 
     try:
         if not 0 < spec.port < 65536:  # getaddrinfo would take it modulo 65536
-            raise OverflowError("there is no such port")
+            raise OverflowError("port number out of range")
         family, kind, proto, _, address = socket.getaddrinfo(
             spec.address, spec.port, type=socket.SOCK_DGRAM, flags=socket.AI_NUMERICHOST
         )[0]

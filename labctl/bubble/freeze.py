@@ -51,6 +51,7 @@ class Freezer:
             raise HostLacks(
                 Text("Cannot access the cgroup of lab {lab}.", lab=paths.lab),
                 fix="labctl doctor",
+                code="host.cgroup_unavailable",
             )
         self._cgroup = found
         paths.logs.mkdir(mode=0o700, exist_ok=True)
@@ -84,7 +85,7 @@ class Freezer:
         began = time.monotonic()
         try:
             wait_until(
-                "the lab's processes to stop",
+                Text("the lab's processes to pause"),
                 lambda: is_still(self._cgroup, patient=time.monotonic() - began < GRACE_SECONDS),
                 timeout=STOP_SECONDS,
                 every=0.002,
@@ -93,7 +94,10 @@ class Freezer:
         except TimedOut as error:
             self.thaw()
             raise ActionFailed(
-                Text("Timed out pausing the lab's processes."), details=error.details, fix=Text("try again")
+                Text("Timed out pausing the lab's processes."),
+                details=error.details,
+                fix=Text("try again"),
+                code="lab.freeze_failed",
             ) from None
         except BaseException:
             self.thaw()
@@ -131,6 +135,7 @@ class Freezer:
             raise ActionFailed(
                 Text("Cannot pause the lab: the helper process that resumes it after a crash did not start."),
                 fix=Text("try again"),
+                code="lab.freeze_failed",
             )
 
 
@@ -193,5 +198,8 @@ def _write(top: Path, value: str) -> None:
         if value == "0":
             return  # the lab has ended, and its cgroup with it
         raise ActionFailed(
-            Text("Cannot pause the lab's processes."), details=str(error), fix="labctl doctor"
+            Text("Cannot pause the lab's processes."),
+            details=str(error),
+            fix="labctl doctor",
+            code="lab.freeze_failed",
         ) from None

@@ -76,7 +76,7 @@ def main() -> int:
     except Exception as error:  # noqa: BLE001 (PID 1 has nobody above it; the host side shows this)
         log.error("bubble: %s", error)
         if isinstance(error, LabError) and error.fix:
-            tell(settings, {"error": error.message, "fix": error.fix})
+            tell(settings, {"error": error.message, "fix": error.fix, "code": error.code})
         else:
             tell(settings, {"error": str(error)})
         return 1

@@ -41,6 +41,7 @@ def listen(first: int, last: int) -> socket.socket:
             " file",
             first=first,
         ),
+        code="host.port_unavailable",
     )
 
 

@@ -146,17 +146,25 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
             Text("The lab's podman service failed to start."),
             details=str(ready["podman"]),
             fix="labctl doctor",
+            code="podman.service_failed",
         )
     if "error" in ready:
         stop(paths)
         reason = str(ready["error"])
         if fix := str(ready.get("fix", "")):
-            raise HostLacks(reason, fix=fix)
-        raise HostLacks(Text("Cannot create the lab's namespaces."), details=reason, fix="labctl doctor")
+            raise HostLacks(reason, fix=fix, code=str(ready.get("code", "")))
+        raise HostLacks(
+            Text("Cannot create the lab's namespaces."),
+            details=reason,
+            fix="labctl doctor",
+            code="lab.start_failed",
+        )
     bubble = find(paths)
     if bubble is None:
         raise ActionFailed(
-            Text("The lab's init process exited during startup."), details=log_file.read_text()[-2000:]
+            Text("The lab's init process exited during startup."),
+            details=log_file.read_text()[-2000:],
+            code="lab.start_failed",
         )
     _leave_session(paths, bubble)
     process.returncode = 0  # it outlives us, or stop() collects it; Popen is not to ask
@@ -265,7 +273,9 @@ def remove_cgroups(paths: LabPaths) -> None:
                     Path(folder).rmdir()
             return not top.exists()
 
-        wait_until(f"the cgroups of lab {paths.lab} to empty", gone, timeout=10, every=0.02)
+        wait_until(
+            Text("the cgroups of lab {lab} to become empty", lab=paths.lab), gone, timeout=10, every=0.02
+        )
         with contextlib.suppress(OSError):
             ours.parent.rmdir()
             ours.parent.parent.rmdir()

@@ -50,4 +50,6 @@ def switch(paths: LabPaths, action: str, name: str) -> None:
         paths, paths.power, f"{action} {name}", read=str, timeout=ANSWER_SECONDS, silent=silent
     )
     if refused:
-        raise ActionFailed(Text("Cannot change the power state of {node}.", node=name), details=refused)
+        raise ActionFailed(
+            Text("Cannot change the power state of {node}.", node=name), details=refused, code="power.failed"
+        )

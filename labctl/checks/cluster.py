@@ -8,7 +8,7 @@ from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, failed, in_node, judged, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
@@ -47,13 +47,13 @@ def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
 def trouble(node: ClusterNode) -> str:
     """What keeps a member from being simply online, "" for nothing."""
     states = {
-        "unclean": node.unclean,
-        "pending": node.pending,
-        "offline": not node.online,
-        "standby": node.standby,
-        "in maintenance": node.maintenance,
+        Text("unclean"): node.unclean,
+        Text("pending"): node.pending,
+        Text("offline"): not node.online,
+        Text("standby"): node.standby,
+        Text("in maintenance"): node.maintenance,
     }
-    return ", ".join(word for word, so in states.items() if so)
+    return Joined(", ", [state for state, applies in states.items() if applies])
 
 
 def quorum(lab: Lab, facts: Facts) -> CheckResult:
@@ -127,14 +127,15 @@ def coordinator(lab: Lab, facts: Facts) -> CheckResult:
         Text(
             "Pacemaker is not responding on {node} ({said})",
             node=node.name,
-            said=fact.silent.get("crm_mon", "crm_mon says nothing"),
+            said=fact.silent.get("crm_mon", Text("crm_mon printed nothing")),
         )
         for node in lab.nodes
         if isinstance(fact := facts.get(node.name), NodeFacts) and fact.cluster is None
     ]
     if len({dc for dc in named.values() if dc}) > 1:
-        listed = ", ".join(
-            Text("{node} reports {host}", node=name, host=dc or "none") for name, dc in named.items()
+        listed = Joined(
+            ", ",
+            [Text("{node} reports {host}", node=name, host=dc or Text("none")) for name, dc in named.items()],
         )
         problems.append(
             Text("the nodes disagree about the DC (Designated Controller): {named}", named=listed)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from labctl.checks.result import CheckResult, judged, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import DiskFacts, Facts, NodeFacts, StorageFacts
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
 OF_NODE = ("storage.session", "storage.disks")
@@ -149,15 +149,19 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
     problems: list[str] = []
     otherwise: list[str] = []
     for name, found in seen.items():
-        nodes_of = {wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
-                    for wwn in sorted({disk.wwn for _, disk in found})}  # fmt: skip
-        where = "; ".join(Text("{wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items())
+        nodes_of = {
+            wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
+            for wwn in sorted({disk.wwn for _, disk in found})
+        }
+        where = Joined(
+            "; ", [Text("{wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items()]
+        )
         containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
         if "" in nodes_of:
             words = {"disk": name, "nodes": nodes_of[""]}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **words))
         elif len(nodes_of) > 1 and same_disks and containers_agree:
-            otherwise.append(f"{name} is {where}")
+            otherwise.append(Joined(": ", [name, where]))
         elif len(nodes_of) > 1:
             problems.append(
                 Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
@@ -168,7 +172,7 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
         good = Text(
             "All nodes have the same disks, but under different device names ({whereabouts}); use"
             " /dev/disk/by-id.",
-            whereabouts="; ".join(otherwise),
+            whereabouts=Joined("; ", otherwise),
         )
     return judged("storage.same", None, problems, good=good, hint=hint)
 
@@ -177,7 +181,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
     """storage.stranger: a name that is on no list cannot log in."""
     trial = storage.trial
     if trial.untried:
-        return skipped("storage.stranger", None, f"Not tried: {trial.untried}.")
+        return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
     problems = [trial.stranger] if trial.stranger else []
     good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
@@ -187,7 +191,7 @@ def data(storage: StorageFacts) -> CheckResult:
     """storage.data: what one node writes another reads, on the lab's own scratch disk."""
     trial = storage.trial
     if trial.untried:
-        return skipped("storage.data", None, f"Not tried: {trial.untried}.")
+        return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
     problems = []
     if trial.written:
         problems.append(
@@ -222,10 +226,18 @@ def none(lab: Lab, reason: str) -> list[CheckResult]:
 
 def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
-    results = [target(lab, storage), access(lab, storage)] if not storage.target.trouble else [
-        target(lab, storage),
-        skipped("storage.access", None, Text("The iSCSI target is not responding; see the check storage.target.")),
-    ]  # fmt: skip
+    results = (
+        [target(lab, storage), access(lab, storage)]
+        if not storage.target.trouble
+        else [
+            target(lab, storage),
+            skipped(
+                "storage.access",
+                None,
+                Text("The iSCSI target is not responding; see the check storage.target."),
+            ),
+        ]
+    )
     for node in lab.members:
         own = facts.get(node.name)
         if not isinstance(own, NodeFacts):

@@ -93,7 +93,7 @@ def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None)
     if storage is None or storage.driver == "none":
         why = Text(
             "The lab has no shared disks: {reason}.",
-            reason=storage.reason if storage else "none were looked for",
+            reason=storage.reason if storage else Text("storage was not examined"),
         )
         return disks.none(lab, why)
     return disks.every(lab, facts, storage)

@@ -83,7 +83,7 @@ def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
                 Text(
                     "{unit} is running, but will not start at boot ({state})",
                     unit=unit.name,
-                    state=unit.enabled or "not enabled",
+                    state=unit.enabled or "disabled",
                 )
             )
         else:

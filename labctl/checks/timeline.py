@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from labctl.checks.resource_state import short
 from labctl.probe.facts import OF_NODES, Event
-from labctl.text import Text, recognised
+from labctl.text import Text
 
-# Why Pacemaker fences a node, in its words (lib/pengine/unpack.c); the left ones are what they mean.
+# Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
 REASONS = {
     "peer is no longer part of the cluster": Text("the other nodes lost contact with the node"),
     "peer process is no longer available": Text("Pacemaker exited on the node"),
@@ -18,7 +19,6 @@ REASONS = {
     "termination was requested": Text("fencing was requested"),
     "fencing was requested": Text("fencing was requested"),  # Pacemaker 3
 }
-BY_RESOURCE = (Text("{resource} failed on the node"), Text("{resource} may still be active on the node"))
 
 
 def sentence(event: Event) -> str:
@@ -48,7 +48,11 @@ def sentence(event: Event) -> str:
 
 def why_fenced(reason: str) -> str:
     """Pacemaker's reason in plainer words."""
-    return REASONS.get(reason) or recognised(reason, BY_RESOURCE)
+    if found := re.fullmatch(r"(.+) failed there", reason):
+        return Text("{resource} failed on the node", resource=found[1])
+    if found := re.fullmatch(r"(.+) is thought to be active there", reason):
+        return Text("{resource} may still be active on the node", resource=found[1])
+    return REASONS.get(reason, reason)
 
 
 def concerning(events: Sequence[Event], name: str, also: Sequence[str] = ()) -> list[Event]:

@@ -68,6 +68,7 @@ def load_or_make(folder: Path, lab: str) -> Secrets:
         raise BadFile(
             Text("{path} is damaged ({error}).", path=path, error=error),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab}",
+            code="lab.state_damaged",
         ) from None
 
 

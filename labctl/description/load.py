@@ -63,6 +63,7 @@ def load_lab(
                 "A lab name consists of 1 to 31 lowercase letters, digits and hyphens, and starts with a"
                 " letter."
             ),
+            code="lab.invalid_name",
         )
     main = file if file is not None else data_file("compose.yaml")
     files = [main, *([scenario_file(scenario)] if scenario else []), *overrides]
@@ -172,7 +173,7 @@ def scenario_file(name: str) -> Path:
     """A scenario's override file; UsageError names the nearest and lists all."""
     known = scenarios()
     if name not in known:
-        raise unknown(Text("scenario"), name, known)
+        raise unknown(Text("scenario"), name, known, code="scenario.not_found")
     return SCENARIOS / f"{name}.yaml"
 
 

@@ -121,7 +121,10 @@ class NodeSpec(Frozen):
             if interface.network == network:
                 return interface.address
         raise unknown(
-            Text("network of {name}", name=self.name), network, [nic.network for nic in self.interfaces]
+            Text("network of {name}", name=self.name),
+            network,
+            [nic.network for nic in self.interfaces],
+            code="network.not_found",
         )
 
     def spec_hash(self, lab: Lab) -> str:
@@ -217,14 +220,16 @@ class Lab(LabSections):
         for node in self.nodes:
             if name in (node.name, node.hostname):
                 return node
-        raise unknown(Text("node"), name, [node.name for node in self.nodes])
+        raise unknown(Text("node"), name, [node.name for node in self.nodes], code="node.not_found")
 
     def network(self, name: str) -> Network:
         """A network by name; UsageError names the nearest and lists all."""
         for network in self.networks:
             if network.name == name:
                 return network
-        raise unknown(Text("network"), name, [network.name for network in self.networks])
+        raise unknown(
+            Text("network"), name, [network.name for network in self.networks], code="network.not_found"
+        )
 
     def hosts_table(self) -> str:
         """/etc/hosts of every node: names lead to the cluster's first link, so corosync binds there."""
@@ -257,6 +262,7 @@ def resized(lab: Lab, count: int) -> Lab:
                 count=count,
             ),
             fix=f"labctl up --nodes {min(max(count, MIN_NODES), most)}",
+            code="lab.invalid_node_count",
         )
     kept, cut = list(lab.members[:count]), lab.members[count:]
     last = kept[-1]
@@ -278,7 +284,10 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     name = f"node{index}"
     taken_names = {word for node in (*nodes, *lab.others) for word in (node.name, *node.aliases)}
     if name in taken_names:
-        raise UsageError(Text("Cannot add a node: the name {name} is already in use.", name=name))
+        raise UsageError(
+            Text("Cannot add a node: the name {name} is already in use.", name=name),
+            code="lab.cannot_add_node",
+        )
     bmc_port = lab.fencing.first_port + index - 1
     if bmc_port > 65535:
         raise UsageError(
@@ -286,7 +295,8 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
                 "Cannot add {name}: its BMC port would be {port}, and the maximum is 65535.",
                 name=name,
                 port=bmc_port,
-            )
+            ),
+            code="lab.cannot_add_node",
         )
     domain = template.hostname.partition(".")[2]
     return template.model_copy(
@@ -324,4 +334,5 @@ def _next_interface(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) 
             step=lab.scale.address_step,
         ),
         fix=Text("set a smaller x-lab.scale.address_step or a larger subnet in the lab file"),
+        code="lab.cannot_add_node",
     )

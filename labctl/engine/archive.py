@@ -47,6 +47,8 @@ def first_file(archive: bytes) -> bytes | None:
                     return content.read()
     except tarfile.TarError as error:
         raise ActionFailed(
-            Text("A file could not be read completely from the node."), details=str(error)
+            Text("A file could not be read completely from the node."),
+            details=str(error),
+            code="node.read_failed",
         ) from None
     return None

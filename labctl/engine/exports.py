@@ -53,6 +53,7 @@ def program() -> Path:
                 program=PROGRAM,
             ),
             fix=Text("install the QEMU tools: qemu-system-common (Debian, Ubuntu), qemu-img, or qemu-tools"),
+            code="host.program_missing",
         )
     return found
 
@@ -115,6 +116,8 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
                 lab=paths.lab,
                 value=paths.logs / "exports.log",
             ),
+            commands=[["labctl", "up", "--lab", paths.lab]],
+            code="vm.disk_export_failed",
         ) from None
 
 

@@ -111,6 +111,7 @@ class Hypervisor:
                 Text("The lab's libvirtd is not responding."),
                 details=str(error),
                 fix=f"labctl up --lab {self.paths.lab}",
+                code="libvirt.unreachable",
             ) from None
 
     def title(self, machine: str) -> str:

@@ -75,6 +75,7 @@ class HostHypervisor(Hypervisor):
                     "use a shorter lab name or a shorter state directory: LABCTL_STATE=/var/lib/labctl"
                     " labctl up …"
                 ),
+                code="host.path_too_long",
             )
 
     @contextlib.contextmanager
@@ -127,6 +128,7 @@ class HostHypervisor(Hypervisor):
                         ),
                         details=str(error),
                         fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+                        code="libvirt.failed",
                     ) from None
 
     def end(self) -> bool:
@@ -142,6 +144,7 @@ class HostHypervisor(Hypervisor):
                 ),
                 details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
                 fix=self._fix(f"rm {self.paths.libvirt_uri_file}"),
+                code="libvirt.unreachable",
             ) from None
         shutil.rmtree(self.paths.wires, ignore_errors=True)
         return ran
@@ -191,6 +194,7 @@ class HostHypervisor(Hypervisor):
                     libvirt_uri=self.uri,
                     title=title,
                 ),
+                code="vm.exists",
             )
         return found
 

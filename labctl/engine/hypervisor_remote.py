@@ -156,6 +156,8 @@ class RemoteHypervisor(HostHypervisor):
                 fix=Text(
                     "labctl up --lab {lab}   (reboots the VMs, which lost access to their disks)", lab=lab
                 ),
+                commands=[["labctl", "up", "--lab", lab]],
+                code="remote.connection_lost",
             ) from None
 
     def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
@@ -205,7 +207,10 @@ class RemoteHypervisor(HostHypervisor):
         self.ssh.shell('rm -f -- "$1"', self._log(machine))
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)
-        raise ActionFailed(Text("The memory state of a VM on a remote host cannot be saved."))
+        raise ActionFailed(
+            Text("The memory state of a VM on a remote host cannot be saved."),
+            code="vm.memory_save_unsupported",
+        )
 
     def console(self, machine: str) -> str:
         return self.ssh.read(self._log(machine), CONSOLE_BYTES)

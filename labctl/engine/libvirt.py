@@ -114,10 +114,11 @@ class LibvirtEngine(Link):
         hardware = self._hardware
         if hardware is None:
             raise ActionFailed(
-                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=machine.name)
+                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=machine.name),
+                code="vm.not_configured",
             )
         if self._found(machine.name) is not None:
-            raise ActionFailed(Text("A VM named {node} already exists.", node=machine.name))
+            raise ActionFailed(Text("A VM named {node} already exists.", node=machine.name), code="vm.exists")
         shutil.rmtree(machine.folder, ignore_errors=True)
         machine.folder.mkdir(mode=0o700, parents=True)
         (machine.folder / "base").write_text(f"{hardware.disk}\n")
@@ -154,7 +155,7 @@ class LibvirtEngine(Link):
                 with self._errors(Text("libvirt failed to shut down {node}.", node=name)):
                     found.shutdown()
                 wait_until(
-                    f"{name} to shut down",
+                    Text("{node} to shut down", node=name),
                     lambda: self._state_of(found) is not State.ON,
                     timeout=timeout * self.pace,
                 )
@@ -185,7 +186,7 @@ class LibvirtEngine(Link):
             found.destroy()
         except api.libvirtError as error:
             if error.get_error_code() != api.VIR_ERR_OPERATION_INVALID:  # it is off already
-                raise self._failed(f"The power of {name} could not be cut", error) from None
+                raise self._failed(Text("libvirt failed to power off {node}.", node=name), error) from None
 
     def power_on(self, name: str) -> None:
         self.start(name)
@@ -253,7 +254,9 @@ class LibvirtEngine(Link):
         rc, _, err = self.execute(name, argv, pack(files), AGENT_SECONDS * self.pace)
         if rc != 0:
             raise ActionFailed(
-                Text("Cannot copy files to {node}.", node=name), details=err.decode(errors="replace")
+                Text("Cannot copy files to {node}.", node=name),
+                details=err.decode(errors="replace"),
+                code="node.write_failed",
             )
 
     def get(self, name: str, path: str) -> bytes:
@@ -264,11 +267,14 @@ class LibvirtEngine(Link):
                 raise ActionFailed(
                     Text("Cannot read {path} on {node}: the VM is powered off.", path=path, node=name),
                     fix=fix,
+                    code="node.off",
                 )
             return found
         rc, out, _ = self.execute(name, ["/usr/bin/cat", "--", path], b"", AGENT_SECONDS * self.pace)
         if rc != 0:
-            raise ActionFailed(Text("{path} on {node} is not a file.", path=path, node=name))
+            raise ActionFailed(
+                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
+            )
         return out
 
     def writable_layer(self, name: str) -> Path | None:  # noqa: ARG002 (a disk is no folder)

@@ -68,6 +68,7 @@ def connect(uri: str, named: str = "") -> Any:
     raise HostLacks(
         Text("libvirt at {uri} did not respond within {seconds:.0f} s.", uri=named, seconds=CONNECT_SECONDS),
         fix=START,
+        code="libvirt.unreachable",
     )
 
 
@@ -81,8 +82,14 @@ def _refusal(uri: str, error: Any) -> LabError:
             Text("libvirt at {uri} denied access.", uri=uri),
             details=str(error),
             fix=Text("check auth_unix_rw and unix_sock_group in the daemon's configuration in /etc/libvirt"),
+            code="libvirt.access_denied",
         )
-    return HostLacks(Text("Cannot connect to libvirt at {uri}.", uri=uri), details=str(error), fix=START)
+    return HostLacks(
+        Text("Cannot connect to libvirt at {uri}.", uri=uri),
+        details=str(error),
+        fix=START,
+        code="libvirt.unreachable",
+    )
 
 
 def look(connection: Any, uri: str, folder: Path) -> Account:
@@ -92,7 +99,10 @@ def look(connection: Any, uri: str, folder: Path) -> Account:
         version, capabilities = int(connection.getVersion()), str(connection.getCapabilities())
     except api.libvirtError as error:
         raise HostLacks(
-            Text("libvirt at {uri} has no usable QEMU.", uri=uri), details=str(error), fix=START
+            Text("libvirt at {uri} has no usable QEMU.", uri=uri),
+            details=str(error),
+            fix=START,
+            code="libvirt.qemu_unsupported",
         ) from None
     if version < LEAST_QEMU:
         found = f"{version // 1_000_000}.{version // 1000 % 1000}"
@@ -103,6 +113,7 @@ def look(connection: Any, uri: str, folder: Path) -> Account:
                 found=found,
             ),
             fix=Text("labctl up --mode vm   (without --libvirt-uri, older QEMU versions work)"),
+            code="libvirt.qemu_unsupported",
         )
     return account_of(capabilities, folder)
 
@@ -158,4 +169,6 @@ def require_reachable(path: Path, account: Account) -> None:
                 ),
                 details=Text("The VM disks are stored under {path}.", path=path),
                 fix=Text("chmod o+x {folder}   (or LABCTL_STATE=/var/lib/labctl labctl up …)", folder=folder),
+                commands=[["chmod", "o+x", str(folder)]],
+                code="libvirt.path_inaccessible",
             )

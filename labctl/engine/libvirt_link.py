@@ -61,7 +61,9 @@ class Link:
         found = self._found(name)
         if found is None:
             raise ActionFailed(
-                Text("The VM {node} does not exist.", node=name), fix=f"labctl up --lab {self._paths.lab}"
+                Text("The VM {node} does not exist.", node=name),
+                fix=f"labctl up --lab {self._paths.lab}",
+                code="node.missing",
             )
         return found
 
@@ -91,7 +93,7 @@ class Link:
 
     def _failed(self, what: str, error: Any) -> LabError:
         return ActionFailed(
-            what, details=str(error), fix=f"labctl logs --lab {self._paths.lab}"
+            what, details=str(error), fix=f"labctl logs --lab {self._paths.lab}", code="libvirt.failed"
         )  # fmt: skip
 
     def _require_room(self, name: str) -> None:
@@ -105,7 +107,7 @@ class Link:
         """QEMU repeats the write immediately; a machine that found no room then stands still again."""
         with contextlib.suppress(TimedOut):
             wait_until(
-                f"{name} to stop",
+                Text("{node} to pause", node=name),
                 lambda: self._state_of(found) is State.FROZEN,
                 timeout=STOPS_AGAIN,
                 every=0.1,
@@ -117,4 +119,5 @@ class Link:
             Text("The host's file system is full, so the VM {node} will pause at its next write.", node=name),
             details=Text("The VM's disk image is in {path}.", path=self._paths.vms / name),
             fix=Text("free up disk space, then run labctl up"),
+            code="host.disk_full",
         )

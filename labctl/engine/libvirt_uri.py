@@ -78,6 +78,7 @@ def _no_uri(uri: str) -> UsageError:
             " a custom socket, and qemu+ssh://USER@HOST/system for a remote host."
         ),
         fix="labctl up --mode vm --libvirt-uri qemu:///system",
+        code="libvirt.invalid_uri",
     )
 
 
@@ -131,6 +132,7 @@ def _refused(uri: str, why: str) -> UsageError:
         Text("{uri!r} is not a remote libvirt URI that labctl supports.", uri=uri),
         details=why,
         fix="labctl up --mode vm --libvirt-uri qemu+ssh://USER@HOST/system",
+        code="libvirt.invalid_uri",
     )
 
 
@@ -152,6 +154,7 @@ def absolute(uri: str) -> str:
             "The user's libvirt session daemon is not running: there is no socket in {folder}.", folder=folder
         ),
         fix=Text("virsh --connect qemu:///session list   (run it as that user to start the session daemon)"),
+        code="libvirt.no_session",
     )
 
 

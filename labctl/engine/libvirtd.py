@@ -35,7 +35,11 @@ def command(paths: LabPaths) -> list[str]:
     """The words that start it, once its configuration is written. Raises HostLacks without a libvirtd."""
     program = find_program("libvirtd") or find_program("virtqemud")
     if program is None:
-        raise HostLacks(Text("libvirtd is not installed on this host."), fix="labctl doctor --fix")
+        raise HostLacks(
+            Text("libvirtd is not installed on this host."),
+            fix="labctl doctor --fix",
+            code="host.program_missing",
+        )
     daemon = paths.conf / "libvirtd.conf"
     daemon.write_text(LIBVIRTD_CONF.format(folder=paths.root))
     qemu = paths.libvirt / "etc-libvirt" / "qemu.conf"

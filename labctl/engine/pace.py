@@ -105,6 +105,7 @@ def configured_pace() -> float:
                 given=given,
             ),
             fix="unset LABCTL_TIMEOUT_FACTOR",
+            code="env.invalid_value",
         )
     return factor
 

@@ -135,7 +135,7 @@ class PodmanEngine:
             with self._blaming:  # nodes start concurrently: one diagnosis serves all
                 blamed = self._blame()
             raise blamed or ActionFailed(
-                Text("podman refused to start {node}.", node=name),
+                Text("podman failed to start {node}.", node=name),
                 details=reason_of(answer),
                 code="node.start_refused",
             )
@@ -181,7 +181,9 @@ class PodmanEngine:
         """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""
         document = self._api.call("GET", f"/containers/{name}/json").json()
         if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
-            raise ActionFailed(Text("podman cannot power off {node} while it is paused.", node=name))
+            raise ActionFailed(
+                Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
+            )
         os.kill(int(document["State"]["Pid"]), signal.SIGKILL)
 
     def _wait_off(self, name: str) -> None:
@@ -216,7 +218,9 @@ class PodmanEngine:
         for line in self._api.lines(answer):
             told = json.loads(line)
             if "Actor" not in told:  # podman lost its event log's place and says so in the stream
-                raise ActionFailed(Text("podman's event stream failed."), details=str(told)[:500])
+                raise ActionFailed(
+                    Text("podman's event stream failed."), details=str(told)[:500], code="podman.unreachable"
+                )
             attributes = told["Actor"]["Attributes"]
             yield attributes["name"], int(attributes["containerExitCode"])
 
@@ -237,7 +241,9 @@ class PodmanEngine:
         answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path})
         content = first_file(answer.content)
         if content is None:
-            raise ActionFailed(Text("{path} on {node} is not a file.", path=path, node=name))
+            raise ActionFailed(
+                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
+            )
         return content
 
     def execute(self, name: str, argv: Sequence[str], timeout: float) -> tuple[int, str, str]:

@@ -111,6 +111,7 @@ class SshConnection:
                     " installs your key)",
                     to_type=self._to_type(),
                 ),
+                code="remote.unreachable",
             )
         if lasting:
             process.returncode = 0  # it outlives us, so Popen must not wait for it
@@ -186,6 +187,7 @@ class SshConnection:
                         to_type=self._to_type(),
                         there=there,
                     ),
+                    code="remote.write_failed",
                 )
 
     def reach(self, near: Path, far: str) -> None:
@@ -235,6 +237,7 @@ class SshConnection:
                 " --connect qemu:///session list)",
                 host=self.at.host,
             ),
+            code="libvirt.unreachable",
         )
 
     def make_folder(self, there: str, qemu: int) -> int:
@@ -256,6 +259,7 @@ class SshConnection:
                     "give the account a private primary group on that host: groupadd NAME && usermod -g"
                     " NAME NAME"
                 ),
+                code="remote.shared_group",
             )
         if not made.ok:
             raise HostLacks(
@@ -268,6 +272,7 @@ class SshConnection:
                     there=there,
                     folder=FOLDER,
                 ),
+                code="remote.write_failed",
             )
         return int(made.stdout)
 

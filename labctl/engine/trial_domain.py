@@ -133,7 +133,7 @@ class ByLibvirt:
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
-            if wait_until("the guest", told, timeout=limit, every=0.05) == "began":
+            if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))

@@ -151,6 +151,7 @@ def _try(
             Text("This host cannot run virtual machines, not even with software emulation."),
             details=Text("KVM: {emulated}\nemulation: {trial}", emulated=why, trial=trial.why),
             fix="labctl up --mode container",
+            code="vm.unsupported",
         )
     reason = Text(
         "VMs use software emulation, which is slow (the test VM booted in {seconds:.1f} s): {emulated}",
@@ -192,5 +193,7 @@ def _alone(cache: Path, *, timeout: float) -> Iterator[None]:
             other = Text("the test VM of another labctl process to finish")
             lock.enter_context(files.locked(cache.parent, other, timeout=timeout))
         except TimedOut as error:
-            raise Busy(error.message, fix=Text("check on that process: ps -ef | grep qemu")) from None
+            raise Busy(
+                error.message, fix=Text("check on that process: ps -ef | grep qemu"), code="vm.test_busy"
+            ) from None
         yield

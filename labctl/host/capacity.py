@@ -101,6 +101,7 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
                 available=_gib(host.available_mib),
             ),
             fix=_mend_memory(guests, host, overhead),
+            code="host.not_enough_memory",
         )
     more = TRANSLATIONS_MOST_MIB - TRANSLATIONS_MIB if kind == "tcg" else 0
     wanted = sum(guest.memory_mib for guest in guests) + more * len(guests)
@@ -123,15 +124,15 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
         given = tuple(replace(guest, cpus=min(guest.cpus, most)) for guest in given)
         reasons.append(
             Text(
-                "This host has {processors} CPUs for {among} emulated VMs, so each VM is limited to {most}"
-                " vCPUs.",
+                "The number of vCPUs per VM is limited to {most} (host CPUs: {processors}, emulated VMs:"
+                " {among}).",
                 processors=host.processors,
                 among=len(guests),
                 most=most,
             )
             if kind == "tcg"
             else Text(
-                "This host has {processors} CPUs, so each VM is limited to {most} vCPUs.",
+                "The number of vCPUs per VM is limited to {most} (host CPUs: {processors}).",
                 processors=host.processors,
                 most=most,
             )
@@ -162,6 +163,7 @@ def require_memory(memory: Mapping[str, int], host: Host, overhead: int, lab: st
                 " labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
                 lab=lab,
             ),
+            code="host.not_enough_memory",
         )
 
 
@@ -204,6 +206,7 @@ def _require_disk(guests: int, host: Host, folder: Path, disks_mib: int) -> None
                 "free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl"
                 " up --mode vm"
             ),
+            code="host.disk_full",
         )
 
 

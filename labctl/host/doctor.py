@@ -72,7 +72,10 @@ def fix(findings: Sequence[Finding], on_line: ProgressCallback) -> None:
         result = stream(argv, timeout=300, on_line=on_line)
         if not result.ok:
             raise HostLacks(
-                Text("{tool} failed.", tool=argv[0]), details=result.describe(), fix=shlex.join(argv)
+                Text("{tool} failed.", tool=argv[0]),
+                details=result.describe(),
+                fix=shlex.join(argv),
+                code="host.fix_failed",
             )
 
 
@@ -114,8 +117,12 @@ def _root() -> Finding:
             Text("run labctl with sudo"),
         )
     if not has_capability("SYS_ADMIN") or not has_capability("NET_ADMIN"):
-        return Finding("root", False, Text("running as root, but without CAP_SYS_ADMIN or CAP_NET_ADMIN."),
-                       Text("if labctl runs in a container, start that container with --privileged"))  # fmt: skip
+        return Finding(
+            "root",
+            False,
+            Text("running as root, but without CAP_SYS_ADMIN or CAP_NET_ADMIN."),
+            Text("if labctl runs in a container, start that container with --privileged"),
+        )
     if has_capability("SYS_RESOURCE"):
         return Finding("root", True, Text("running as root"))
     return Finding(
@@ -172,8 +179,15 @@ def _podman() -> Iterator[Finding]:
 
 def _kernel(state: Path) -> Iterator[Finding]:
     alone = try_out(["true"])
-    yield needs.judge_trial("namespaces", Text("mount, network and PID namespaces"), alone,
-                            Text("sysctl -w user.max_mnt_namespaces=1024 user.max_net_namespaces=1024; if labctl runs in a container, start that container with --privileged"))  # fmt: skip
+    yield needs.judge_trial(
+        "namespaces",
+        Text("mount, network and PID namespaces"),
+        alone,
+        Text(
+            "sysctl -w user.max_mnt_namespaces=1024 user.max_net_namespaces=1024; if labctl runs in a"
+            " container, start that container with --privileged"
+        ),
+    )
     if alone is not None:
         return
     yield needs.judge_cgroups(
@@ -186,12 +200,15 @@ def _kernel(state: Path) -> Iterator[Finding]:
             try_out(["sh", "-c", _OVERLAY, "sh", folder]),
             Text("use a state directory on ext4 or XFS: LABCTL_STATE=/other/directory labctl …"),
         )
-    yield needs.judge_trial("bridge", Text("bridge and veth interfaces"), try_out(["sh", "-c", _LINKS]),
-                            _load("bridge veth"))  # fmt: skip
     yield needs.judge_trial(
-        "nftables", Text("nftables with NAT"), try_out(["nft", "-f", "-"], stdin=_NFT),
+        "bridge", Text("bridge and veth interfaces"), try_out(["sh", "-c", _LINKS]), _load("bridge veth")
+    )
+    yield needs.judge_trial(
+        "nftables",
+        Text("nftables with NAT"),
+        try_out(["nft", "-f", "-"], stdin=_NFT),
         _load("nft_chain_nat nft_masq"),
-    )  # fmt: skip
+    )
     tun = try_out(["ip", "tuntap", "add", "dev", "labctl0", "mode", "tap"])
     yield needs.judge_trial(
         "tun", Text("TAP device for the nodes' external network access"), tun, _load("tun"), required=False

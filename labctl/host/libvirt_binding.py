@@ -75,6 +75,7 @@ def load(
         ),
         details="\n".join(tried),
         fix=_mend(names[0], root),
+        code="host.libvirt_binding_missing",
     )
 
 

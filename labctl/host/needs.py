@@ -187,4 +187,4 @@ def require_podman() -> None:
     """Raises HostLacks when podman is missing or too old."""
     found = judge_podman(run(["podman", "--version"], timeout=20, check=False).stdout)
     if not found.ok:
-        raise HostLacks(found.message, fix=found.fix)
+        raise HostLacks(found.message, fix=found.fix, code="host.podman_unsupported")

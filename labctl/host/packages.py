@@ -144,6 +144,7 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
             fix=Text(
                 "install {packages} with the distribution's package manager", packages=" ".join(packages)
             ),
+            code="host.no_package_manager",
         )
     argv = install_command(name, packages)
     refresh = refresh_command(name, argv)
@@ -157,6 +158,7 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
             Text("{program} could not install {packages}.", program=argv[0], packages=" ".join(packages)),
             details=result.describe(),
             fix=shlex.join(argv),
+            code="host.install_failed",
         )
 
 
@@ -184,6 +186,7 @@ def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
         raise HostLacks(
             Text("Missing packages were not installed because LABCTL_NO_INSTALL is set."),
             fix=install_hint(lacking, name),
+            code="host.install_disabled",
         )
     packages = packages_for(lacking, name)
     if packages:
@@ -196,6 +199,7 @@ def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
                 programs=", ".join(need.name for need in still),
             ),
             fix=install_hint(still, name),
+            code="host.program_missing",
         )
 
 

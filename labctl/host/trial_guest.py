@@ -18,7 +18,7 @@ from typing import Literal, Protocol
 from labctl.errors import HostLacks, TimedOut
 from labctl.host import packages
 from labctl.run import Result, kill_group, run, spawn
-from labctl.text import Text
+from labctl.text import Joined, Text
 from labctl.wait import wait_until
 
 Kind = Literal["kvm", "tcg"]
@@ -64,7 +64,9 @@ def emulator() -> Path:
         return found
     needs = [need for need in packages.table() if need.group == "vm" and EMULATORS[0] in need.programs]
     raise HostLacks(
-        Text("QEMU is not installed on this host."), fix=packages.install_hint(needs, packages.manager())
+        Text("QEMU is not installed on this host."),
+        fix=packages.install_hint(needs, packages.manager()),
+        code="host.program_missing",
     )
 
 
@@ -98,14 +100,14 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
             return "began" if MARKER in _text(serial) else "ended" if process.poll() is not None else ""
 
         try:
-            if wait_until("the guest", told, timeout=limit, every=0.05) == "began":
+            if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, _processor_seconds(process.pid)))
         except TimedOut:
             return Trial(None, _hung(_text(serial), limit))
         finally:
             kill_group(process)
             with contextlib.suppress(TimedOut):  # the kernel ends it, or nobody can
-                wait_until("the guest's end", lambda: process.poll() is not None, timeout=KILL_SECONDS)
+                wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=KILL_SECONDS)
         return Trial(None, _ended(Result(tuple(words), process.returncode, _text(serial), _text(said))))
 
 
@@ -130,9 +132,8 @@ def _hung(serial: str, limit: float) -> str:
 def _ended(result: Result) -> str:
     """What the emulator said, else the guest's own last line."""
     last = _last(result.stderr) or _last(result.stdout)
-    return Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc) + (
-        f": {last}" if last else ""
-    )
+    exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc)
+    return Joined(": ", filter(None, (exited, last)))
 
 
 def _last(text: str) -> str:

@@ -13,7 +13,7 @@ from labctl.host.acceleration import KVM, cache_file, remembered, unusable
 from labctl.host.capacity import Guest, fit, read_host
 from labctl.host.libvirt_binding import agent_binding
 from labctl.host.needs import Finding
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 ARCHITECTURE = "x86_64"  # the node image has a kernel for machines of no other
 
@@ -27,6 +27,7 @@ def lacks() -> HostLacks | None:
                 machine=platform.machine(),
             ),
             fix="labctl up --mode container",
+            code="vm.unsupported",
         )
     # A binding that pip built counts, too.
     unbound = _unbound()
@@ -36,8 +37,9 @@ def lacks() -> HostLacks | None:
     # What for rather than which file: the table's patterns tell a reader little.
     names = [need.purpose if need.programs[0].startswith("/") else need.programs[0] for need in missing]
     return HostLacks(
-        Text("This host cannot run virtual machines. Missing: {purposes}.", purposes=", ".join(names)),
+        Text("This host cannot run virtual machines. Missing: {purposes}.", purposes=Joined(", ", names)),
         fix=packages.install_hint(missing, packages.manager()),
+        code="host.program_missing",
     )
 
 

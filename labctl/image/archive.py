@@ -55,7 +55,7 @@ def save(family: str, path: Path, store: ImageStore, say: ProgressCallback) -> B
     Raises UsageError, HostLacks (the disk of path is full), CommandFailed, OSError.
     """
     if path.exists() and not path.is_file():
-        raise UsageError(Text("{path} is not a regular file.", path=path))
+        raise UsageError(Text("{path} is not a regular file.", path=path), code="image.not_a_file")
     path = Path(os.path.realpath(path))
     require_output_path(path)
     with transaction(store, say) as current:
@@ -75,7 +75,7 @@ def save(family: str, path: Path, store: ImageStore, say: ProgressCallback) -> B
 def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
     """Make the image in an archive its family's node image. Raises UsageError, BadFile, OSError."""
     if not path.exists() or path.is_dir():
-        raise UsageError(Text("There is no file {path}.", path=path))
+        raise UsageError(Text("There is no file {path}.", path=path), code="image.file_not_found")
     with transaction(store, say) as current:
         tar = current.scratch / "image.tar"
         try:
@@ -115,6 +115,7 @@ def _new_file(path: Path) -> Iterator[IO[bytes]]:
         raise (HostLacks if is_full(error) else UsageError)(
             Text("Cannot write {path}: {reason}.", path=path, reason=error.strerror),
             fix=Text("choose a writable directory with enough free space"),
+            code="host.disk_full" if is_full(error) else "image.cannot_write",
         ) from None
 
 
@@ -167,4 +168,5 @@ def _bad_archive(path: Path, details: str) -> BadFile:
         Text("{path} is damaged, or is not an archive from `labctl image save`.", path=path),
         details=details,
         fix=Text("copy the file again, or create a new one with labctl image save FILE"),
+        code="image.bad_archive",
     )

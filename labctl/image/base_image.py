@@ -229,6 +229,7 @@ def _make(
         fix=Text(
             "see the line that starts with E: above, and check that this host can reach a Debian mirror"
         ),
+        code="image.build_failed",
     )
 
 
@@ -247,7 +248,8 @@ def _install_mmdebstrap(on_line: ProgressCallback) -> None:
     """
     if not os.environ.get("LABCTL_INVOKED_AS"):
         raise HostLacks(
-            Text("Missing packages are installed automatically only when you run labctl through ./lab.")
+            Text("Missing packages are installed automatically only when you run labctl through ./lab."),
+            code="host.install_disabled",
         )
     packages.ensure(["debian"], on_line=on_line)
 
@@ -268,6 +270,7 @@ def get_base(
     missing = HostLacks(
         Text("Cannot pull the base image {base} ({failure}).", base=family.base, failure=why),
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),
+        code="image.base_unavailable",
     )
     if family.base_from_packages is None:
         raise missing

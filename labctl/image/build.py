@@ -135,7 +135,10 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
     image = _find(family, store)
     if image is None:
         words = {"image": node_tag(family.name), "path": store.graph_root}
-        raise LabError(Text("The image {image} was built, but cannot be found in {path}.", **words))
+        raise LabError(
+            Text("The image {image} was built, but cannot be found in {path}.", **words),
+            code="image.build_failed",
+        )
     return replace(image, seconds=time.monotonic() - start, rebuilt=True)
 
 

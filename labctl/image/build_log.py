@@ -30,6 +30,8 @@ _OPTIONAL = "labctl: optional package "
 class BuildFailed(ActionFailed):
     """An image's build failed. group and packages: what is to blame, as far as the output shows."""
 
+    code = "image.build_failed"
+
     def __init__(
         self, message: str, *, group: str, packages: tuple[str, ...], details: str, fix: str
     ) -> None:

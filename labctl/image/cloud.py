@@ -119,7 +119,9 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
     publish(work.folder, home)
     made = find(name, source)
     if made is None:
-        raise CommandFailed(Text("The VM disk image in {path} is incomplete.", path=home))
+        raise CommandFailed(
+            Text("The VM disk image in {path} is incomplete.", path=home), code="cloud_image.prepare_failed"
+        )
     return made
 
 
@@ -133,7 +135,9 @@ def taken(out: Path, target: Path) -> dict[str, str]:
             contents = {name: _member(tar, name, most) for name, most in _LIMITS.items()}
     except (tarfile.TarError, KeyError, OSError, ValueError) as error:
         raise CommandFailed(
-            Text("Preparing the cloud image produced no kernel."), details=str(error)
+            Text("Preparing the cloud image produced no kernel."),
+            details=str(error),
+            code="cloud_image.prepare_failed",
         ) from None
     for name in ("vmlinuz", "initramfs"):
         (target / name).write_bytes(contents[name])
@@ -159,6 +163,7 @@ def _require(guest: Mapping[str, str]) -> None:
             raise CommandFailed(
                 Text("Preparing the cloud image returned invalid system information."),
                 details=f"{key}: {guest.get(key)!r}",
+                code="cloud_image.prepare_failed",
             )
 
 

@@ -56,16 +56,21 @@ def inspect(path: Path) -> CloudFile:
         raise UsageError(
             Text("There is no file {path}.", path=path),
             fix=Text("specify the path of the downloaded cloud image"),
+            code="image.file_not_found",
         )
     if not path.is_file():
         raise BadFile(
-            Text("{path} is not a file.", path=path), fix=Text("specify a disk image: --vm-image FILE.qcow2")
+            Text("{path} is not a file.", path=path),
+            fix=Text("specify a disk image: --vm-image FILE.qcow2"),
+            code="image.not_a_file",
         )
     try:
         with path.open("rb") as file:
             start = file.read(512)
     except OSError as error:
-        raise BadFile(Text("{path} cannot be read.", path=path), details=str(error)) from None
+        raise BadFile(
+            Text("{path} cannot be read.", path=path), details=str(error), code="cloud_image.unreadable"
+        ) from None
     form = told_format(start, path)
     if form == "qcow2":
         require_alone(start, path)
@@ -85,12 +90,14 @@ def told_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
             raise BadFile(
                 Text("{path} is not a disk image: it is {form}.", path=path, form=what),
                 fix=fix.format(file=path),
+                code="cloud_image.wrong_format",
             )
     if start[510:512] == b"\x55\xaa":
         return "raw"
     raise BadFile(
         Text("{path} is not a qcow2 image or a raw disk image with a partition table.", path=path),
         fix=Text("download a cloud image for x86_64, for example debian-12-generic-amd64.qcow2"),
+        code="cloud_image.wrong_format",
     )
 
 
@@ -112,6 +119,7 @@ def _refused(path: Path, words: str) -> BadFile:
     return BadFile(
         Text("{path} cannot be used: {reason}.", path=path, reason=words),
         fix=Text("use the unmodified image from the distribution"),
+        code="cloud_image.unsupported",
     )
 
 
@@ -127,6 +135,7 @@ def require_size(size: int, path: Path) -> None:
                 most=DISK_MIB,
             ),
             fix=Text("use the distribution's official cloud image"),
+            code="cloud_image.wrong_size",
         )
 
 
@@ -147,7 +156,11 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
             raise _refused(path, words)
     size = info.get("virtual-size")
     if info.get("format") != "qcow2" or not isinstance(size, int):
-        raise BadFile(Text("{path} is not a qcow2 image.", path=path), details=json.dumps(dict(info))[:400])
+        raise BadFile(
+            Text("{path} is not a qcow2 image.", path=path),
+            details=json.dumps(dict(info))[:400],
+            code="cloud_image.wrong_format",
+        )
     return size
 
 
@@ -159,6 +172,7 @@ def _qcow2(path: Path) -> int:
             Text("{path} is a damaged qcow2 image.", path=path),
             details=info.describe(),
             fix=Text("download the image again"),
+            code="cloud_image.damaged",
         )
     size = judge(json.loads(info.stdout), path)
     # A download that was cut short reads as zeros; only the check sees it. Exit code 3: leaks, no harm.
@@ -168,6 +182,7 @@ def _qcow2(path: Path) -> int:
             Text("{path} is damaged; the download may be incomplete.", path=path),
             details="\n".join(checked.stderr.splitlines()[:5]),
             fix=Text("download the image again and verify it against the distribution's checksum"),
+            code="cloud_image.damaged",
         )
     return size
 
@@ -184,4 +199,5 @@ def require_boot_code(disk: Path, path: Path) -> None:
             path=path,
         ),
         fix=Text("use an x86_64 image that supports BIOS boot (most do)"),
+        code="cloud_image.no_bios_boot",
     )

@@ -59,6 +59,7 @@ def add_layer(
             Text("Cannot build the image {tag} on top of {base}.", tag=tag, base=base),
             details=result.describe(),
             fix=Text("see the output above, and check that this host can reach the distribution's mirror"),
+            code="image.build_failed",
         )
 
 

@@ -123,6 +123,7 @@ def _directories(search_path: str) -> dict[str, Path]:
                 fix=Text(
                     "set {variable} to the directory that contains NAME/family.yaml", variable=PATH_VARIABLE
                 ),
+                code="env.invalid_value",
             )
         for directory in sorted(file.parent for file in top.glob(f"*/{FILE}")):
             name = directory.name
@@ -130,6 +131,7 @@ def _directories(search_path: str) -> dict[str, Path]:
                 raise BadFile(
                     Text("The family name of {path} is invalid or already taken.", path=directory),
                     fix=Text("rename the directory; use lowercase letters, digits and hyphens"),
+                    code="family.invalid_name",
                 )
             found[name] = directory
     return found
@@ -140,7 +142,7 @@ def _load(name: str, search_path: str) -> Family:
     known = _directories(search_path)
     if name not in known:
         fix = Text("use one of these, or add its parent directory to {variable}", variable=PATH_VARIABLE)
-        raise unknown(Text("family"), name, sorted(known), fix=fix)
+        raise unknown(Text("family"), name, sorted(known), fix=fix, code="family.not_found")
     lineage = _lineage(name, known)
     merged: dict[str, Any] = {}
     for file in lineage:
@@ -158,6 +160,7 @@ def _load(name: str, search_path: str) -> Family:
                 keys=", ".join(missing),
             ),
             fix=Text("add the keys, or inherit them from another family with extends"),
+            code="family.missing_keys",
         )
     for key in ("title", "base"):
         merged[key] = merged[key].replace("{release}", merged["release"])
@@ -181,7 +184,8 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
                 Text(
                     "{path} declares the family name {family!r}, but its directory is named {name!r}.",
                     **words,
-                )
+                ),
+                code="family.invalid_name",
             )
         lineage.insert(0, file)
         if file.extends is None:
@@ -195,5 +199,6 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
                     family=file.extends,
                 ),
                 fix=Text("set extends to one of: {names}", names=", ".join(possible)),
+                code="family.invalid_parent",
             )
         name = file.extends

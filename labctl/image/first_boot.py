@@ -158,9 +158,9 @@ def boot(
                     return _ended(console, kind, said)
                 return _judge(console, kind, limit, time.monotonic() - began)
 
-            wait_until("the image's preparation", look, timeout=limit.end, every=0.5)
+            wait_until(Text("the cloud image to be prepared"), look, timeout=limit.end, every=0.5)
         with contextlib.suppress(TimedOut):  # all is on the disk: the guest has synced
-            wait_until("the guest's end", lambda: process.poll() is not None, timeout=limit.begin)
+            wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=limit.begin)
     except TimedOut:
         raise TimedOut(
             Text(
@@ -168,11 +168,12 @@ def boot(
                 minutes=limit.end / 60,
             ),
             details=console.tail,
+            code="cloud_image.timed_out",
         ) from None
     finally:
         kill_group(process)
         with contextlib.suppress(TimedOut):
-            wait_until("QEMU's end", lambda: process.poll() is not None, timeout=KILL_SECONDS)
+            wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=KILL_SECONDS)
 
 
 def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
@@ -184,9 +185,14 @@ def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
         raise HostLacks(
             Text("QEMU failed to start the cloud image (accelerator {kind}).", kind=kind),
             details=text[-2000:],
+            code="vm.start_failed",
         )
     details = f"{text}\n{console.tail}".strip()
-    raise CommandFailed(Text("The VM stopped before the cloud image was fully prepared."), details=details)
+    raise CommandFailed(
+        Text("The VM stopped before the cloud image was fully prepared."),
+        details=details,
+        code="cloud_image.prepare_failed",
+    )
 
 
 def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
@@ -194,15 +200,25 @@ def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
     refused = console.said("refused")
     if refused is not None:
         fix = Text("use another image, or another --family")
-        raise BadFile(Text("This cloud image cannot be used for nodes: {unfit}.", unfit=refused), fix=fix)
+        raise BadFile(
+            Text("This cloud image cannot be used for nodes: {unfit}.", unfit=refused),
+            fix=fix,
+            code="cloud_image.unsupported",
+        )
     if console.said("ok") is not None:
         return True
     if console.said("failed") is not None:
         fix = Text("see the output above, and check that this host can reach the distribution's mirror")
-        raise ActionFailed(Text("Preparing the cloud image failed."), details=console.tail, fix=fix)
+        raise ActionFailed(
+            Text("Preparing the cloud image failed."),
+            details=console.tail,
+            fix=fix,
+            code="cloud_image.prepare_failed",
+        )
     if seconds > limit.first and not console.spoke and kind == "kvm":
         raise HostLacks(
-            Text("The VM did not start booting with /dev/kvm within {seconds:.0f} s.", seconds=limit.first)
+            Text("The VM did not start booting with /dev/kvm within {seconds:.0f} s.", seconds=limit.first),
+            code="vm.start_failed",
         )
     if seconds > limit.begin and not console.steps:
         raise BadFile(
@@ -212,5 +228,6 @@ def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
             ),
             details=console.tail or Text("The VM printed nothing on its serial console."),
             fix=Text("use an official x86_64 cloud image that includes cloud-init"),
+            code="cloud_image.setup_not_started",
         )
     return False

@@ -34,6 +34,7 @@ def require_image(family: str, store: ImageStore) -> BuiltImage:
         raise UsageError(
             Text("There is no up-to-date node image for --family {family}.", family=family),
             fix=f"labctl build --family {family}",
+            code="image.not_found",
         )
     return image
 
@@ -47,17 +48,23 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
     family = labels.get(FAMILY_LABEL, "")
     image = image_from_inspect(described, family)
     if image is None or not family:
-        raise BadFile(Text("{source} is not a labctl node image.", source=source), fix="labctl build")
+        raise BadFile(
+            Text("{source} is not a labctl node image.", source=source),
+            fix="labctl build",
+            code="image.not_a_node_image",
+        )
     if family not in families():
         raise BadFile(
             Text("{source} is an image of the unknown family {family!r}.", source=source, family=family),
             fix=Text("add the directory with that family to LABCTL_FAMILY_PATH"),
+            code="family.not_found",
         )
     if wanted not in ("auto", family):
         words = {"source": source, "found": family, "wanted": wanted}
         raise BadFile(
             Text("{source} is an image of family {found}, not {wanted}.", **words),
             fix=f"labctl build --family {wanted}",
+            code="image.wrong_family",
         )
     rebuild = f"labctl build --family {family}"
     if described.get("Architecture") != architecture():
@@ -65,6 +72,7 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
         raise BadFile(
             Text("{source} is for the architecture {found!r}, but this host is {wanted!r}.", **words),
             fix=rebuild,
+            code="image.wrong_architecture",
         )
     if image.inputs != current_inputs(family):
         raise BadFile(
@@ -79,5 +87,6 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
                 version=labels.get("labctl.version", "?"),
             ),
             fix=Text("check out the commit that built the image, or run {command}", command=rebuild),
+            code="image.outdated",
         )
     return image

@@ -67,6 +67,7 @@ def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
             fix=Text(
                 "put each -NAME line in a file with the same name as the inherited list that contains NAME"
             ),
+            code="family.unknown_package",
         )
     return [line for line, name in zip(lines, names, strict=True) if name.removeprefix(b"-") not in removed]
 

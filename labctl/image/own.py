@@ -106,6 +106,7 @@ def _built(
                 Text("Building the custom node image failed."),
                 details=result.describe(),
                 fix=Text("correct the Containerfile or the package names, then run labctl up"),
+                code="image.build_failed",
             )
         known = store.inspect(tag)
     return str(known["Id"]) if known else ""
@@ -155,4 +156,5 @@ def _require_family(found: str, wanted: Wanted, base: BuiltImage, store: ImageSt
                 family=base.family,
             ),
             fix=Text("start the Containerfile with: FROM {base}", base=base.tag),
+            code="image.wrong_family",
         )

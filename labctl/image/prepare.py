@@ -60,6 +60,7 @@ def require_family(found: str, wanted: str, path: Path) -> None:
                 "{file} belongs to the family {family}, not {wanted}.", file=path, family=found, wanted=wanted
             ),
             fix=f"labctl up --mode vm --vm-image {path} --family {found}",
+            code="image.wrong_family",
         )
 
 
@@ -95,7 +96,9 @@ def _booted(
             raise
         return work
     raise failure or HostLacks(
-        Text("This host cannot run virtual machines."), fix="labctl up --mode container"
+        Text("This host cannot run virtual machines."),
+        fix="labctl up --mode container",
+        code="vm.unsupported",
     )
 
 

@@ -41,6 +41,7 @@ def parse(text: str) -> Reference:
         raise UsageError(
             Text("{reference!r} is not a full image reference.", reference=text),
             fix=Text("use HOST[:PORT]/NAME[:TAG] with a lower-case NAME, e.g. registry.example.com/lab/node"),
+            code="registry.invalid_reference",
         )
     host, path = _canonical(found["host"]), found["path"]
     if host == DOCKER_HUB and path.count("/") == 1:

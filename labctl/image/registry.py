@@ -28,6 +28,8 @@ _REFUSED = re.compile(r"unauthorized|authentication required|: denied|is denied|
 class NotPublished(ActionFailed):
     """The registry answered, and has no such image."""
 
+    code = "registry.image_not_found"
+
 
 def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
     """Push a family's image; without a tag in target, under the one that `up` asks for.
@@ -37,7 +39,9 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
     reference, idle = parse(target), _idle_seconds()
     if reference.version.startswith("@"):
         raise UsageError(
-            Text("An image cannot be pushed to a digest."), fix=f"labctl image push {reference.repository}"
+            Text("An image cannot be pushed to a digest."),
+            fix=f"labctl image push {reference.repository}",
+            code="registry.invalid_reference",
         )
     with transaction(store, say) as current:
         image = require_image(family, store)
@@ -126,6 +130,7 @@ def _idle_seconds() -> int:
         raise UsageError(
             Text("{variable} must be a positive number of seconds: {value!r}", variable=TIMEOUT, value=value),
             fix=f"export {TIMEOUT}={IDLE_SECONDS}",
+            code="env.invalid_value",
         )
     return int(value)
 
@@ -141,6 +146,7 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
             Text("The registry {host} is not responding.", host=host),
             details=error.message,
             fix=Text("try again, or set a longer timeout in {variable}", variable=TIMEOUT),
+            code="registry.timed_out",
         ) from None
     except CommandFailed as error:
         last = error.details.lower().rpartition("error: ")[2]
@@ -151,6 +157,7 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
                 ),
                 details=error.details,
                 fix=f"podman login {host}",
+                code="registry.access_denied",
             ) from None
         if _MISSING.search(last):
             raise NotPublished(
@@ -160,4 +167,5 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
             Text("The transfer of {image} failed: {reason}.", image=name, reason=pull_reason(error.details)),
             details=error.details,
             fix=Text("check the address, the proxy settings and /etc/containers/registries.conf"),
+            code="registry.transfer_failed",
         ) from None

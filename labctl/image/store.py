@@ -54,6 +54,7 @@ class ImageStore:
                 Text("The image store {path} cannot be written.", path=self.root),
                 details=str(error),
                 fix=Text("run ./lab or use sudo"),
+                code="image.store_not_writable",
             ) from None
 
     def isolated(self, *words: str) -> list[str]:
@@ -201,4 +202,5 @@ def no_room(folder: Path, needed: int, what: str, details: str) -> HostLacks:
         ),
         details=details,
         fix=Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk"),
+        code="host.disk_full",
     )

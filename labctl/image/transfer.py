@@ -101,7 +101,10 @@ def transfer(
             if abs((now_read := _bytes_read(marker)) - read) > IDLE_BYTES:
                 read, active = now_read, time.monotonic()
             elif time.monotonic() - active > idle_seconds:
-                raise TimedOut(Text("No data was transferred for {seconds:g} s.", seconds=idle_seconds))
+                raise TimedOut(
+                    Text("No data was transferred for {seconds:g} s.", seconds=idle_seconds),
+                    code="image.transfer_timed_out",
+                )
         if select.select([ours], [], [], 0)[0]:  # written between the last poll and the exit
             output.feed(os.read(ours, 1 << 16))
     try:
@@ -118,11 +121,17 @@ def drain(lines: object) -> None:
 def _failure(current: Transaction, code: int, messages: str) -> Exception:
     if code == DEADLINE_REACHED:
         words = {"tool": "podman", "seconds": DEADLINE_SECONDS}
-        return TimedOut(Text("{tool} did not finish within {seconds:.0f} s.", **words))
+        return TimedOut(
+            Text("{tool} did not finish within {seconds:.0f} s.", **words), code="image.transfer_timed_out"
+        )
     for number in (errno.ENOSPC, errno.EDQUOT):
         if os.strerror(number).lower() in messages.lower():
             return OSError(number, os.strerror(number), str(current.store.root))
-    return CommandFailed(Text("{tool} failed.", tool="podman"), details=messages or f"exit code {code}")
+    return CommandFailed(
+        Text("{tool} failed.", tool="podman"),
+        details=messages or f"exit code {code}",
+        code="image.transfer_failed",
+    )
 
 
 def _processes(marker: str) -> list[psutil.Process]:

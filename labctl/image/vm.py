@@ -82,7 +82,11 @@ def build_vm_image(
     if found is not None:
         return found
     if shutil.which("mke2fs") is None:
-        raise HostLacks(Text("The program mke2fs is not installed."), fix="labctl doctor --fix")
+        raise HostLacks(
+            Text("The program mke2fs is not installed."),
+            fix="labctl doctor --fix",
+            code="host.program_missing",
+        )
     folder = paths.vm_images() / image.family
     folder.mkdir(parents=True, exist_ok=True, mode=0o755)
     require_room(folder)
@@ -102,6 +106,7 @@ def build_vm_image(
                     path=folder / identity,
                 ),
                 fix="labctl down --all",
+                code="image.in_use",
             )
         on_line(Text("Adding a kernel to the {family} node image.", family=image.family))
         if force:
@@ -112,7 +117,10 @@ def build_vm_image(
         remove_unused(folder, keep=identity, labs=paths.labs_root())
     made = _at(folder / identity, image.family)
     if made is None:
-        raise CommandFailed(Text("The VM disk image in {path} is incomplete.", path=folder / identity))
+        raise CommandFailed(
+            Text("The VM disk image in {path} is incomplete.", path=folder / identity),
+            code="image.build_failed",
+        )
     return made
 
 

@@ -238,6 +238,7 @@ def _on_storage(action: Action, context: Context) -> None:
                     fix=Text(
                         "unmount the disks or stop the cluster resources that use them, then run labctl up"
                     ),
+                    code="storage.disks_in_use",
                 )
             context.say(
                 Text(
@@ -260,7 +261,7 @@ def _await_departure(context: Context, name: str) -> None:
     others = state.running_peers(context.engine, name)
     with contextlib.suppress(TimedOut):
         wait_until(
-            f"the others to notice that {name} is off",
+            Text("the other nodes to notice that {node} is off", node=name),
             lambda: not state.still_member(others, addresses),
             timeout=60,
             every=0.3,
@@ -337,4 +338,5 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
         Text("The operation failed on {count} nodes.", count=len(errors)),
         details=Joined("\n", [error.text for error in known]),
         fix=next((error.fix for error in known if error.fix), ""),
+        code="lab.nodes_failed",
     )

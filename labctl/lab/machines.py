@@ -149,6 +149,7 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
             Text("The VM base disk of lab {lab} is missing.", lab=lab),
             details=Text("The VM disks use {disk} as their backing file.", disk=hardware.disk),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+            code="vm.base_disk_missing",
         )
 
 

@@ -116,7 +116,7 @@ def _read(path: Path, lab: str) -> dict[str, Any] | None:
     except (OSError, ValueError) as error:
         raise _damaged(path, lab, error) from None
     if not isinstance(raw, dict) or raw.get("format") not in (1, FORMAT):
-        version = raw.get("version", "an unknown version") if isinstance(raw, dict) else "an unknown version"
+        version = raw.get("version", "?") if isinstance(raw, dict) else "?"
         raise BadFile(
             Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),
             details=Text(
@@ -124,6 +124,7 @@ def _read(path: Path, lab: str) -> dict[str, Any] | None:
                 version=labctl.__version__,
             ),
             fix=_from_scratch(lab),
+            code="lab.unsupported_version",
         )
     return raw
 
@@ -143,6 +144,7 @@ def _damaged(path: Path, lab: str, error: Exception) -> BadFile:
         Text("The state file of lab {lab} is damaged: {path}.", lab=lab, path=path),
         details=str(error),
         fix=_from_scratch(lab),
+        code="lab.state_damaged",
     )
 
 

@@ -18,7 +18,7 @@ from labctl.storage.choose import choose, choose_for_machines, userspace_lacks
 from labctl.storage.driver import Driver
 from labctl.storage.saveconfig import stable_path
 from labctl.storage.trial import trial
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 
 def choice(lab: Lab) -> DriverChoice:
@@ -27,7 +27,7 @@ def choice(lab: Lab) -> DriverChoice:
     if lab.has_machines:
         return choose_for_machines(wanted, userspace_lacks() if lab.has_containers else "")
     userspace = "" if wanted == NONE else userspace_lacks()
-    lio = "; ".join(lack.what for lack in _lio_lacks(lab)) if userspace or wanted == LIO else ""
+    lio = Joined("; ", [lack.what for lack in _lio_lacks(lab)]) if userspace or wanted == LIO else ""
     return choose(wanted, lio=lio, userspace=userspace)
 
 

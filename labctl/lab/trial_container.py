@@ -61,7 +61,9 @@ class Verdict:
     def error(self) -> HostLacks:
         """For a container that did not start."""
         if not self.at_fault:
-            return HostLacks(self.said, fix=Text("run podman info for details"))
+            return HostLacks(
+                self.said, fix=Text("run podman info for details"), code="host.container_start_failed"
+            )
         return HostLacks(
             Text(
                 "{program} is not compatible with {podman}.",
@@ -70,6 +72,7 @@ class Verdict:
             ),
             details=self.said,
             fix=packages.install_hint(self._needs(), packages.manager()),
+            code="host.container_start_failed",
         )
 
     def finding(self) -> Finding:
@@ -160,7 +163,7 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
     """What the runtime says of the container that podman has written for it, without podman and conmon."""
     found = bubble.find(paths)
     if found is None:
-        raise ActionFailed(Text("The lab's podman service has exited."))
+        raise ActionFailed(Text("The lab's podman service has exited."), code="podman.unreachable")
     bundle = paths.storage / "overlay-containers" / identity / "userdata"
     words = [
         runtime.path,
@@ -229,7 +232,9 @@ def _run(api: Api, path: str, document: Mapping[str, Any]) -> tuple[str, str]:
         return reason_of(started), identity
     ended = {"condition": ["stopped", "exited"], "interval": "20ms"}
     code = api.call("POST", f"{path}/wait", params=ended, timeout=SECONDS).json()
-    return "" if code == 0 else f"{PROGRAM} ended with exit code {code}", identity
+    return "" if code == 0 else Text(
+        "{program} exited with code {code}", program=PROGRAM, code=code
+    ), identity
 
 
 def _remove(api: Api, path: str) -> None:

@@ -73,11 +73,15 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
                 last_on = time.monotonic()
             elif time.monotonic() - last_on > limit or gave_up(context.engine, node.name):
                 raise ActionFailed(
-                    Text("{node} powered off while booting.", node=node.name), details=member.silent
+                    Text("{node} powered off while booting.", node=node.name),
+                    details=member.silent,
+                    code="node.boot_failed",
                 )
             if member.silent and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
                 raise ActionFailed(
-                    Text("{node} failed to boot: {where}", node=node.name, where=where), details=member.silent
+                    Text("{node} failed to boot: {where}", node=node.name, where=where),
+                    details=member.silent,
+                    code="node.boot_failed",
                 )
             booting[node.name] = not member.booted
             if not member.booted:
@@ -92,6 +96,7 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
                 timeout=context.timeout(BOOT_SECONDS),
                 every=LOOK_SECONDS * context.pace,
                 last_seen=lambda: member.silent or Text("systemd is still starting units"),
+                code="node.boot_timed_out",
             )
         except ActionFailed as error:
             fix = f"labctl logs {node.name} --lab {context.lab.name}"
@@ -103,7 +108,7 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
 def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
     """The same error with more details, and with what helps."""
     details = Joined("\n", filter(None, [error.details, *more]))
-    return type(error)(error.message, details=details, fix=fix)
+    return type(error)(error.message, details=details, fix=fix, code=error.code)
 
 
 def gave_up(engine: Engine, name: str) -> bool:
@@ -152,6 +157,7 @@ def await_cluster(context: Context) -> None:
                         name=name,
                         lab=context.lab.name,
                     ),
+                    code="cluster.node_down",
                 )
 
     def settled() -> bool:
@@ -184,6 +190,7 @@ def await_cluster(context: Context) -> None:
             timeout=context.timeout(CLUSTER_SECONDS),
             every=LOOK_SECONDS * context.pace,
             last_seen=lambda: last,
+            code="cluster.not_formed",
         )
     except TimedOut as error:
         words = [
@@ -241,6 +248,7 @@ def await_storage(context: Context) -> None:
                 timeout=context.timeout(STORAGE_SECONDS),
                 every=0.15 * context.pace,
                 last_seen=lambda: Text("missing: {disks}", disks=", ".join(sorted(missing))),
+                code="storage.disks_missing",
             )
         except TimedOut as error:
             said = driver.last_words(context.engine, node.name)

@@ -32,6 +32,7 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
                     lack=lacks[wanted],
                 ),
                 fix=_other_driver(wanted, userspace if wanted == LIO else lio),
+                code="storage.driver_unavailable",
             )
         return DriverChoice(wanted, ASKED_FOR)
     if not userspace:
@@ -65,6 +66,7 @@ def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
                 " kernel's iSCSI support."
             ),
             fix="labctl up --mode vm --storage lio",
+            code="storage.driver_unsupported",
         )
     if containers_lack and wanted == LIO:
         raise HostLacks(
@@ -73,6 +75,7 @@ def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
                 lack=containers_lack,
             ),
             fix="labctl up --storage none",
+            code="storage.driver_unavailable",
         )
     if containers_lack:
         return DriverChoice(

@@ -57,6 +57,7 @@ def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
             address=addresses[0],
         ),
         details=details,
+        code="storage.disconnect_unconfirmed",
     )
 
 

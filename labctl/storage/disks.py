@@ -12,7 +12,7 @@ from labctl import files
 from labctl.errors import ActionFailed, HostLacks
 from labctl.storage import saveconfig
 from labctl.storage.base import CONFIG_NAME
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab
@@ -51,6 +51,7 @@ def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
             Text("Cannot create the backing files of the shared disks."),
             details=str(error),
             fix=Text("free up disk space, then run labctl up"),
+            code="host.disk_full",
         ) from None
 
 
@@ -125,12 +126,13 @@ def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: 
     if problems:
         raise ActionFailed(
             Text("{count} of the shared disks cannot be exported.", count=len(problems)),
-            details="\n".join(problems),
+            details=Joined("\n", problems),
             fix=Text(
                 "labctl snapshot restore NAME --lab {lab}, or start from scratch: labctl down --lab {lab} &&"
                 " labctl up --lab {lab}",
                 lab=lab.name,
             ),
+            code="storage.disk_damaged",
         )
 
 

@@ -100,7 +100,7 @@ class Driver(ABC):
                 sessions=tuple((each["initiator"], each["address"]) for each in found["sessions"]),
             )
         except StopIteration:
-            return TargetFacts(trouble=f"it has no {iqn}")
+            return TargetFacts(trouble=Text("{target} is not configured", target=iqn))
         except (LabError, ValueError, KeyError, TypeError) as error:
             return TargetFacts(trouble=str(error))
 
@@ -161,6 +161,7 @@ def _failed(what: Text, node: str, lab: Lab, done: Result) -> ActionFailed:
         fix=Text(
             "check labctl logs {node} --lab {lab}, then run labctl up --lab {lab}", node=node, lab=lab.name
         ),
+        code="storage.session_failed",
     )
 
 

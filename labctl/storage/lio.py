@@ -22,7 +22,7 @@ from labctl.storage.lio_access import SERVING_SECONDS, AccessPlan, DiskAccess
 from labctl.storage.lio_host import Claim
 from labctl.storage.lio_session import Account, Initiator
 from labctl.storage.userspace import Userspace
-from labctl.text import Text
+from labctl.text import Joined, Text
 from labctl.wait import wait_until
 
 
@@ -40,8 +40,9 @@ class Lio(Driver):
         if found:
             raise HostLacks(
                 Text("The storage driver lio cannot run on this host."),
-                details="\n".join(lack.what for lack in found),
+                details=Joined("\n", [lack.what for lack in found]),
                 fix=found[0].fix,
+                code="storage.driver_unavailable",
             )
         lio_host.load_modules()
         before = _claim(lab.name, paths)
@@ -178,6 +179,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
             Text("Some iSCSI objects of lab {lab} could not be removed from the host kernel.", lab=lab),
             details="\n".join(problems),
             fix=f"labctl down --lab {lab}",
+            code="storage.cleanup_failed",
         )
     lio_host.let_udev_near(lab)
     if claim is not None:
@@ -209,8 +211,11 @@ def _link(lab: Lab) -> DiskAccess:
     paths = lab_paths(lab.name)
     claim = _claim(lab.name, paths)
     if claim is None:
-        raise ActionFailed(Text("Lab {lab} has not reserved an iSCSI target in the host kernel.", lab=lab.name),
-                           fix=f"labctl up --lab {lab.name}")  # fmt: skip
+        raise ActionFailed(
+            Text("Lab {lab} has not reserved an iSCSI target in the host kernel.", lab=lab.name),
+            fix=f"labctl up --lab {lab.name}",
+            code="storage.target_missing",
+        )
     return DiskAccess(access_plan(lab, paths, claim.port), Initiator())
 
 

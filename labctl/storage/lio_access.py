@@ -184,6 +184,7 @@ class DiskAccess:
                 Text("Cannot confirm that {node} is disconnected from the shared disks.", node=node),
                 details="\n".join([*problems, str(error)]),
                 fix=f"labctl down --lab {self.plan.lab}",
+                code="storage.disconnect_unconfirmed",
             ) from None
 
     def _idle(self, initiator: str) -> bool:
@@ -209,7 +210,7 @@ class DiskAccess:
         """Give iscsid time to recover a session: a new one would leave the node's mounts dead."""
         with contextlib.suppress(TimedOut):
             wait_until(
-                iface,
+                Text("iSCSI session {session} to reconnect", session=iface),
                 lambda: (session := self.host.session(iface)) is None or session.state == "LOGGED_IN",
                 timeout=RECONNECT_SECONDS,
             )
@@ -232,6 +233,7 @@ class DiskAccess:
                     fix=Text(
                         "run labctl down --lab {lab}, then labctl up, which picks another port", lab=plan.lab
                     ),
+                    code="storage.cannot_listen",
                 )
 
     def _probed(self, session: IscsiSession) -> IscsiSession:

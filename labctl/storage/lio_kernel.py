@@ -144,6 +144,7 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
                     session=session.iface,
                 ),
                 details=Text("the disk's state is {now}; {problem}", now=now, problem=problem),
+                code="storage.disconnect_unconfirmed",
             )
 
 

@@ -18,7 +18,7 @@ from labctl.errors import ActionFailed, LabError
 from labctl.run import Result, run
 from labctl.storage import lio_kernel
 from labctl.storage.lio_kernel import IscsiSession
-from labctl.text import Text
+from labctl.text import Joined, Text
 from labctl.wait import wait_until
 
 log = logging.getLogger(__name__)
@@ -61,8 +61,12 @@ class Initiator:
         """Raises CommandFailed for an exit code that is neither 0 nor accepted, HostLacks, TimedOut."""
         result = run([*self.enter, "iscsiadm", *words], timeout=timeout, check=False, pass_fds=self.fds)
         if not result.ok and result.rc not in accept:
-            raise ActionFailed(Text("iscsiadm failed on the host."), details=result.describe(),
-                               fix=Text("systemctl status iscsid.service   (on the host)"))  # fmt: skip
+            raise ActionFailed(
+                Text("iscsiadm failed on the host."),
+                details=result.describe(),
+                fix=Text("systemctl status iscsid.service   (on the host)"),
+                code="storage.session_failed",
+            )
         return result
 
     def session(self, iface: str) -> IscsiSession | None:
@@ -90,13 +94,15 @@ class Initiator:
             self.forget(iface)
             raise ActionFailed(
                 Text("{node} could not log in to {target}.", node=initiator, target=target),
-                details=f"{explain(result.rc)}\n{result.describe()}",
+                details=Joined("\n", [explain(result.rc), result.describe()]),
+                code="storage.session_failed",
             )
         found = self.session(iface)
         if found is None:
             raise ActionFailed(
                 Text("The iSCSI session of {initiator} closed immediately after login.", initiator=initiator),
                 details=result.describe(),
+                code="storage.session_failed",
             )
         return found
 
@@ -122,7 +128,7 @@ class Initiator:
             lambda: all(one.sid != session.sid for one in lio_kernel.sessions(self.sys)),
             timeout=GONE_SECONDS,
             every=0.05,
-            last_seen=lambda: result.describe() if result else "iscsiadm did not end",
+            last_seen=lambda: result.describe() if result else Text("iscsiadm did not exit"),
         )
 
     def forget(self, iface: str) -> None:
@@ -159,8 +165,11 @@ class Initiator:
         """Change the node record in its file: passwords do not belong in a command line."""
         records = self._records(iface)
         if not records:
-            raise ActionFailed(Text("iscsiadm did not create a node record for the interface {iface}.", iface=iface),
-                               details=", ".join(str(root) for root in self.roots))  # fmt: skip
+            raise ActionFailed(
+                Text("iscsiadm did not create a node record for the interface {iface}.", iface=iface),
+                details=", ".join(str(root) for root in self.roots),
+                code="storage.session_failed",
+            )
         for path in records:
             path.chmod(0o600)
             path.write_text(changed(path.read_text(), settings))

@@ -25,15 +25,15 @@ BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb
 def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
     """Try it with the first two nodes that are on; never raises for what nodes do."""
     if target.trouble:
-        return DataTestFacts(untried=Text("the target does not answer, see storage.target"))
+        return DataTestFacts(untried=Text("the iSCSI target is not responding; see the check storage.target"))
     machines = engine.observe()
     on = [node for node in lab.members if node.name in machines and machines[node.name].state is State.ON]
     if len(on) < 2:
-        return DataTestFacts(untried=Text("it takes two nodes that are on"))
+        return DataTestFacts(untried=Text("two running nodes are required"))
     writer, reader = on[0], on[1]
     if not _has_qemu_io(engine, writer):
         return DataTestFacts(
-            untried=Text("this family's nodes have no iSCSI initiator in user space to try it with")
+            untried=Text("the nodes of this family have no user-space iSCSI initiator for this test")
         )
     mark, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
     check = saveconfig.check_target(lab)

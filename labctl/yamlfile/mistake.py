@@ -51,6 +51,7 @@ def bad_file(mistakes: Iterable[Mistake], fix: str) -> BadFile:
         else Text("Found {count} errors in {files}.", count=len(listed), files=files),
         details=Joined("\n", (one.message for one in listed)),
         fix=fix,
+        code="file.invalid",
     )
 
 

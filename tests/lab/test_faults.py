@@ -61,7 +61,7 @@ def test_down_of_nothing_is_done(image: str) -> None:
 
 @pytest.mark.parametrize("name", ["", "T-Big", "t/../x", "-t", "t" * 40, "t x"])
 def test_names_that_are_none(image: str, name: str) -> None:
-    refused(labctl("up", f"--lab={name}", check=False), USAGE, "lab's name")
+    refused(labctl("up", f"--lab={name}", check=False), USAGE, error="lab.invalid_name")
 
 
 MISFITS = [
@@ -157,7 +157,7 @@ def test_podman_is_too_old(make_lab: MakeLab, tmp_path: Path) -> None:
     old.write_text("#!/bin/sh\necho podman version 3.4.4\n")
     old.chmod(0o755)
     result = lab("up", check=False, env={"PATH": f"{tmp_path}{os.pathsep}{os.environ['PATH']}"})
-    refused(result, HOST_LACKS, "3.4.4", "too old", fix="upgrade")
+    refused(result, HOST_LACKS, "3.4.4", error="host.podman_unsupported", fix="upgrade")
 
 
 @pytest.fixture
@@ -172,12 +172,17 @@ def full_disk(tmp_path: Path) -> Iterator[Path]:
 
 def test_no_room_for_an_image(image: str, full_disk: Path) -> None:
     result = labctl("build", "--family", "debian", check=False, env={"LABCTL_STATE": str(full_disk)})
-    refused(result, HOST_LACKS, "GiB free", str(full_disk), fix="LABCTL_STATE")
+    refused(result, HOST_LACKS, str(full_disk), error="host.disk_full", fix="LABCTL_STATE")
 
 
 def test_no_room_for_an_image_during_up(image: str, full_disk: Path) -> None:
     env = {"LABCTL_STATE": str(full_disk)}
-    refused(labctl("up", "--lab", "t-full", check=False, env=env), HOST_LACKS, "GiB free", fix="LABCTL_STATE")
+    refused(
+        labctl("up", "--lab", "t-full", check=False, env=env),
+        HOST_LACKS,
+        error="host.disk_full",
+        fix="LABCTL_STATE",
+    )
     assert labctl("down", "--lab", "t-full", env=env).rc == OK
 
 

@@ -96,7 +96,7 @@ def test_doctor_names_the_program_that_does_not_fit(name: str, with_unfit: Unfit
     found = container(json.loads(result.stdout))
     assert found["status"] == "failed"
     assert f"{name} 2.0.99" in found["message"]
-    assert "does not fit podman" in found["message"]
+    assert "is not compatible with podman" in found["message"]
     assert found["mend"].endswith(name)
     assert left_behind() == []
 
@@ -104,7 +104,14 @@ def test_doctor_names_the_program_that_does_not_fit(name: str, with_unfit: Unfit
 def test_up_names_it_too(make_lab: Callable[[str], Driver], with_unfit: Unfit) -> None:
     lab = make_lab("t-unfit")
     result = with_unfit("crun", "up", "--lab", lab.name, "--family", FAMILY, "--nodes", "2")
-    refused(result, HOST_LACKS, "crun 2.0.99", "does not fit podman", "unknown version specified", fix="crun")
+    refused(
+        result,
+        HOST_LACKS,
+        "crun 2.0.99",
+        "unknown version specified",
+        error="host.container_start_failed",
+        fix="crun",
+    )
 
 
 def test_nodes_are_led_out_by_one_ruleset(calm: Driver) -> None:

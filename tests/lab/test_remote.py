@@ -30,6 +30,7 @@ from labctl.host.packages import find_program
 from labctl.paths import LabPaths
 from labctl.run import kill_group, run, spawn
 from labctl.wait import wait_until
+from tests.rig.errors import raises_code
 from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, host_ssh
 
 SOMEBODY = 64100  # an account without rights
@@ -118,7 +119,7 @@ def test_a_file_arrives_whole_and_is_read_from_its_end(
     (tmp_path / "small").touch()
     remote.send([tmp_path / "kernel"], str(there), timeout=60)
     assert (there / "kernel").read_bytes() == content
-    with pytest.raises(HostLacks, match="could not be copied") as caught:
+    with raises_code("remote.write_failed", HostLacks) as caught:
         remote.send([tmp_path / "small"], "/proc", timeout=60)
     assert "df -h /proc" in caught.value.fix
     remote.append(str(there / "log"), "one\n")
@@ -148,7 +149,7 @@ def test_sockets_lead_there_and_back_for_that_accounts_group_alone(
 def test_a_folder_of_somebody_else_is_not_taken(remote: SshConnection) -> None:
     with (
         tempfile.TemporaryDirectory(dir="/var/tmp") as ours,
-        pytest.raises(HostLacks, match="cannot be made"),
+        raises_code("remote.write_failed", HostLacks),
     ):
         remote.make_folder(ours, 1)
 
@@ -157,7 +158,7 @@ def test_no_libvirt_there_is_told_with_the_sockets_name(way: HostSsh, home: Path
     remote = SshConnection(way.uri("system", home / "none"), tmp_path / "near")
     remote.open()
     try:
-        with pytest.raises(HostLacks, match=r"no socket .*/none"):
+        with raises_code("libvirt.unreachable", HostLacks, naming="/none"):
             remote.libvirt_socket()
     finally:
         remote.close()
@@ -172,7 +173,7 @@ def test_a_host_that_does_not_let_us_in_is_told_with_what_to_try(
         (uri.replace(str(way.known_hosts), str(home / "nobody")), "Host key verification failed"),
         (uri.replace(f":{way.port}", ":1"), "refused"),
     ):
-        with pytest.raises(HostLacks, match="ssh does not get to") as caught:
+        with raises_code("remote.unreachable", HostLacks) as caught:
             SshConnection(wrong, tmp_path / "near").open()
         assert said in caught.value.details
         assert "somebody@127.0.0.1 true" in caught.value.fix
@@ -349,8 +350,8 @@ class _Machine:
 
 
 def test_a_disk_that_is_not_there_and_a_daemon_that_is_not_are_told(served: LabPaths) -> None:
-    with pytest.raises(ActionFailed, match="disks of node2 cannot be served"):
+    with raises_code("vm.disk_export_failed", ActionFailed, naming="node2"):
         exports.serve(served, "node2", careful=False)
     (served.remote / "qmp").unlink()
-    with pytest.raises(ActionFailed, match="disks of node1 cannot be served"):
+    with raises_code("vm.disk_export_failed", ActionFailed, naming="node1"):
         exports.serve(served, "node1", careful=False)

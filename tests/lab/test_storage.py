@@ -120,7 +120,7 @@ def test_a_disks_file_that_is_gone_is_an_error_that_keeps_everything(main: Drive
     aside = image.with_suffix(".aside")
     image.rename(aside)
     try:
-        refused(main.up(check=False), 1, "sdd.img is gone", fix="snapshot restore")
+        refused(main.up(check=False), 1, "sdd.img", error="storage.disk_damaged", fix="snapshot restore")
         assert not image.exists()
     finally:
         aside.rename(image)
@@ -239,7 +239,7 @@ def test_a_lab_without_shared_disks(make_lab: MakeLab) -> None:
     lab = make_lab("t-chap")
     lab.up("--nodes", "2", "--storage", "none", "--until", "nodes")
     lab.up("--storage", "none")
-    assert lab.json("status")["storage"] == {"driver": None, "reason": "asked for", "disks": []}
+    assert lab.json("status")["storage"] == {"driver": None, "reason": "explicitly requested", "disks": []}
     assert dict(lab.engine.appliances()) == {}
     found = lab.json("validate")
     assert found["failed"] == 0

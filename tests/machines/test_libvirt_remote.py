@@ -117,7 +117,9 @@ def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
     vm.on("node1", "sh", "-c", "echo kept >/root/kept && sync")
     os.kill(master(vm), signal.SIGKILL)
     wait_until("the connection to be gone", lambda: not hypervisor_of(vm.paths).ssh.alive, timeout=10)
-    refused(vm("status", check=False), HOST_LACKS, "has ended", fix="labctl up --lab t-remote")
+    refused(
+        vm("status", check=False), HOST_LACKS, error="remote.connection_lost", fix="labctl up --lab t-remote"
+    )
     done = vm("up", timeout=UP_SECONDS)
     assert "was lost" in done.stderr
     assert vm.on("node1", "cat", "/root/kept").stdout == "kept\n"

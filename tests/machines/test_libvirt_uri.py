@@ -140,7 +140,7 @@ def test_machines_that_outlive_their_bubble_are_ended_by_down(vm: Driver, host: 
     assert vm.state("node1") is State.ON
     sock = host.home / "sock" / "libvirt-sock"
     sock.rename(sock.with_name("away"))
-    refused(vm("down", check=False), HOST_LACKS, "cannot be ended", fix="systemctl start")
+    refused(vm("down", check=False), HOST_LACKS, error="libvirt.unreachable", fix="systemctl start")
     sock.with_name("away").rename(sock)
     vm.down()
     assert host.machines() == ["stranger"]

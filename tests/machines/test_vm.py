@@ -408,7 +408,7 @@ def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: D
     write = "dd if=/dev/zero of=/root/much bs=1M count=400 conv=fsync status=none"
     vm.on("node2", "systemd-run", "--quiet", "--unit=much", "sh", "-c", write)
     wait_until("it to stand still", lambda: vm.state("node2") is State.FROZEN, timeout=UP_SECONDS)
-    refused(vm("up", *MACHINES, check=False), HOST_LACKS, "node2 writes to is full", fix="make room")
+    refused(vm("up", *MACHINES, check=False), HOST_LACKS, "node2", error="host.disk_full", fix="labctl up")
     vm.inside("mount", "-o", "remount,size=2G", folder)
     vm("up", *MACHINES, timeout=UP_SECONDS)
     vm.on("node2", "sh", "-c", "while systemctl is-active --quiet much; do sleep 1; done", timeout=UP_SECONDS)

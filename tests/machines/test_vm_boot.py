@@ -45,7 +45,9 @@ def test_a_machine_that_does_not_boot_shows_its_consoles_last_lines(lab: Driver)
     lab.on("node2", "sh", "-c", "rm /sbin/init && sync")
     lab.engine.power_off("node2")
     told = lab("up", *WORDS, timeout=UP_SECONDS, check=False)
-    refused(told, FAILED, "node2 does not boot: Kernel panic", fix=f"labctl logs node2 --lab {NAME}")
+    refused(
+        told, FAILED, "node2", "Kernel panic", error="node.boot_failed", fix=f"labctl logs node2 --lab {NAME}"
+    )
     console = [line.strip() for line in lab.engine.console("node2").splitlines() if line.strip()]
     assert "end Kernel panic" in console[-1]
     assert console[-1] in [line.strip() for line in told.stderr.splitlines()]

@@ -78,6 +78,6 @@ def test_a_wrong_file_is_refused_before_anything_starts(cloud_image: Path, tmp_p
     text = tmp_path / "page.qcow2"
     text.write_text("<!DOCTYPE html>")
     other = Driver("t-cloud-bad")
-    for file, says in ((cut, "cut short"), (behind, "another image"), (text, "download")):
+    for file, code in ((cut, "damaged"), (behind, "unsupported"), (text, "wrong_format")):
         words = ("--mode", "vm", "--vm-image", str(file))
-        refused(other("up", *words, check=False), BAD_FILE, says)
+        refused(other("up", *words, check=False), BAD_FILE, error=f"cloud_image.{code}")

@@ -26,8 +26,8 @@ def refuses(capsys, argv, exit_code, error, *, fix=""):
 
 
 @contextmanager
-def raises_code(code, kind=LabError):
-    """Like pytest.raises, for an error with this code."""
-    with pytest.raises(kind) as caught:
+def raises_code(code, kind=LabError, *, naming=None):
+    """Like pytest.raises, for an error with this code. naming: a pattern for the values in it."""
+    with pytest.raises(kind, match=naming) as caught:
         yield caught
     assert caught.value.code == code, str(caught.value)

@@ -211,7 +211,7 @@ def test_a_failing_engine_is_told_and_the_server_goes_on(bmcs: Bmcs, engine: Fak
     assert not bmcs.ask("power", "off").ok
     assert not bmcs.ask("power", "status").ok
     assert "BMC of node1: power off failed: No hands. two lines." in bmcs.events
-    assert "BMC of node1: the power lamp cannot be read: No eyes.." in bmcs.events
+    assert "BMC of node1: cannot read the power state: No eyes.." in bmcs.events
     engine.failures.clear()
     assert "is on" in bmcs.ask("power", "status").stdout
 

@@ -469,7 +469,7 @@ def test_chrony_that_has_just_started_is_not_judged_yet(lab: Lab) -> None:
     table = edited(lambda own: young(replace(own, sources=())), "node1")
     (result,) = [r for r in validate(lab, table) if (r.id, r.node) == ("time.source", "node1")]
     assert result.status is Status.SKIPPED
-    assert "starting" in result.message
+    assert "3 s" in result.message
 
 
 @pytest.mark.parametrize(

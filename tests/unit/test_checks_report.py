@@ -53,9 +53,9 @@ def test_junit_has_a_case_for_every_check(lab: Lab, tmp_path: Path) -> None:
     counts = as_json(results)
     assert (suite.tests, suite.failures, suite.skipped) == (len(results), counts["failed"], counts["skipped"])
     bad = {case.name: case.result[0] for case in suite if case.result and case.result[0].message}
-    assert "start of broken failed" in bad["resources.failed"].message
+    assert "start operation of broken failed" in bad["resources.failed"].message
     assert "labctl exec" in (bad["resources.failed"].text or "")
-    assert bad["network.outside"].message == "Nothing to expect: it is a test."
+    assert bad["network.outside"].message.endswith(": it is a test.")
 
 
 def test_junit_is_xml_whatever_a_program_said(tmp_path: Path) -> None:

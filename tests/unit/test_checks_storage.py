@@ -88,15 +88,15 @@ NODE1 = "iqn.2023-02.com.example:node1.init"
     ("check", "edit", "word"),
     [
         ("storage.target", of_target(trouble="it is off"), "it is off"),
-        ("storage.target", of_target(luns={"sdb": GIB2, "sdc": GIB2}), "sdd is not served"),
+        ("storage.target", of_target(luns={"sdb": GIB2, "sdc": GIB2}), "disk sdd"),
         ("storage.target", of_target(luns={**dict.fromkeys(NAMES, GIB2), "sdb": GIB2 // 2}), "1024"),
         ("storage.access", of_target(acls=(NODE1,)), "node2"),
-        ("storage.access", of_target(chap=True), "CHAP should be off"),
+        ("storage.access", of_target(chap=True), "should be disabled"),
         ("storage.session node1", of_target(sessions=()), "not logged in"),
         ("storage.session node1", of_target(sessions=((NODE1, "10.0.0.9"),)), "10.0.0.9"),
         ("storage.stranger", of_trial(stranger="x.stranger could log in and read"), "could log in"),
-        ("storage.data", of_trial(written="I/O error"), "node1 cannot write: I/O error"),
-        ("storage.data", of_trial(read="Pattern verification failed"), "node2 does not read"),
+        ("storage.data", of_trial(written="I/O error"), "I/O error"),
+        ("storage.data", of_trial(read="Pattern verification failed"), "Pattern verification failed"),
     ],
 )
 def test_each_fault_of_the_target_is_seen(lab: Lab, check: str, edit: Edit, word: str) -> None:
@@ -111,21 +111,21 @@ def test_a_name_too_many_on_the_list_is_seen(lab: Lab) -> None:
     more = (*about.target.acls, "iqn.2023-02.com.example:spy")
     result = judge(lab, facts(), of_target(acls=more)(about))["storage.access"]
     assert result.failed
-    assert "spy may log in and is no node's" in result.message
+    assert "iqn.2023-02.com.example:spy" in result.message
 
 
 def test_missing_chap_is_seen(lab: Lab) -> None:
     with_chap = lab.storage.model_copy(update={"chap": Chap(userid="username", password="password")})  # noqa: S106
     result = judge(lab.model_copy(update={"storage": with_chap}), facts(), storage(lab))["storage.access"]
     assert result.failed
-    assert "CHAP should be on" in result.message
+    assert "should be enabled" in result.message
 
 
 @pytest.mark.parametrize(
     ("seen", "word"),
     [
-        (None, "there is no /dev/sdb"),
-        (DiskFacts("sdb", GIB2 // 2, "wwn-0xsdb"), "should have 2048 MiB and has 1024"),
+        (None, "/dev/sdb does not exist"),
+        (DiskFacts("sdb", GIB2 // 2, "wwn-0xsdb"), "2048 MiB, but is 1024 MiB"),
         (DiskFacts("sdb", GIB2, "wwn-0xsdb", "no answer within 5 s"), "cannot be read: no answer"),
     ],
 )

@@ -26,6 +26,7 @@ from labctl.probe.facts import NodeFacts, Unit
 from labctl.probe.gather import request
 from tests.fakes import recorded
 from tests.fakes.recorded import Table
+from tests.rig.errors import raises_code
 
 EMPTY = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 
@@ -97,7 +98,7 @@ def test_more_members_leave_the_others_in_place() -> None:
 
 
 def test_the_number_of_nodes_is_for_one_cluster() -> None:
-    with pytest.raises(UsageError, match="one cluster"):
+    with raises_code("lab.several_clusters", UsageError):
         lab_of("dr", nodes=4)
 
 

@@ -107,7 +107,7 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("resolve"),
         lambda own: replace(own, names={**own.names, "node3": ("192.168.100.130",)}),
-        "node3 should lead to 192.168.90.130 and leads to 192.168.100.130",
+        "node3 should resolve to 192.168.90.130, but resolves to 192.168.100.130",
     ),
     (
         check("resolve"),
@@ -117,12 +117,12 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("address", networks=["storage"]),
         lambda own: replace(own, nics={**own.nics, "eth2": replace(own.nics["eth2"], addresses=())}),
-        "eth2 (storage) should have 192.168.100.120/24 and has no address",
+        "192.168.100.120/24, but has no address",
     ),
     (
         check("address", networks=["storage"]),
         lambda own: replace(own, nics={name: leg for name, leg in own.nics.items() if name != "eth2"}),
-        "eth2 (storage) is missing",
+        "eth2 (network storage) is missing",
     ),
     (
         check("unit", units=["chrony"], active=True),
@@ -290,7 +290,7 @@ def test_a_long_list_of_problems_is_cut() -> None:
     [result] = judge(
         observed(edited(lambda own: replace(own, names={}), "node1")), check("resolve", on=["node1"])
     )
-    assert result.message.count(" is not known here ") == MAX_PROBLEMS
+    assert result.message.count(" does not resolve ") == MAX_PROBLEMS
     assert result.message.endswith("more.")
 
 

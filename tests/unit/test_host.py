@@ -50,8 +50,8 @@ def test_cgroups_depend_on_the_trial_alone(mode: Cgroups) -> None:
 
 
 def test_cgroups_say_what_the_lab_does() -> None:
-    assert "of its own" in needs.judge_cgroups(Cgroups.HYBRID, mountable=True).message
-    assert "of its own" not in needs.judge_cgroups(Cgroups.UNIFIED, mountable=True).message
+    assert "cgroup2" in needs.judge_cgroups(Cgroups.HYBRID, mountable=True).message
+    assert "cgroup2" not in needs.judge_cgroups(Cgroups.UNIFIED, mountable=True).message
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ from labctl.image.build_log import BuildLog
 from labctl.image.family import load_family, sources
 from labctl.image.inputs import input_files, inputs_hash, read_files, stage
 from labctl.image.store import ImageStore
+from tests.rig.errors import raises_code
 
 
 @pytest.fixture
@@ -122,7 +123,7 @@ def test_full_disk_is_noticed() -> None:
 
 
 def test_too_little_room_names_folder_and_size(tmp_path: Path) -> None:
-    with pytest.raises(HostLacks, match=f"1048576 GiB free below {tmp_path / 'images'}") as caught:
+    with raises_code("host.disk_full", HostLacks, naming=f"1048576 GiB .* {tmp_path / 'images'}") as caught:
         ImageStore(tmp_path / "images").require_room(1048576 * 1024**3)
     assert caught.value.exit_code == HOST_LACKS
     assert "LABCTL_STATE" in caught.value.fix

@@ -37,6 +37,7 @@ from labctl.image.vm import (
 from labctl.image.vm_kernel import startable
 from labctl.run import Result, run
 from labctl.wait import wait_until
+from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"
 PATIENCE = VM_INIT.with_name("pacemaker-patience")
@@ -242,7 +243,7 @@ def test_a_disk_that_labs_lie_upon_is_not_made_anew(store: ImageStore, tmp_path:
     node = tmp_path / "labs/a/vms/node1"
     node.mkdir(parents=True)
     (node / "base").write_text(f"{folder / 'disk.img'}\n")
-    with pytest.raises(ActionFailed, match="Labs use"):
+    with raises_code("image.in_use", ActionFailed):
         vm.build_vm_image(image(), store=store, on_line=lambda _: None, force=True)
 
 

@@ -181,8 +181,8 @@ def test_storage_is_told_in_korean() -> None:
     storage: dict[str, Any] = {
         "driver": "userspace",
         "reason": Text(
-            "the kernel's own cannot be had: {lack}",
-            lack=Text("the host has no {program}", program="iscsiadm"),
+            "the userspace driver is not available: {lack}",
+            lack=Text("{program} is not installed on the host", program="iscsiadm"),
         ),
         "target": {"iqn": "iqn.x", "portal": "192.0.2.1:3260", "answers": True},
         "sessions": [{"node": "node1", "logged_in": True}, {"node": "node2", "logged_in": False}],
@@ -203,7 +203,7 @@ def test_what_the_lab_says_is_korean_with_its_stage(capsys: pytest.CaptureFixtur
                 "{node}: {doing} ({reason})",
                 node="node1",
                 doing=Text("creating"),
-                reason=Text("it does not exist"),
+                reason=Text("the node does not exist"),
             )
         )
         going.say("STEP 1/9: FROM scratch")  # what a program says stays

@@ -121,7 +121,7 @@ def clone(tmp_path: Path) -> Clone:
 def test_makes_the_environment_once(clone: Clone) -> None:
     first = clone.lab("ls", "--json")
     assert first.stdout == "labctl[ls]labctl[--json]"
-    assert "making" in first.stderr
+    assert "creating the virtual environment" in first.stderr
     second = clone.lab("ls")
     assert (second.stdout, second.stderr, second.rc) == ("labctl[ls]", "", 0)
     assert [line.split()[0] for line in clone.log()] == ["venv", "pip"]
@@ -278,7 +278,7 @@ def test_no_way_to_root_is_77(clone: Clone) -> None:
     clone.put("id", "echo 1000")
     result = clone.lab("up")
     assert result.rc == 77
-    assert "sudo, doas or pkexec" in result.stderr
+    assert "sudo, doas and pkexec" in result.stderr
     assert clone.log() == []
 
 
@@ -298,7 +298,7 @@ def test_an_environment_of_roots_is_mended_by_root(clone: Clone) -> None:
     clone.put("id", "echo 1000")
     result = clone.lab("--version", LABCTL_VENV=str(venv))
     assert result.rc == 77
-    assert "needs root" in result.stderr
+    assert "root privileges are required" in result.stderr
 
 
 def test_a_nodes_option_is_not_ours(clone: Clone) -> None:
@@ -343,7 +343,7 @@ def test_installs_what_is_missing_and_says_so(only_apt: Clone) -> None:
     lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in"))
     result = only_apt.lab("up")
     assert result.stdout == "labctl[up]"
-    assert "conmon-stand-in (watches over a container)" in result.stderr
+    assert "conmon-stand-in (container monitor)" in result.stderr
     (call,) = [line for line in only_apt.log() if line.startswith("apt")]
     assert call.startswith("apt noninteractive -y --no-install-recommends")
     assert call.endswith("install conmon")

@@ -43,7 +43,7 @@ def test_the_locale_chooses_as_it_does_for_labctl(whole: Clone, locale: dict[str
     whole.env.update(locale)
     said = whole.lab("ls").stderr
     assert bool(HANGUL.search(said)) == (from_locale(locale) == "ko")
-    assert ("making" in said) == (from_locale(locale) == "en")
+    assert ("creating" in said) == (from_locale(locale) == "en")
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_what_is_missing_is_told_in_korean_with_the_command(whole: Clone, only_a
     lacking(only_apt, "podman", apt_get=apt_get(only_apt))
     result = only_apt.lab("up", LABCTL_LANG="ko")
     assert result.rc == 69
-    assert "lab:   podman-stand-in (컨테이너 실행)" in result.stderr
+    assert "lab:   podman-stand-in (컨테이너 엔진)" in result.stderr
     assert "해결: apt-get -y" in result.stderr
     for line in result.stderr.splitlines():
         assert HANGUL.search(line) or line.startswith("lab: apt-get "), line
@@ -79,4 +79,4 @@ def test_a_clone_without_the_catalogue_speaks_english(clone: Clone) -> None:
     assert not (clone.root / CATALOGUE).exists()
     result = clone.lab("ls", LABCTL_LANG="ko")
     assert result.stdout == "labctl[ls]"
-    assert "making" in result.stderr
+    assert "creating" in result.stderr

@@ -40,6 +40,7 @@ from labctl.host.trial_guest import Bootable, Kind, Trial
 from labctl.image.vm import VmImage
 from labctl.lab import down
 from labctl.paths import LabPaths
+from tests.rig.errors import raises_code
 
 LAB = load_lab("x").with_mode("vm")
 HARDWARE = domain.Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initrd"), "quiet", "tcg", 8.0)
@@ -89,22 +90,22 @@ def test_another_host_as_ssh_knows_it(uri: str, destination: str, options: list[
 @pytest.mark.parametrize(
     ("uri", "why"),
     [
-        ("qemu+tcp://far/system", "reached by ssh"),
-        ("qemu://far/system", "reached by ssh"),
-        ("qemu+libssh2://far/system", "reached by ssh"),
-        ("qemu+ext:///system?command=/bin/x", "reached by ssh"),
-        ("qemu+unix://far/system", "reached by ssh"),
-        ("qemu+ssh://far/embed", "ends in"),
-        ("qemu+ssh:///system", "names no host"),
-        ("qemu+ssh://-oProxyCommand=x/system", "names no host"),
-        ("qemu+ssh://-l@far/system", "names no host"),
-        ("qemu+ssh://far:port/system", "no URI"),
-        ("qemu+ssh://far/system?no_verify=1", "no_verify: not known"),
+        ("qemu+tcp://far/system", "qemu+ssh"),
+        ("qemu://far/system", "qemu+ssh"),
+        ("qemu+libssh2://far/system", "qemu+ssh"),
+        ("qemu+ext:///system?command=/bin/x", "qemu+ssh"),
+        ("qemu+unix://far/system", "qemu+ssh"),
+        ("qemu+ssh://far/embed", "/system or /session"),
+        ("qemu+ssh:///system", "hostname"),
+        ("qemu+ssh://-oProxyCommand=x/system", "hostname"),
+        ("qemu+ssh://-l@far/system", "hostname"),
+        ("qemu+ssh://far:port/system", "malformed"),
+        ("qemu+ssh://far/system?no_verify=1", "no_verify"),
         ("qemu+ssh://far/system?keyfile=here", "absolute"),
     ],
 )
 def test_another_host_that_cannot_be_used(uri: str, why: str) -> None:
-    with pytest.raises(UsageError, match="another host") as caught:
+    with raises_code("libvirt.invalid_uri", UsageError) as caught:
         require_usable(uri)
     assert why in caught.value.details
     assert "qemu+ssh://USER@HOST/system" in caught.value.fix
@@ -117,7 +118,7 @@ def test_another_host_that_cannot_be_used(uri: str, why: str) -> None:
      "qemu://[/system", "test:///default"],
 )  # fmt: skip
 def test_what_is_none_at_all(uri: str) -> None:
-    with pytest.raises(UsageError, match=r"no URI of a QEMU\."):
+    with raises_code("libvirt.invalid_uri", UsageError):
         require_usable(uri)
 
 
@@ -186,7 +187,7 @@ class Connection:
 def test_an_old_qemu_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(libvirt_host, "binding", lambda: SimpleNamespace(libvirtError=LibvirtError))
     assert libvirt_host.look(Connection(7_002_000), "qemu:///system", Path("/none")) == HOST
-    with pytest.raises(HostLacks, match=r"QEMU 6\.2;.*need 7\.2"):
+    with raises_code("libvirt.qemu_unsupported", HostLacks, naming=r"6\.2.*7\.2"):
         libvirt_host.look(Connection(6_002_000), "qemu:///system", Path("/none"))
 
 
@@ -194,7 +195,7 @@ def test_a_folder_that_its_account_cannot_enter_is_named(tmp_path: Path) -> None
     closed = tmp_path / "closed"
     closed.mkdir(mode=0o700)
     libvirt_host.require_reachable(closed, Account(0, 0, ()))
-    with pytest.raises(HostLacks, match="cannot enter"):
+    with raises_code("libvirt.path_inaccessible", HostLacks):
         libvirt_host.require_reachable(closed, Account(64055, 64055, ()))
 
 
@@ -326,13 +327,13 @@ def test_a_libvirtd_that_ends_meanwhile_is_not_one_without_our_machines(
     assert not hypervisor_of(paths).end()  # this machine alone has gone
     assert dict(LibvirtEngine(hypervisor_of(paths)).observe()) == {}
     code = RPC_FAILED
-    with pytest.raises(HostLacks, match="cannot be ended"):
+    with raises_code("libvirt.unreachable", HostLacks):
         hypervisor_of(paths).end()
 
 
 def test_a_strangers_machine_of_our_name_is_told(paths: LabPaths, there: list[Domain]) -> None:
     there.append(of_lab(Path("/other/labs/x")))
-    with pytest.raises(ActionFailed, match="labctl-x-node1 that is not of this lab"):
+    with raises_code("vm.exists", ActionFailed, naming="labctl-x-node1"):
         LibvirtEngine(hypervisor_of(paths)).power_off("node1")
     assert not there[0].ended
     assert dict(LibvirtEngine(hypervisor_of(paths)).observe()) == {}
@@ -366,7 +367,7 @@ def test_down_keeps_a_lab_whose_libvirtd_does_not_answer(
 
     monkeypatch.setattr(hypervisor_host, "binding", lambda: SimpleNamespace(libvirtError=LibvirtError))
     monkeypatch.setattr(libvirt_host, "connect", nobody)
-    with pytest.raises(HostLacks, match="cannot be ended") as caught:
+    with raises_code("libvirt.unreachable", HostLacks) as caught:
         down.take_down("x", say=lambda _: None)
     assert str(paths.libvirt_uri_file) in caught.value.fix
     assert paths.root.is_dir()
@@ -402,7 +403,7 @@ class Runner:
 
     def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
         self.asked.append(kind)
-        return Trial(None, "that libvirt says: no") if kind == "kvm" else Trial(3.5)
+        return Trial(None, "libvirt reported: no") if kind == "kvm" else Trial(3.5)
 
 
 def test_whether_kvm_works_is_tried_by_that_libvirt(tmp_path: Path) -> None:
@@ -411,7 +412,7 @@ def test_whether_kvm_works_is_tried_by_that_libvirt(tmp_path: Path) -> None:
     for _ in range(2):
         found = acceleration.by_trial(image, cache=tmp_path / "cache.json", say=said.append, by=there)
         assert (found.kind, found.boot_seconds) == ("tcg", 3.5)
-        assert "that libvirt says: no" in found.reason
+        assert "libvirt reported: no" in found.reason
     assert there.asked == ["kvm", "tcg"]
 
 
@@ -436,7 +437,7 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
     there = SimpleNamespace(createXML=lambda *_: SimpleNamespace(isActive=gone, destroy=gone))
     trial = trial_domain.ByLibvirt(there, Account(os.getuid(), os.getgid(), ()), trial_domain.here)
     image = VmImage("f00", "debian", folder / "disk.img", folder / "vmlinuz", folder / "initramfs")
-    assert trial.attempt("kvm", image, 5.0) == Trial(None, "a guest ended by itself")
+    assert trial.attempt("kvm", image, 5.0) == Trial(None, "the test VM exited unexpectedly")
     assert [each.stat().st_mode & 0o777 for each in (folder, *folder.parents[:2])] == [0o755] * 3
 
 

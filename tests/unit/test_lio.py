@@ -27,6 +27,7 @@ from labctl.storage.lio_kernel import BlockDevice, IscsiSession, Lun
 from labctl.storage.lio_session import Account, Initiator, changed, iface_name
 from labctl.storage.userspace import Userspace
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
 TARGET = "iqn.2023-02.com.example:blocks"
 NODE1 = "iqn.2023-02.com.example:node1.init"
@@ -115,7 +116,7 @@ def test_a_disk_that_does_not_go_offline_is_an_error(tmp_path: Path) -> None:
     [state] = root.glob("target*/*/state")
     state.unlink()
     state.symlink_to("/proc/sys/kernel/ostype")  # takes no writing
-    with pytest.raises(ActionFailed, match="cannot be set offline"):
+    with raises_code("storage.disconnect_unconfirmed", ActionFailed):
         lio_kernel.set_offline(lio_kernel.sessions(tmp_path)[0], tmp_path)
 
 
@@ -228,8 +229,8 @@ def test_claims_come_back_as_they_were_and_damaged_ones_are_left_out(tmp_path: P
     ("lab", "root", "expected"),
     [
         ("a", "/labs/a", ""),
-        ("b", "/labs/b", "lab a of /labs/a serves"),
-        ("a", "/elsewhere/a", "lab a of /labs/a serves"),
+        ("b", "/labs/b", "lab a in /labs/a"),
+        ("a", "/elsewhere/a", "lab a in /labs/a"),
     ],
 )
 def test_one_lab_has_the_kernels_target(tmp_path: Path, lab: str, root: str, expected: str) -> None:
@@ -249,7 +250,7 @@ def test_without_a_lab_in_mind_nobody_is_in_the_way(tmp_path: Path) -> None:
 def test_a_target_that_nobody_has_claimed_is_the_hosts_own(tmp_path: Path) -> None:
     make_target(tmp_path / "sys")
     said = lio_host.busy("a", Path("/labs/a"), TARGET, sys=tmp_path / "sys", claims=tmp_path / "claims")
-    assert "not labctl's" in said
+    assert "labctl did not create" in said
 
 
 # -- records ---------------------------------------------------------------------------------
@@ -366,7 +367,7 @@ def test_a_cut_that_the_target_does_not_confirm_is_an_error(tmp_path: Path) -> N
     make_session(sys, 1, iface_name("a", "node1"), ["sda"])
     make_target(sys, busy=True)  # its info file keeps the ACL from being removed, as a hung session would
     link = DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen", answers=False), patience=0.2)
-    with pytest.raises(ActionFailed, match="not certain that node1 is cut off"):
+    with raises_code("storage.disconnect_unconfirmed", ActionFailed, naming="node1"):
         link.cut("node1")
 
 

@@ -104,7 +104,7 @@ def test_what_a_node_gets_beyond_its_image(write, tmp_path) -> None:
     )
     assert (extras.packages, other.packages) == (("curl", "haproxy"), ("curl",))
     assert extras.build == str(tmp_path / "image" / "Dockerfile")
-    assert "agents is missing" in said[0]
+    assert "agents does not exist" in said[0]
     assert lab.nodes[1].spec_hash(lab) != load_lab("x").nodes[1].spec_hash(lab)
     machines = Options(overrides=(tmp_path / "lab.yaml",), mode="vm").describe("x", said.append)
     assert machines.nodes[0].extras == extras.for_machine().model_copy(update={"environment": {"APP": "one"}})

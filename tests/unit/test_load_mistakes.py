@@ -240,7 +240,7 @@ def test_a_leg_that_cannot_be_read_is_no_second_mistake(tmp_path: Path) -> None:
 
 def test_a_node_outside_a_needed_network_is_named(tmp_path: Path) -> None:
     file = over(tmp_path, "services: {node3: {networks: {internal: !reset null}}}")
-    with pytest.raises(BadFile, match="these nodes are not in internal: node3"):
+    with pytest.raises(BadFile, match="network internal: node3"):
         load_lab("lab", overrides=[file])
 
 

@@ -16,6 +16,7 @@ from labctl.lab import machines
 from labctl.paths import LabPaths
 from labctl.storage.choose import choose_for_machines
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
 HARDWARE = Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initramfs"), "quiet", "tcg", 10.0)
 SIZES = {"node1": (1024, 1), "node2": (1024, 1)}
@@ -48,9 +49,9 @@ def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: py
     lab = machines.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
     a_host(monkeypatch, 2800)
     engine = FakeEngine(on=["node1"])
-    with pytest.raises(HostLacks, match="node2, target, to be started"):
+    with raises_code("host.not_enough_memory", HostLacks, naming="start node2, target:"):
         machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=True)
-    with pytest.raises(HostLacks, match="node1, node2, target, to be started"):
+    with raises_code("host.not_enough_memory", HostLacks, naming="start node1, node2, target:"):
         machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=False)
     a_host(monkeypatch, 0)
     without = lab.model_copy(update={"storage": lab.storage.model_copy(update={"driver": "none"})})
@@ -105,5 +106,5 @@ def test_a_base_disk_that_is_missing_is_told(tmp_path: Path) -> None:
 def test_machines_need_no_userspace_driver() -> None:
     assert choose_for_machines("auto").driver == "lio"
     assert choose_for_machines("none").driver == "none"
-    with pytest.raises(UsageError, match="kernels of their own"):
+    with raises_code("storage.driver_unsupported", UsageError):
         choose_for_machines("userspace")

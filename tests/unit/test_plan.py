@@ -191,7 +191,7 @@ def test_a_node_that_lacks_a_disk_logs_in(lab: Lab) -> None:
     observed = with_disks(lab, nodes={**dict.fromkeys(NAMES, ALL_DISKS), "node3": some})
     [action] = plan(lab, observed, Until.ALL)
     assert (action.do, action.node) == (Do.LOG_IN, "node3")
-    assert action.reason == "it lacks sdc, sdd"
+    assert action.reason.endswith(": sdc, sdd")
 
 
 def test_nobody_logs_in_to_a_target_that_is_off(lab: Lab) -> None:

@@ -24,6 +24,7 @@ from labctl.lab.request import Request, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
 from labctl.paths import LabPaths, lab_paths
+from tests.rig.errors import raises_code
 
 RECORDED = Path(__file__).parent / "recorded" / "0.1.0" / "labs"
 HARDWARE = Hardware(
@@ -72,7 +73,7 @@ def test_a_damaged_one_names_the_fix(paths: LabPaths, text: str) -> None:
 
 def test_a_lab_of_another_version_is_refused(paths: LabPaths) -> None:
     paths.record.write_text(json.dumps({"format": 99, "version": "9.9"}))
-    with pytest.raises(BadFile, match=r"made by labctl 9\.9"):
+    with raises_code("lab.unsupported_version", BadFile, naming=r"9\.9"):
         resolved.load(paths)
 
 

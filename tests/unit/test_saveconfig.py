@@ -95,11 +95,11 @@ def test_chap_one_way_and_mutual(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize(("chap", "key", "words"), [
-    ("{userid: u, password: p, mutual_userid: t}", "chap", "need each other"),
+    ("{userid: u, password: p, mutual_userid: t}", "chap", "set together"),
     ("{userid: u, password: p, mutual_userid: u, mutual_password: q}", "chap.mutual_userid", "must differ"),
     ("{userid: u, password: p, mutual_userid: t, mutual_password: p}", "chap.mutual_password", "must differ"),
-    ("{userid: u, password: 'a,b'}", "chap.password", "without colon, comma"),
-    ("{userid: NULL_, password: 'NULL'}", "chap.password", "not NULL"),
+    ("{userid: u, password: 'a,b'}", "chap.password", "commas"),
+    ("{userid: NULL_, password: 'NULL'}", "chap.password", "not be NULL"),
     ("{userid: u, password: p, mutual_user: t}", "chap.mutual_user", "did you mean mutual_userid"),
 ])  # fmt: skip
 def test_a_mistake_in_chap_is_named(tmp_path: Path, chap: str, key: str, words: str) -> None:

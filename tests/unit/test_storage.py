@@ -30,6 +30,7 @@ from labctl.storage.machines import VmLio
 from labctl.storage.mixed import Mixed
 from labctl.storage.userspace import Userspace
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
 MIB = 1024**2
 
@@ -124,7 +125,7 @@ def test_a_lab_without_disks_is_told_how_to_get_some(
     found = storage.resolved(lab.model_copy(update={"family": "centos"}))
     assert found.storage.driver == "none"
     reason, command = storage.why_none(found)
-    assert "no iscsiadm" in reason
+    assert "iscsiadm" in reason
     assert command == fix
 
 
@@ -180,7 +181,7 @@ def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: Lab, paths: La
     for call in (disks.prepare, disks.current):
         with pytest.raises(ActionFailed) as caught:
             call(lab, paths, on_host=True)
-        assert "sdb.img is gone" in caught.value.details
+        assert "sdb.img is missing" in caught.value.details
         assert "sdc.img has 1048576 bytes" in caught.value.details
         assert "snapshot restore" in caught.value.fix
     assert not (paths.disks / "sdb.img").exists()
@@ -192,7 +193,7 @@ def test_a_disk_that_changes_its_size_is_refused(lab: Lab, paths: LabPaths) -> N
     for on_host in (True, False):  # a target that is a machine keeps its files' sizes, too
         with pytest.raises(ActionFailed) as caught:
             disks.current(smaller, paths, on_host=on_host)
-        assert "sdd.img was made with" in caught.value.details
+        assert "sdd.img was created with 2147483648 bytes" in caught.value.details
 
 
 def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, paths: LabPaths) -> None:
@@ -202,7 +203,7 @@ def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, paths: LabPat
     assert observe(engine, lab, paths, image="i", driver=VmLio()).storage.machine_current
     address = IPv4Address("192.168.100.101")
     moved = lab.model_copy(update={"storage": lab.storage.model_copy(update={"address": address})})
-    with pytest.raises(ActionFailed, match="would go"):
+    with raises_code("storage.target_changed", ActionFailed):
         observe(engine, moved, paths, image="i", driver=VmLio())
 
 
@@ -379,7 +380,7 @@ def test_without_a_note_nothing_is_removed(tmp_path: Path) -> None:
 def test_containers_beside_machines_need_a_way_to_the_disks() -> None:
     assert choose_for_machines("auto").driver == "lio"
     assert choose_for_machines("auto", "no FUSE") == DriverChoice(
-        "none", "the nodes that are containers cannot reach disks: no FUSE"
+        "none", "the container nodes cannot access shared disks: no FUSE"
     )
     with pytest.raises(HostLacks, match="no FUSE"):
         choose_for_machines("lio", "no FUSE")

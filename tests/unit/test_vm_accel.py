@@ -96,8 +96,8 @@ def test_kvm_that_works_is_taken(bench: Bench) -> None:
     assert found.kind == "kvm"
     assert bench.tried() == ["kvm"]
     assert bench.alive() == []
-    assert found.reason.startswith(f"Guests run on {bench.device} (a small one takes")
-    assert [line.split()[0] for line in bench.said] == ["trying"]
+    assert str(bench.device) in found.reason
+    assert [line.split()[0] for line in bench.said] == ["testing"]
 
 
 def test_a_host_that_is_busy_just_then_does_not_count(bench: Bench) -> None:
@@ -109,7 +109,7 @@ def test_kvm_that_hangs_gives_way_to_emulation(bench: Bench) -> None:
     bench.behave(kvm="hangs")
     found = bench.ask()
     assert found.kind == "tcg"
-    why = f"{bench.device} does not work here: a guest ran for 1 s and its kernel said nothing"
+    why = f"{bench.device} does not work on this host: the test VM's kernel printed nothing within 1 s"
     assert why in found.reason
     assert bench.tried() == ["kvm", "tcg"]
     assert bench.alive() == []
@@ -118,7 +118,7 @@ def test_kvm_that_hangs_gives_way_to_emulation(bench: Bench) -> None:
 @pytest.mark.parametrize(
     ("behaviour", "words"),
     [
-        ("stalls", "had not booted after 5 s; its last words: [    0.2] x86/fpu: enabled"),
+        ("stalls", "within 5 s; last console output: [    0.2] x86/fpu: enabled"),
         ("dies", "(exit code 3): qemu: could not access KVM: No such device"),
         ("panics", "(exit code 0): [    0.3] Kernel panic - not syncing: no memory"),
     ],
@@ -133,7 +133,7 @@ def test_the_reason_says_how_kvm_failed(bench: Bench, behaviour: str, words: str
 def test_without_the_device_kvm_is_not_tried(bench: Bench) -> None:
     found = bench.ask(device=bench.base / "gone")
     assert (found.kind, bench.tried()) == ("tcg", ["tcg"])
-    assert f"there is no {bench.base / 'gone'}" in found.reason
+    assert f"{bench.base / 'gone'} does not exist" in found.reason
 
 
 def test_a_device_that_does_not_open_is_not_tried(bench: Bench) -> None:
@@ -147,7 +147,7 @@ def test_no_guest_at_all_is_what_the_host_lacks(bench: Bench) -> None:
     for _ in range(2):  # and it is not remembered
         with pytest.raises(HostLacks) as caught:
             bench.ask()
-    assert "said nothing" in caught.value.details
+    assert "printed nothing" in caught.value.details
     assert "No such device" in caught.value.details
     assert caught.value.fix == "labctl up --mode container"
     assert bench.tried() == ["kvm", "tcg"] * 2

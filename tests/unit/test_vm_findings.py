@@ -11,6 +11,7 @@ import pytest
 from labctl.errors import HostLacks
 from labctl.host import acceleration, capacity, packages, vm_needs
 from labctl.host.needs import Finding
+from tests.rig.errors import raises_code
 
 ROWS = {need.programs[0]: need for need in packages.table() if need.group == "vm"}
 BINDING = next(need for name, need in ROWS.items() if name.endswith("libvirt.py"))
@@ -57,7 +58,7 @@ def test_another_processor_is_told_before_anything_is_installed_or_built(
 ) -> None:
     lacks(monkeypatch, QEMU)
     monkeypatch.setattr(platform, "machine", lambda: "aarch64")
-    with pytest.raises(HostLacks, match=r"x86_64 hosts, and this one is aarch64") as caught:
+    with raises_code("vm.unsupported", HostLacks, naming="aarch64") as caught:
         vm_needs.require()
     assert [(each.id, each.ok, each.fix) for each in noted(tmp_path).values()] == [
         ("vm-programs", None, caught.value.fix)
@@ -89,9 +90,9 @@ def test_no_finding_blocks_a_host_for_containers(tmp_path: Path, monkeypatch: py
 
 def test_kvm_is_told_as_tried(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     lacks(monkeypatch)
-    assert f"there is no {tmp_path / 'kvm'}" in noted(tmp_path)["vm-kvm"].message
+    assert f"{tmp_path / 'kvm'} does not exist" in noted(tmp_path)["vm-kvm"].message
     (tmp_path / "kvm").touch()
-    assert "the first VM tries it" in noted(tmp_path)["vm-kvm"].message
+    assert "will be tested" in noted(tmp_path)["vm-kvm"].message
     known = {"kind": "tcg", "reason": "Guests are emulated, because I say so.", "boot_seconds": 9.0}
     (tmp_path / "cache").write_text(json.dumps({acceleration.BOOT_ID.read_text().strip() + " x": known}))
     assert noted(tmp_path)["vm-kvm"].message == known["reason"]

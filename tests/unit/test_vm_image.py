@@ -29,6 +29,7 @@ from labctl.image.iso import SECTOR, iso
 from labctl.image.store import ImageStore
 from labctl.image.vm import CMDLINE
 from labctl.run import run
+from tests.rig.errors import raises_code
 
 PREPARE = sources() / "images/vm/prepare/prepare"
 PATH = Path("/images/a.qcow2")
@@ -42,12 +43,12 @@ MIB = 1024**2
 @pytest.mark.parametrize(
     ("start", "says"),
     [
-        (b"\xfd7zXZ\x00", "compressed by xz"),
+        (b"\xfd7zXZ\x00", "xz -dk"),
         (b"PK\x03\x04", "a zip archive"),
-        (b"<!DOCTYPE html>", "download failed"),
-        (b"", "neither qcow2 nor a raw disk"),
+        (b"<!DOCTYPE html>", "web page"),
+        (b"", "partition table"),
         (b"KDMV", "VMware"),
-        (bytes(512), "neither qcow2 nor a raw disk"),
+        (bytes(512), "partition table"),
     ],
 )
 def test_what_is_no_disk_image_is_told_with_what_to_do(start: bytes, says: str) -> None:
@@ -64,10 +65,10 @@ def test_the_format_is_told_by_the_first_bytes() -> None:
 @pytest.mark.parametrize(
     ("info", "says"),
     [
-        ({"backing-filename": "/etc/shadow"}, "is based on another image"),
-        ({"format-specific": {"data": {"data-file": "/dev/sda"}}}, "keeps its data in another file"),
+        ({"backing-filename": "/etc/shadow"}, "backing file"),
+        ({"format-specific": {"data": {"data-file": "/dev/sda"}}}, "external file"),
         ({"encrypted": True}, "is encrypted"),
-        ({"format-specific": {"data": {"corrupt": True}}}, "is marked as damaged"),
+        ({"format-specific": {"data": {"corrupt": True}}}, "corrupt"),
         ({"format": "vmdk"}, "not a qcow2"),
         ({"virtual-size": None}, "not a qcow2"),
     ],
@@ -81,7 +82,7 @@ def test_an_image_with_strings_attached_is_refused(info: dict[str, object], says
 
 @pytest.mark.parametrize(
     ("backing", "features", "says"),
-    [(104, 0, "is based on another image"), (0, 4, "keeps its data in another")],
+    [(104, 0, "backing file"), (0, 4, "external file")],
 )
 def test_what_refers_to_another_file_is_not_even_opened(backing: int, features: int, says: str) -> None:
     def header(offset: int, bits: int) -> bytes:
@@ -95,7 +96,7 @@ def test_what_refers_to_another_file_is_not_even_opened(backing: int, features: 
 def test_a_disk_is_neither_tiny_nor_larger_than_a_nodes() -> None:
     require_size(16384 * MIB, PATH)
     for size in (0, 100 * MIB, 16384 * MIB + 1):
-        with pytest.raises(BadFile, match="a node's has 256 to 16384"):
+        with raises_code("cloud_image.wrong_size", BadFile, naming="256 and 16384"):
             require_size(size, PATH)
 
 
@@ -109,7 +110,7 @@ def test_no_file_and_no_regular_file(tmp_path: Path) -> None:
 def test_an_image_without_boot_code_is_for_efi(tmp_path: Path) -> None:
     disk = tmp_path / "disk.img"
     disk.write_bytes(bytes(510) + b"\x55\xaa")
-    with pytest.raises(HostLacks, match="EFI only"):
+    with raises_code("cloud_image.no_bios_boot", HostLacks):
         require_boot_code(disk, PATH)
     disk.write_bytes(b"\xeb" + bytes(509) + b"\x55\xaa")
     require_boot_code(disk, PATH)
@@ -243,30 +244,42 @@ def test_only_this_preparations_word_counts() -> None:
 
 
 @pytest.mark.parametrize(
-    ("lines", "kind", "seconds", "error", "says"),
+    ("lines", "kind", "seconds", "error", "code"),
     [
-        (["labctl-prepare-f00 refused its family is debian, not centos"], "kvm", 1, BadFile, "not centos"),
-        (["E: no mirror", "labctl-prepare-f00 failed 100"], "kvm", 1, LabError, "preparation failed"),
-        (["GRUB loading."], "kvm", 11, HostLacks, "No guest begins to run"),
-        (["[    0.0] Linux version 6", "debian login:"], "kvm", 101, BadFile, "did not begin"),
-        ([], "tcg", 101, BadFile, "did not begin"),
+        (
+            ["labctl-prepare-f00 refused its family is debian, not centos"],
+            "kvm",
+            1,
+            BadFile,
+            "cloud_image.unsupported",
+        ),
+        (["E: no mirror", "labctl-prepare-f00 failed 100"], "kvm", 1, LabError, "cloud_image.prepare_failed"),
+        (["GRUB loading."], "kvm", 11, HostLacks, "vm.start_failed"),
+        (
+            ["[    0.0] Linux version 6", "debian login:"],
+            "kvm",
+            101,
+            BadFile,
+            "cloud_image.setup_not_started",
+        ),
+        ([], "tcg", 101, BadFile, "cloud_image.setup_not_started"),
     ],
 )
 def test_a_boot_that_leads_nowhere_is_told(
-    lines: list[str], kind: Kind, seconds: float, error: type[LabError], says: str
+    lines: list[str], kind: Kind, seconds: float, error: type[LabError], code: str
 ) -> None:
     assert not first_boot._judge(told(*lines[:-1]), kind, LIMIT, 0)
-    with pytest.raises(error, match=says):
+    with raises_code(code, error):
         first_boot._judge(told(*lines), kind, LIMIT, seconds)
 
 
 def test_a_machine_that_ends_early_is_told(tmp_path: Path) -> None:
     said = tmp_path / "qemu"
     said.write_text("network backend 'user' is not compiled into this binary\n")
-    with pytest.raises(HostLacks, match="QEMU did not run") as caught:
+    with raises_code("vm.start_failed", HostLacks) as caught:
         first_boot._ended(told(), "kvm", said)
     assert "not compiled" in caught.value.details
-    with pytest.raises(CommandFailed, match="ended before it was prepared"):
+    with raises_code("cloud_image.prepare_failed", CommandFailed):
         first_boot._ended(told("[    0.0] Linux version 6", "Kernel panic"), "kvm", said)
 
 
@@ -305,21 +318,21 @@ def test_what_the_guest_wrote_is_taken(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("change", [{"uuid": "x init=/bin/sh"}, {"family": "../x"}, {"type": "btrfs"}])
 def test_a_guests_nonsense_is_refused(change: dict[str, str], tmp_path: Path) -> None:
-    with pytest.raises(CommandFailed, match="nonsense"):
+    with raises_code("cloud_image.prepare_failed", CommandFailed, naming=next(iter(change))):
         cloud.taken(written(tmp_path / "out", **change), tmp_path)
 
 
 def test_links_and_empty_disks_are_no_kernel(tmp_path: Path) -> None:
     out = tmp_path / "out"
     out.write_bytes(bytes(MIB))
-    with pytest.raises(CommandFailed, match="left no kernel"):
+    with raises_code("cloud_image.prepare_failed", CommandFailed, naming="no kernel"):
         cloud.taken(out, tmp_path)
     with tarfile.open(out, "w") as tar:
         for name in ("about", "vmlinuz", "initramfs"):
             member = tarfile.TarInfo(name)
             member.type, member.linkname = tarfile.SYMTYPE, "/etc/shadow"
             tar.addfile(member)
-    with pytest.raises(CommandFailed, match="left no kernel"):
+    with raises_code("cloud_image.prepare_failed", CommandFailed, naming="no kernel"):
         cloud.taken(out, tmp_path)
 
 
@@ -366,7 +379,7 @@ def test_a_preparation_that_cannot_be_finished_leaves_only_its_console(
     monkeypatch.setattr(prepare, "inspect", lambda _: CloudFile(PATH, "qcow2", 1, "d"))
     monkeypatch.setattr(prepare, "_booted", lambda *_, **__: work)
     monkeypatch.setattr(ImageStore, "locked", lambda *_: nullcontext())
-    with pytest.raises(CommandFailed, match="left no kernel"):
+    with raises_code("cloud_image.prepare_failed", CommandFailed, naming="no kernel"):
         prepare.prepared(PATH, "auto", store=ImageStore(tmp_path / "images"), say=lambda _: None)
     assert [path.name for path in cloud.folder().iterdir()] == [prepare.FAILED_CONSOLE]
 
@@ -377,5 +390,5 @@ def test_a_preparation_that_cannot_be_finished_leaves_only_its_console(
 def test_the_images_family_must_be_the_one_that_was_asked_for() -> None:
     prepare.require_family("debian", "auto", PATH)
     prepare.require_family("debian", "debian", PATH)
-    with pytest.raises(UsageError, match="of the family debian, not centos"):
+    with raises_code("image.wrong_family", UsageError, naming="debian, not centos"):
         prepare.require_family("debian", "centos", PATH)

@@ -42,8 +42,8 @@ def test_a_small_host_shares_out_what_it_can_spare_and_says_so() -> None:
     assert 768 < sizes["node1"] < 4096
     assert sizes["node1"] % 64 == 0
     assert found.reason == (
-        "This host can spare 6.4 GiB of memory for 5 virtual machines,"
-        f" so node1, node2, node3, node4: {sizes['node1']} instead of 4096 MiB of memory."
+        "Only 6.4 GiB of memory is available for 5 virtual machines, so their memory is reduced:"
+        f" node1, node2, node3, node4: {sizes['node1']} MiB instead of 4096 MiB."
     )
 
 
@@ -100,7 +100,7 @@ def test_too_little_names_the_lab_that_fits(available: int, fix: str) -> None:
 def test_too_little_disk_is_seen_first() -> None:
     with pytest.raises(HostLacks) as caught:
         fit(course(), host(30 * 1024, disk=6 * 1024 - 1), "kvm", disk=DISK)
-    assert "/var/lib/labctl has 6.0 GiB" in caught.value.message
+    assert "/var/lib/labctl has only 6.0 GiB" in caught.value.message
     assert "LABCTL_STATE" in caught.value.fix
     assert fit(course(), host(30 * 1024, memory=32 * 1024, disk=6 * 1024), "kvm", disk=DISK).guests
     with pytest.raises(HostLacks):
@@ -114,7 +114,7 @@ def test_too_little_disk_is_seen_first() -> None:
 def test_no_more_processors_than_there_are(kind: str, processors: int, cpus: int) -> None:
     found = fitted(course(), host(30 * 1024, memory=32 * 1024, processors=processors), kind)
     assert {guest.cpus for guest in found.guests if guest.node} == {cpus}
-    assert (f"none gets more than {cpus}" in found.reason) is (cpus < 2)
+    assert (f"limited to {cpus}" in found.reason) is (cpus < 2)
 
 
 @given(

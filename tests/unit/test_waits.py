@@ -102,7 +102,8 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
     )
     with pytest.raises(ActionFailed) as told:
         await_boot(here)
-    assert "does not boot: Kernel panic - not syncing" in told.value.message
+    assert told.value.code == "node.boot_failed"
+    assert "Kernel panic - not syncing" in told.value.message
     assert PANIC.splitlines()[1] in told.value.details
     assert told.value.fix == "labctl logs node1 --lab x"
 
@@ -142,7 +143,7 @@ def test_a_target_that_does_not_boot_shows_its_console() -> None:
         raise TimedOut("node1 has no disks.", details="missing: sdb", fix="labctl validate")
     assert told.value.details.splitlines() == [
         "missing: sdb",
-        "target: it does not answer; the last lines of its console:",
+        "target: it does not answer; last lines of its console output:",
         "  target: Kernel panic",
     ]
     assert told.value.fix == "labctl logs target --lab x"

@@ -44,12 +44,12 @@ def test_a_file_reads_the_same_however_it_was_saved(tmp_path, saved) -> None:
 @pytest.mark.parametrize(
     ("content", "line", "cause"),
     [
-        ("a:\n  b: 1\n\tc: 1\n", 3, "a tab indents this line"),
+        ("a:\n  b: 1\n\tc: 1\n", 3, "indented with a tab"),
         ("a:\u00a01\nb: 1\n", 1, "no-break space"),
         ("a\uff1a 1\nb: 1\n", 1, "full-width colon"),
-        ("```yaml\na: 1\n```\n", 1, "line of Markdown"),
-        ("# 가\n# 나\na: 다\n".encode("cp949"), 1, "not UTF-8"),
-        ("a: 1\nb: é\n".encode("cp1252"), 2, "not UTF-8"),
+        ("```yaml\na: 1\n```\n", 1, "Markdown"),
+        ("# 가\n# 나\na: 다\n".encode("cp949"), 1, "not valid UTF-8"),
+        ("a: 1\nb: é\n".encode("cp1252"), 2, "not valid UTF-8"),
         ("a: 1\n".encode("utf-32"), 1, "not saved as UTF-8"),
     ],
 )
@@ -68,7 +68,7 @@ def test_a_mistake_names_its_line_and_cause(tmp_path, content, line, cause) -> N
         (
             "first_port: 7751",
             'first_port: "7751"',
-            "x-lab.fencing.first_port: must be a whole number, without",
+            "x-lab.fencing.first_port: must be an integer, without",
         ),
         ("\nservices:", "\nServices:", "Services: unknown key (did you mean services?)"),
         (

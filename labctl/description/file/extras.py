@@ -63,6 +63,7 @@ class Surroundings:
                 raise BadFile(
                     Text("services.{node}.env_file: the file {path} does not exist.", node=node, path=path),
                     fix=Text("create the file, or set {words}", words="required: false"),
+                    code="lab_file.env_file_missing",
                 )
             values, mistakes = read_dotenv(path, self.environment, raw=bool(file.format))
             if mistakes:
@@ -91,6 +92,7 @@ class Surroundings:
                         **words,
                     ),
                     fix=Text("use a path outside {folders}", folders=", ".join(OF_LAB)),
+                    code="lab_file.invalid_volume",
                 )
         return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)
 

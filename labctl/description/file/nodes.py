@@ -22,6 +22,7 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
         raise UsageError(
             Text("--nodes cannot be used with a lab that has several clusters."),
             fix=Text("omit --nodes, or define the nodes in a file: labctl up --override FILE"),
+            code="lab.several_clusters",
         )
     kept, gone = names[:count], frozenset(names[count:])
     inherited = [alias for name in names[count:] for alias in _aliases(root, name)]

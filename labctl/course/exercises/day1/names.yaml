@@ -161,7 +161,7 @@ near_miss:
       - on: [node1, node2, node3]
         run: printf '127.0.0.1 localhost\n' >/etc/hosts
     fails: table
-    says: the name node2.example.com is not known here
+    says: node2.example.com does not resolve
 debrief:
   remember:
     en: >-

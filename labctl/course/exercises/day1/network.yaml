@@ -285,7 +285,7 @@ near_miss:
             ipv4.addresses 192.168.90.99/24 connection.autoconnect-priority 50
           nmcli connection up internal
     fails: reboot
-    says: and has 192.168.90.99/24
+    says: but has 192.168.90.99/24
 debrief:
   remember:
     en: An address set with `ip address add` is gone after a reboot. A profile stored on disk sets it again.

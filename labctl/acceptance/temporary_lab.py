@@ -29,7 +29,7 @@ JOURNAL = ("journalctl", "--no-pager", "--lines=2000")
 @contextmanager
 def reserved(say: ProgressCallback) -> Iterator[None]:
     """Let the block create the lab NAME, and remove it afterwards. Raises TimedOut."""
-    # Ctrl-C cancels every wait of this process, so another process has to clean up.
+    # A separate process cleans up, because this one may be killed.
     with run.cleanup_on_exit([sys.executable, "-m", __name__]), _locked(LOCK_SECONDS, say):
         _remove()  # left by a power failure
         yield

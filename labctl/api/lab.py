@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Self
 
@@ -14,7 +14,10 @@ if TYPE_CHECKING:
     from contextlib import AbstractContextManager
     from typing import Unpack
 
+    from labctl.api.agents import AgentResult
     from labctl.api.down import DownResult
+    from labctl.api.drill_result import DrillResult
+    from labctl.api.drills import DrillName, DrillOptions
     from labctl.api.faults import FaultInfo, FaultInjected, FaultList, FaultOptions, FaultsHealed, Named
     from labctl.api.forward import Forward
     from labctl.api.logs import Logs
@@ -252,5 +255,27 @@ class Lab(LabHandle):
         from labctl.api.snapshots import delete
 
         return delete(self, *names, lock_timeout=lock_timeout)
+
+    def drill(self, name: DrillName, **options: Unpack[DrillOptions]) -> DrillResult:
+        """Inject faults under load and measure the recovery. `.ok` is the verdict."""
+        from labctl.api.drills import run_drill
+
+        result = run_drill(self, name, **options)
+        if result.interrupted:  # the drill has cleaned up; Ctrl-C must still stop the caller
+            raise KeyboardInterrupt
+        return result
+
+    def check_agent(
+        self,
+        file: Path | str,
+        parameters: Mapping[str, str] | None = None,
+        *,
+        junit: Path | str | None = None,
+        lock_timeout: float = 0,
+    ) -> AgentResult:
+        """Test an OCF resource agent, as `labctl agent test` does. `.ok` is the verdict."""
+        from labctl.api.agents import check_agent
+
+        return check_agent(self, file, parameters, junit=junit, lock_timeout=lock_timeout)
 
     # Course

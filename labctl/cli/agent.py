@@ -1,84 +1,60 @@
-"""Resource agents under test: agent test."""
+"""labctl agent test."""
 
 from __future__ import annotations
 
-import re
-from contextlib import closing
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, WaitOption, known_lab, require_root, require_running
+from labctl.cli.frame import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 from labctl.cli.helping import Group, add
 from labctl.errors import FAILED, OK, UsageError
-from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
+from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
+
+FILE = typer.Argument(metavar="FILE", help="Path of the resource agent on the host.")
+OPTION = typer.Option("--option", "-o", metavar="NAME=VALUE", help="Set a resource parameter. Repeatable.")
+JUNIT = typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
+EXAMPLE = "labctl agent test ./my-agent -o port=8080"
 
 
 def register(app: typer.Typer) -> None:
-    """Add these commands to the app."""
-    group = typer.Typer(cls=Group, help="For authors of OCF resource agents.", no_args_is_help=True)
-    add(group, "test", try_agent)
+    group = typer.Typer(cls=Group, help="Test your own OCF resource agents.", no_args_is_help=True)
+    add(group, "test", check_agent, result="labctl.api.agents:AgentResult", examples=[EXAMPLE])
     app.add_typer(group, name="agent")
 
 
-def try_agent(
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="The agent, a file on the host.")],
-    options: Annotated[
-        list[str] | None, typer.Option("--option", "-o", metavar="NAME=VALUE", help="A parameter for it.")
-    ] = None,
+def check_agent(
+    file: Annotated[Path, FILE],
+    options: Annotated[list[str] | None, OPTION] = None,
     lab: LabOption = DEFAULT_LAB,
-    junit: Annotated[
-        Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
-    ] = None,
+    junit: Annotated[Path | None, JUNIT] = None,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
 ) -> int:
-    """Test a resource agent: with ocf-tester, then in the lab's cluster.
+    """Test a resource agent with ocf-tester, then in the lab's cluster.
 
-    The cluster starts, monitors, stops and moves it, notices that it failed, and recovers it when its node
-    loses its power. Nothing of the test stays.
+    The cluster must start, monitor, stop and move the resource, detect its failure, and recover it after its
+    node is powered off. The resource and the agent are removed afterwards.
     """
-    require_root("agent test")
-    if junit:
-        require_output_path(junit)
-    paths, _ = require_running(lab)
-    known = known_lab(paths)
-    if not file.is_file():
-        raise UsageError(Text("There is no file {path}.", path=file))
-    given = dict(_split(each) for each in options or ())
-    from labctl.agents.standalone import Agent
-    from labctl.agents.tester import AgentTest
-    from labctl.checks.report import as_json as to_json
-    from labctl.checks.report import write_junit
-    from labctl.lab import lock
-    from labctl.lab.engine import engine_of
-
-    command = f"labctl agent test{lab_flag(lab)}"
-    with (
-        lock.held(lab, command, lock_timeout=wait, on_wait=console.note),
-        console.Steps(command, quiet=as_json) as steps,
-        closing(engine_of(paths)) as engine,
-    ):
-        test = AgentTest(engine, known.clusters[0], paths, Agent(file, given), steps.say)
-        results = test.run()
-    document = to_json(results)
-    if junit:
-        suite = f"labctl agent test {file.name}"
-        write_junit(results, junit, suite, class_name=f"agent.{test.agent.name}", seconds=test.seconds)
+    parameters = dict(map(_parameter, options or ()))
+    with showing_progress(f"labctl agent test{lab_flag(lab)}", quiet=as_json) as context:
+        result = open_lab(lab, context).check_agent(file, parameters, junit=junit, lock_timeout=wait)
     if as_json:
-        console.document(document)
+        console.document(result.document())
     else:
-        console.checks(results)
-    return FAILED if document["failed"] else OK
+        console.checks(result.checks)
+    return OK if result.ok else FAILED
 
 
-def _split(option: str) -> tuple[str, str]:
+def _parameter(option: str) -> tuple[str, str]:
     name, equals, value = option.partition("=")
-    if not (equals and re.fullmatch(r"\w+", name)):
+    if not equals:
         raise UsageError(
-            Text("{word!r} is not NAME=VALUE.", word=option), fix="labctl agent test FILE -o port=8080"
+            Text("Expected NAME=VALUE, not {option!r}.", option=option),
+            fix=EXAMPLE,
+            code="agent.invalid_parameter",
         )
     return name, value

@@ -1,26 +1,21 @@
-"""Portable node images: save, load, push, pull, ls, prune."""
+"""labctl image: save, load, push, pull, ls, prune."""
 
 from __future__ import annotations
 
-import contextlib
-import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from labctl import console
-from labctl.cli.frame import FamilyOption, JsonOption, require_root
+from labctl.cli.frame import FamilyOption, JsonOption, showing_progress
 from labctl.cli.helping import Group, add
-from labctl.errors import OK, HostLacks, is_full
-from labctl.paths import image_store
-from labctl.text import ProgressCallback, Text
+from labctl.errors import OK
+from labctl.text import Text
 
 if TYPE_CHECKING:
-    from labctl.image.build import BuiltImage
-    from labctl.image.inventory import StoredImage
-    from labctl.image.store import ImageStore
+    from labctl.api.images import ImageInfo, NodeImage
 
 FileArgument = Annotated[Path, typer.Argument(metavar="FILE", help="Image archive, e.g. node.tar.zst.")]
 ReferenceArgument = Annotated[
@@ -34,71 +29,67 @@ ReferenceArgument = Annotated[
 
 
 def register(app: typer.Typer) -> None:
-    """Add these commands to the app."""
     group = typer.Typer(cls=Group, help="Copy, list and remove node images.", no_args_is_help=True)
-    for command in (save, load, push, pull, ls, prune):
-        add(group, command.__name__, command)
+    for command, model, examples in (
+        (save, "ImageSaved", ["labctl image save node.tar.zst --family debian"]),
+        (load, "ImageLoaded", ["labctl image load node.tar.zst"]),
+        (push, "ImageTransferred", ["labctl image push registry.example.com/labctl"]),
+        (pull, "ImageTransferred", ["labctl image pull registry.example.com/labctl"]),
+        (ls, "ImageList", []),
+        (prune, "ImagesPruned", ["labctl image prune --dry-run"]),
+    ):
+        add(group, command.__name__, command, result=f"labctl.api.images:{model}", examples=examples)
     app.add_typer(group, name="image")
 
 
 def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
     """Write a node image to a compressed archive."""
-    from labctl.acceptance.selection import preferred_family
-    from labctl.image import archive
+    from labctl.api import images
 
-    began = time.monotonic()
-    with _using_store("save") as (store, say):
-        image = archive.save(preferred_family(family), file, store, say)
-    size = file.stat().st_size
-    done = Text("Saved {image} to {path} ({size:.0f} MB).", image=image.tag, path=file, size=size / 1e6)
-    return _report(image, began, done, as_json, file=str(file.absolute()), file_size=size)
+    with showing_progress("labctl image save") as context:
+        result = images.save(context, file, family or "auto")
+    size = result.file_size / 1e6
+    done = Text("Saved {image} to {path} ({size:.0f} MB).", image=result.image, path=file, size=size)
+    return _report(result, done, as_json)
 
 
 def load(file: FileArgument, as_json: JsonOption = False) -> int:
     """Load a node image from an archive, so that `up` needs no build and no network."""
-    from labctl.image import archive
+    from labctl.api import images
 
-    began = time.monotonic()
-    with _using_store("load") as (store, say):
-        image = archive.load(file, store, say)
-    return _report(image, began, _ready(image), as_json, file=str(file.absolute()))
+    with showing_progress("labctl image load") as context:
+        result = images.load(context, file)
+    return _report(result, _ready(result), as_json)
 
 
 def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
     """Upload a node image to a registry."""
-    from labctl.acceptance.selection import preferred_family
-    from labctl.image import registry
+    from labctl.api import images
 
-    began = time.monotonic()
-    with _using_store("push") as (store, say):
-        image, name = registry.push(preferred_family(family), reference, store, say)
-    return _report(image, began, Text("Pushed {image}.", image=name), as_json, reference=name)
+    with showing_progress("labctl image push") as context:
+        result = images.push(context, reference, family or "auto")
+    return _report(result, Text("Pushed {image}.", image=result.reference), as_json)
 
 
 def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
     """Download a node image from a registry."""
-    from labctl.image import registry
+    from labctl.api import images
 
-    began = time.monotonic()
-    with _using_store("pull") as (store, say):
-        image, name = registry.pull(family or "auto", reference, store, say)
-    return _report(image, began, _ready(image), as_json, reference=name)
+    with showing_progress("labctl image pull") as context:
+        result = images.pull(context, reference, family or "auto")
+    return _report(result, _ready(result), as_json)
 
 
 def ls(as_json: JsonOption = False) -> int:
     """List the stored images, and the labs and snapshots that use them."""
-    from labctl.image.family import families
-    from labctl.image.identity import published_tag
-    from labctl.image.inventory import stored_images
-    from labctl.lab.images import image_users
+    from labctl.api import images
 
-    with _using_store("ls") as (store, _):
-        images = _without_cache(stored_images(store, image_users()))
+    with showing_progress("labctl image ls") as context:
+        result = images.list_images(context)
     if as_json:
-        tags = {family: published_tag(family) for family in families()}
-        console.document({"images": [image.document() for image in images], "tags": tags})
-    elif images:
-        _table(images)
+        console.document(result.document())
+    elif result.images:
+        _table(result.images)
     else:
         console.line(Text("There are no images. `labctl build` builds one."))
     return OK
@@ -112,66 +103,39 @@ def prune(
     as_json: JsonOption = False,
 ) -> int:
     """Remove outdated images. An image that a lab or snapshot uses is always kept."""
-    from labctl.lab import images
+    from labctl.api import images
 
-    with _using_store("prune") as (store, say):
-        removed, freed = images.prune(store, say, everything=everything, dry_run=dry_run)
+    with showing_progress("labctl image prune") as context:
+        result = images.prune(context, everything=everything, dry_run=dry_run)
     if as_json:
-        console.document({"removed": [one.document() for one in removed], "freed": freed, "dry_run": dry_run})
+        console.document(result.document())
         return OK
-    if shown := _without_cache(removed):
+    if shown := [image for image in result.removed if not image.is_unused_cache]:
         _table(shown)
     if dry_run:
-        console.line(Text("Would free {size:.0f} MB.", size=freed / 1e6))
+        console.line(Text("Would free {size:.0f} MB.", size=result.freed / 1e6))
     else:
-        console.line(Text("Freed {size:.0f} MB.", size=freed / 1e6))
+        console.line(Text("Freed {size:.0f} MB.", size=result.freed / 1e6))
     return OK
 
 
-@contextlib.contextmanager
-def _using_store(command: str) -> Iterator[tuple[ImageStore, ProgressCallback]]:
-    from labctl.host.needs import require_podman
-    from labctl.image.store import ImageStore
-
-    require_root(f"image {command}")
-    require_podman()
-    try:
-        with console.Steps(f"labctl image {command}") as steps:
-            yield ImageStore(image_store()), steps.say
-    except OSError as error:
-        if not is_full(error):
-            raise
-        raise HostLacks(
-            Text("The disk of the image store {path} is full.", path=image_store()),
-            details=Text("A transfer temporarily needs up to three times the size of the image."),
-            fix=Text("labctl image prune, or set LABCTL_STATE to a directory on a larger disk"),
-        ) from None
-
-
-def _ready(image: BuiltImage) -> Text:
+def _ready(image: NodeImage) -> Text:
     command = f"labctl up --family {image.family}"
-    return Text("{image} is ready. Start a lab with: {command}", image=image.tag, command=command)
+    return Text("{image} is ready. Start a lab with: {command}", image=image.image, command=command)
 
 
-def _report(image: BuiltImage, began: float, sentence: str, as_json: bool, **more: object) -> int:
+def _report(image: NodeImage, sentence: str, as_json: bool) -> int:
     if as_json:
-        facts = {"image": image.tag, "id": image.id, "family": image.family, "size": image.size}
-        console.document({**facts, **more, "seconds": round(time.monotonic() - began, 1)})
+        console.document(image.document())
     else:
         console.line(sentence)
     return OK
 
 
-def _without_cache(images: Sequence[StoredImage]) -> list[StoredImage]:
-    return [image for image in images if image.kind != "cache" or image.used_by]
-
-
-def _table(images: Sequence[StoredImage]) -> None:
-    from labctl.image.inventory import OURS
-
+def _table(images: Sequence[ImageInfo]) -> None:
     rows = [
         (
-            ", ".join(name.removeprefix(OURS) for name in image.names) or f"({image.family})",
+            ", ".join(image.short_names) or f"({image.family})",
             image.id[:12],
             image.kind,
             f"{image.size / 1e6:.0f} MB",

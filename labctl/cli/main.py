@@ -19,15 +19,17 @@ from labctl import console
 from labctl.api.handle import ROOT_REQUIRED
 from labctl.cli import (
     agent,
+    build,
+    completion,
     course,
     cp,
+    doctor,
     down,
     drill,
     engines,
     execute,
     fault,
     forward,
-    host,
     image,
     logs,
     look,
@@ -72,7 +74,7 @@ app = typer.Typer(
 )
 for commands in (
     up, down, look, why, wait, execute, cp, engines, forward,
-    power, fault, drill, ssh_config, logs, agent, host, image, snapshot,
+    power, fault, drill, ssh_config, logs, agent, build, completion, doctor, image, snapshot,
     course, schema,
 ):  # fmt: skip
     commands.register(app)

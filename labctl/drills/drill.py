@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from labctl.bubble.start import Bubble
-from labctl.drills import cleanup, report, rounds
+from labctl.context import Interrupted
+from labctl.drills import cleanup, rounds
 from labctl.drills.actions import REJOIN_SECONDS, ClusterActions
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
@@ -18,7 +19,7 @@ from labctl.drills.testbed import Testbed, prepared
 from labctl.drills.verdict import DrillOutcome
 from labctl.errors import LabError
 from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 VM_CLOCK_SKEW = 1.0  # seconds
 
@@ -80,9 +81,11 @@ class Drill:
                 except LabError as error:  # a node failed between faults; keep the earlier results
                     made = Round(step, time.time(), error=error.message)
                 outcome = replace(outcome, rounds=(*outcome.rounds, made))
-                self.say(report.line(made))
+                self.say(_summary(made))
                 if made.healthy_after is None or made.unresponsive:
                     break  # further faults would hit a cluster that is already broken
+        except Interrupted:  # a cancelled operation has no result; run() cleans up
+            raise
         except KeyboardInterrupt:
             self.say(INTERRUPTED)
             cleanup.end_fault(self.members, self.paths)
@@ -95,12 +98,12 @@ class Drill:
         actions.service_node = actions.find_service_node()
         actions.switched_on.clear()
         step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
-        self.say(report.title(step))
+        self.say(Text("{number} {test}: {where}", number=step.number, test=step.test, where=step.where))
         actions.began = time.time()
         try:
             STEPS[step.test](actions, step)
         except LabError as failure:
-            error = "; ".join([failure.message, *cleanup.end_fault(self.members, self.paths)])
+            error = Joined("; ", [failure.message, *cleanup.end_fault(self.members, self.paths)])
         healthy_after = reader.await_healthy(
             testbed.running, timeout=REJOIN_SECONDS, on_poll=actions.power_restorer()
         )
@@ -123,3 +126,14 @@ class Drill:
             with contextlib.suppress(LabError):  # the next round waits for every node anyway
                 self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
         return replace(made, healthy_after=max(0.0, healthy_after - began))
+
+
+def _summary(measured: Round) -> Text:
+    values = {"number": measured.step.number, "test": measured.step.test, "gap": measured.gap}
+    if measured.healthy_after is None:
+        return Text("{number} {test}: outage of {gap:.1f} s; the cluster did not recover", **values)
+    return Text(
+        "{number} {test}: outage of {gap:.1f} s; cluster healthy after {seconds:.1f} s",
+        seconds=measured.healthy_after,
+        **values,
+    )

@@ -33,10 +33,6 @@ class StoredImage:
     used_by: tuple[str, ...]
     layers: tuple[str, ...]
 
-    def document(self) -> dict[str, object]:
-        """For --json."""
-        return {key: value for key, value in vars(self).items() if key != "layers"}
-
     def is_based_on(self, other: StoredImage) -> bool:
         return self.layers[: len(other.layers)] == other.layers
 

@@ -11,14 +11,16 @@ import pytest
 
 from labctl.agents import tester
 from labctl.agents.standalone import DIRECTORY, ID, seconds
-from labctl.cli import agent
 from labctl.cli.main import run
 from labctl.description.load import load_lab
 from labctl.errors import FAILED, OK, USAGE, ActionFailed
 from labctl.lab import engine as lab_engine
+from labctl.lab import resolved
+from labctl.lab.options import Options
 from labctl.paths import LabPaths
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import refuses
 
 CRM_MON = """<pacemaker-result><summary>
 <current_dc present="true" with_quorum="true" name="node1.example.com"/>
@@ -90,13 +92,11 @@ class Cluster:
 
 
 @pytest.fixture
-def cluster(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
+def cluster(running_lab, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
     played = Cluster()
     monkeypatch.setattr(tester, "switch", played.switch)
     monkeypatch.setattr(tester, "NOTICE_SECONDS", 0.1)
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: played.engine)
-    monkeypatch.setattr(agent, "require_running", lambda _: (paths, None))
-    monkeypatch.setattr(agent, "known_lab", lambda _: load_lab("x", nodes=2, environment={}))
     yield played
     assert not played.there, "the resource is still there"
 
@@ -193,29 +193,30 @@ def test_a_file_that_the_kernel_cannot_run(
 
 
 @pytest.mark.parametrize(
-    ("before", "after"),
+    ("before", "after", "code"),
     [
-        ('stonith-enabled="true"', 'maintenance-mode="true"'),
-        ('stonith-enabled="true"', 'stop-all-resources="true"'),
-        ('online="true"', 'online="true" standby="true"'),
-        ('with_quorum="true"', ""),
+        ('stonith-enabled="true"', 'maintenance-mode="true"', "agent.cluster_unmanaged"),
+        ('stonith-enabled="true"', 'stop-all-resources="true"', "agent.cluster_unmanaged"),
+        ('online="true"', 'online="true" standby="true"', "agent.too_few_nodes"),
+        ('with_quorum="true"', "", "agent.no_quorum"),
     ],
 )
 def test_a_cluster_that_starts_nothing_is_not_the_agent_s_fault(
-    cluster: Cluster, file: Path, monkeypatch: pytest.MonkeyPatch, before: str, after: str
+    cluster, file, monkeypatch, capsys, *, before, after, code
 ) -> None:
     said = cluster.crm_mon()
     monkeypatch.setattr(cluster, "crm_mon", lambda: said.replace(before, after))
-    assert run(["agent", "test", str(file), "--json"]) == ActionFailed.exit_code
+    refuses(capsys, ["agent", "test", str(file), "--json"], FAILED, code)
     assert not [call for call in cluster.engine.calls if call.method == "put"]
 
 
 def test_it_moves_to_a_node_that_may_run_it(
-    cluster: Cluster, file: Path, monkeypatch: pytest.MonkeyPatch
+    paths: LabPaths, cluster: Cluster, file: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not to node2, which is in standby."""
     cluster.__init__(("node1", "node2", "node3"))
-    monkeypatch.setattr(agent, "known_lab", lambda _: load_lab("x", nodes=3, environment={}))
+    lab = load_lab("x", nodes=3, environment={})
+    resolved.save(paths, resolved.ResolvedLab(options=Options(), described=lab, lab=lab))
     second, third = (
         '<node name="node2.example.com" online="true"{}/>',
         '<node name="node3.example.com" online="true"/>',
@@ -236,7 +237,8 @@ def test_times_as_agents_write_them() -> None:
 
 
 @pytest.mark.usefixtures("cluster")
-def test_what_is_no_agent_or_no_parameter(file: Path) -> None:
-    assert run(["agent", "test", str(file.parent)]) == USAGE
-    assert run(["agent", "test", str(file), "-o", "port"]) == USAGE
+def test_what_is_no_agent_or_no_parameter(file: Path, capsys) -> None:
+    refuses(capsys, ["agent", "test", str(file.parent)], USAGE, "agent.file_not_found")
+    for option in ("port", "=1", "a b=1"):
+        refuses(capsys, ["agent", "test", str(file), "-o", option], USAGE, "agent.invalid_parameter")
     assert run(["agent", "test", str(file), "--junit", "/no/such/folder/x"]) == USAGE

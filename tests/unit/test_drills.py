@@ -10,8 +10,10 @@ from types import SimpleNamespace
 import pytest
 from junitparser import JUnitXml
 
+from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.checks.report import write_junit
-from labctl.drills import ledger, plan, power_restorer, report, rounds, trace
+from labctl.cli.drill import COLUMNS, row
+from labctl.drills import ledger, plan, power_restorer, rounds, trace
 from labctl.drills.evidence import evidence, last_of, names
 from labctl.drills.ledger import Answer, Gap, Run
 from labctl.drills.plan import Step
@@ -342,7 +344,7 @@ def test_by_what_a_node_tells_that_it_runs_a_resource() -> None:
 
 def test_the_report_for_programs(tmp_path) -> None:
     results = verdict(END)
-    told = report.document(END, results, drill="failover", seed=None)
+    told = DrillResult.of_outcome(END, drill="failover", seed=None).document()
     assert json.loads(json.dumps(told)) == told
     assert told["figures"]["recover"] == {"median": 18.1, "max": 18.1, "count": 1}
     assert told["figures"]["fence"]["max"] == 13.0
@@ -353,5 +355,5 @@ def test_the_report_for_programs(tmp_path) -> None:
 
 
 def test_the_table_has_a_cell_for_each_column() -> None:
-    assert len(report.row(GOOD)) == len(report.COLUMNS)
-    assert len(report.row(Round(FAILOVER, 100.0))) == len(report.COLUMNS)
+    assert len(row(DrillFault.of(GOOD))) == len(COLUMNS)
+    assert len(row(DrillFault.of(Round(FAILOVER, 100.0)))) == len(COLUMNS)

@@ -9,11 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
 
-import pytest
-
-from labctl.cli import drill
 from labctl.drills.workload import Workload, in_caller_environment
-from labctl.errors import UsageError
 from labctl.guest.scripts import drill_log
 from labctl.paths import LabPaths
 from labctl.run import spawn
@@ -87,13 +83,3 @@ def test_a_probe_may_say_more_than_memory_holds(paths: LabPaths) -> None:
         ]
     assert peak < 100_000  # KiB
     assert len(load.output()) < 2000
-
-
-@pytest.mark.parametrize(
-    ("probe", "resource"),
-    [("true", ""), ("true", None), (None, " "), ("", "web"), ("no-such-program", "web")],
-)
-def test_a_drill_of_something_else_than_was_meant_is_refused(probe: str | None, resource: str | None) -> None:
-    """An empty variable of a script, say: the drill's own service would prove nothing about it."""
-    with pytest.raises(UsageError):
-        drill._words(probe, resource)

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from labctl import console
-from labctl.cli import host, status_words
+from labctl.cli import status_words
 from labctl.cli.language import speak
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import progress
@@ -226,7 +226,7 @@ def test_an_error_of_a_wait_is_told_in_korean(capsys: pytest.CaptureFixture[str]
     speak()
     with pytest.raises(TimedOut) as caught:
         wait_until(
-            Text("the cluster to form"), lambda: False, timeout=0, last_seen=lambda: Text("no node answers")
+            Text("the cluster to form"), lambda: False, timeout=0, last_seen=lambda: Text("no node responds")
         )
     console.error(caught.value)
     told = capsys.readouterr().err
@@ -248,7 +248,6 @@ def test_build_speaks_korean_and_what_podman_says_stays(
         )  # fmt: skip
 
     monkeypatch.setattr(build, "build", built)
-    monkeypatch.setattr(host, "require_root", lambda _: None)
     assert run(["build"]) == 0
     told = capsys.readouterr()
     assert "localhost/base을(를) 받는 중입니다" in told.err

@@ -1,0 +1,135 @@
+"""Checking whether this host can run a lab, and repairing it."""
+
+from __future__ import annotations
+
+import json
+import os
+from pathlib import Path
+from typing import Literal
+
+from pydantic import Field
+
+from labctl import files
+from labctl.api.handle import require_root
+from labctl.api.result import Message, Result
+from labctl.context import Context
+from labctl.description.load import load_lab
+from labctl.errors import ActionFailed, HostLacks, UsageError
+from labctl.host import capacity, doctor, vm_needs
+from labctl.host.needs import Finding
+from labctl.image.family import auto_families, families, load_family
+from labctl.lab import trial_container
+from labctl.lab.options import Mode, Options, Storage
+from labctl.paths import labs_root, require_output_path, state_root
+from labctl.storage import choose, lio_host
+from labctl.text import Text
+
+
+class HostFinding(Result):
+    """One check of the host."""
+
+    id: str
+    status: Literal["ok", "warning", "failed"]
+    message: Message
+    mend: Message = Field(description="How to fix it, for people.")
+    fix: list[str] | None = Field(description="The command that --fix runs.")
+    required: bool
+
+    @property
+    def blocks(self) -> bool:
+        """Whether it prevents every lab from running."""
+        return self.required and self.status == "failed"
+
+
+class HostReport(Result):
+    """Whether this host can run a lab, and why."""
+
+    ready: bool
+    findings: list[HostFinding]
+
+
+def check_host(
+    context: Context,
+    *,
+    fix: bool = False,
+    accept: bool = False,
+    family: str | None = None,
+    storage: Storage | None = None,
+    mode: Mode | None = None,
+    report: Path | str | None = None,
+) -> HostReport:
+    """Check the host. Only `fix`, `accept` and `report` require root.
+
+    fix: install what is missing first.
+    accept: also run the acceptance test for this family, storage and mode, ignoring cached results.
+    report: write a bug report to this file.
+    """
+    if family and not accept:
+        raise UsageError(
+            Text("--family requires --accept."),
+            fix=f"labctl doctor --accept --family {family}",
+            code="doctor.accept_required",
+        )
+    if fix or accept or report:
+        require_root()
+    if report:
+        require_output_path(Path(report))
+    with context.active():
+        findings = _findings()
+        if fix:
+            doctor.fix(findings, context.say)
+            findings = _findings()
+        if accept and not any(finding.blocks for finding in findings):
+            findings += _acceptance(context, family, storage, mode)
+        if report:
+            _write_report(Path(report), findings)
+    return HostReport(
+        ready=not any(finding.blocks for finding in findings),
+        findings=[HostFinding.model_validate(finding.as_dict()) for finding in findings],
+    )
+
+
+def _findings() -> list[Finding]:
+    kernel = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
+    guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
+    machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
+    findings = doctor.examine(state_root())
+    if os.geteuid() == 0 and not any(finding.blocks for finding in findings):
+        findings.append(trial_container.finding(doctor.existing(state_root())))
+    return [*findings, choose.finding(kernel), *machines, _families()]
+
+
+def _families() -> Finding:
+    message = Text(
+        "proven: {proven}; unproven: {unproven}; auto tries: {auto}",
+        proven=", ".join(name for name in families() if load_family(name).proven),
+        unproven=", ".join(name for name in families() if not load_family(name).proven),
+        auto=", ".join(auto_families()),
+    )
+    return Finding("families", True, message, required=False)
+
+
+def _acceptance(
+    context: Context, family: str | None, storage: Storage | None, mode: Mode | None
+) -> list[Finding]:
+    """Return a warning for each rejected candidate, and the finding `acceptance`."""
+    from labctl.acceptance.selection import Selection
+    from labctl.acceptance.temporary_lab import NAME
+    from labctl.lab.progress import Progress
+    from labctl.lab.request import Request
+
+    lab = Options(family=family, storage=storage, mode=mode).describe(NAME)
+    progress = Progress(context.say, context.stage)
+    try:
+        chosen = Selection(lab, Request(NAME), progress, retest=True).first_accepted()
+        message = Text("{family} with storage {driver} passed", family=chosen.family, driver=chosen.driver)
+        result = Finding("acceptance", True, message)
+    except (ActionFailed, HostLacks) as error:
+        result = Finding("acceptance", False, error.message, error.fix)
+    return [*(Finding("fallback", None, note, required=False) for note in progress.notes), result]
+
+
+def _write_report(path: Path, findings: list[Finding]) -> None:
+    from labctl.acceptance.report import bug_report
+
+    files.write(path, json.dumps(bug_report(findings), indent=1, ensure_ascii=False) + "\n")

@@ -1,0 +1,129 @@
+"""The result of a drill. Times are seconds after the fault, or null if the event did not occur."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from statistics import median_high
+from typing import Self
+
+from pydantic import Field
+
+from labctl.api.check_report import CheckReport
+from labctl.api.result import Message, Result
+from labctl.drills.rounds import Round
+from labctl.drills.verdict import DrillOutcome, verdict
+
+
+class Statistic(Result):
+    """One measurement over all faults, in seconds."""
+
+    median: float
+    max: float
+    count: int
+
+
+class DrillFigures(Result):
+    """A statistic per measurement; null if the event never occurred."""
+
+    notice: Statistic | None
+    fence: Statistic | None
+    recover: Statistic | None
+    gap: Statistic | None
+    whole: Statistic | None
+
+
+class ResourceOverlap(Result):
+    """A resource that was active on two nodes at the same time."""
+
+    resource: str
+    nodes: list[str]
+    seconds: float
+
+
+class DrillFault(Result):
+    """One fault of a drill. Times are seconds after the fault, or null if the event did not occur."""
+
+    number: int
+    test: str
+    where: str
+    noticed: float | None = Field(description="Pacemaker detected a lost node or a failed resource.")
+    fenced: list[str]
+    fencing: float | None = Field(description="The first node was fenced.")
+    gap: float = Field(description="Duration of the longest service outage.")
+    recovered: float | None = Field(description="The end of that outage.")
+    whole: float | None = Field(description="All nodes and resources were back.")
+    lost: list[int] = Field(description="Acknowledged writes that are not on the disk.")
+    twice: list[ResourceOverlap]
+    missing: list[str] = Field(description="Nodes that did not rejoin.")
+    switched_on: list[str] = Field(description="Nodes that the drill powered on after fencing left them off.")
+    stopped: list[str] = Field(description="Resources that did not recover.")
+    silent: bool = Field(description="The service was running again but did not respond.")
+    trouble: Message = Field(description="Why the fault could not be injected or healed.")
+
+    @classmethod
+    def of(cls, measured: Round) -> Self:
+        return cls(
+            number=measured.step.number,
+            test=measured.step.test,
+            where=measured.step.where,
+            noticed=_rounded(measured.noticed),
+            fenced=list(measured.fenced),
+            fencing=_rounded(measured.fencing),
+            gap=round(measured.gap, 2),
+            recovered=_rounded(measured.recovered),
+            whole=_rounded(measured.healthy_after),
+            lost=list(measured.lost),
+            twice=[
+                ResourceOverlap(resource=one.resource, nodes=list(one.nodes), seconds=round(one.seconds, 2))
+                for one in measured.overlaps
+            ],
+            missing=list(measured.missing),
+            switched_on=list(measured.switched_on),
+            stopped=list(measured.stopped),
+            silent=measured.unresponsive,
+            trouble=measured.error,
+        )
+
+
+class DrillResult(CheckReport):
+    """The measurements and the verdict of a drill."""
+
+    lab: str
+    drill: str
+    seed: int | None
+    interrupted: bool
+    figures: DrillFigures
+    acknowledged: int = Field(description="Acknowledged writes, or successful probes.")
+    lost: int
+    faults: list[DrillFault]
+
+    @classmethod
+    def of_outcome(cls, outcome: DrillOutcome, *, drill: str, seed: int | None) -> Self:
+        faults = [DrillFault.of(measured) for measured in outcome.rounds]
+        figures = DrillFigures(
+            notice=_statistic(fault.noticed for fault in faults),
+            fence=_statistic(fault.fencing for fault in faults),
+            recover=_statistic(fault.recovered for fault in faults),
+            gap=_statistic(fault.gap for fault in faults),
+            whole=_statistic(fault.whole for fault in faults),
+        )
+        return cls.of(
+            verdict(outcome),
+            lab=outcome.lab,
+            drill=drill,
+            seed=seed,
+            interrupted=outcome.interrupted,
+            figures=figures,
+            acknowledged=outcome.answered,
+            lost=len(outcome.lost),
+            faults=faults,
+        )
+
+
+def _statistic(times: Iterable[float | None]) -> Statistic | None:
+    values = [value for value in times if value is not None]
+    return Statistic(median=median_high(values), max=max(values), count=len(values)) if values else None
+
+
+def _rounded(seconds: float | None) -> float | None:
+    return None if seconds is None else round(seconds, 2)

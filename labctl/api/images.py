@@ -1,0 +1,206 @@
+"""Building, copying, listing and removing node images (docs/portable-images.md)."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, Self
+
+from pydantic import Field
+
+from labctl.api.handle import operation
+from labctl.api.result import Result
+from labctl.context import Context
+from labctl.errors import HostLacks, is_full
+from labctl.host.needs import require_podman
+from labctl.image import archive, registry
+from labctl.image import build as builder
+from labctl.image.build import BuiltImage
+from labctl.image.family import AUTO, families
+from labctl.image.identity import published_tag
+from labctl.image.inventory import OURS, Kind, StoredImage, stored_images
+from labctl.image.stages import staged
+from labctl.image.store import ImageStore
+from labctl.lab import images
+from labctl.paths import image_store
+from labctl.text import Text
+
+
+class NodeImage(Result):
+    """A node image in the store, and the duration of the operation on it."""
+
+    image: str
+    id: str
+    family: str
+    size: int = Field(description="Bytes.")
+    seconds: float
+
+    @classmethod
+    def of(cls, image: BuiltImage, seconds: float, **fields: Any) -> Self:
+        return cls(
+            image=image.tag,
+            id=image.id,
+            family=image.family,
+            size=image.size,
+            seconds=round(seconds, 1),
+            **fields,
+        )
+
+
+class ImageBuilt(NodeImage):
+    """An image that is up to date."""
+
+    base: str
+    rebuilt: bool
+    packages: dict[str, str] = Field(description="The version of each package.")
+
+
+class ImageLoaded(NodeImage):
+    """An image that was read from an archive."""
+
+    file: str
+
+
+class ImageSaved(NodeImage):
+    """An image that was written to an archive."""
+
+    file: str
+    file_size: int
+
+
+class ImageTransferred(NodeImage):
+    """An image that was pushed to or pulled from a registry."""
+
+    reference: str
+
+
+class ImageInfo(Result):
+    """An image in the store."""
+
+    id: str
+    names: list[str]
+    family: str
+    kind: Kind
+    size: int = Field(description="Bytes, including shared layers.")
+    created: str
+    used_by: list[str] = Field(description="Labs as LAB, snapshots as LAB/SNAPSHOT.")
+
+    @classmethod
+    def of(cls, image: StoredImage) -> Self:
+        return cls.model_validate(image, from_attributes=True)
+
+    @property
+    def short_names(self) -> list[str]:
+        return [name.removeprefix(OURS) for name in self.names]
+
+    @property
+    def is_unused_cache(self) -> bool:
+        return self.kind == "cache" and not self.used_by
+
+
+class ImageList(Result):
+    """The stored images, without unused build cache."""
+
+    images: list[ImageInfo]
+    tags: dict[str, str] = Field(description="The registry tag that `up` looks for, by family.")
+
+
+class ImagesPruned(Result):
+    """The images that were removed, or would be in a dry run."""
+
+    removed: list[ImageInfo]
+    freed: int = Field(description="Bytes.")
+    dry_run: bool
+
+
+@operation
+def build(context: Context, family: str = AUTO, *, force: bool = False) -> ImageBuilt:
+    """Build a family's node image if its inputs have changed, or if `force` is set."""
+    store = ImageStore(image_store())
+    with staged(store, context.say) as say:
+        image = builder.build(_preferred(family), store=store, on_line=say, force=force)
+    return ImageBuilt.of(
+        image, image.seconds, base=image.base, rebuilt=image.rebuilt, packages=image.packages
+    )
+
+
+@operation
+def save(context: Context, file: Path | str, family: str = AUTO) -> ImageSaved:
+    """Write a node image to a compressed archive."""
+    began, path = time.monotonic(), Path(file)
+    with _store() as store:
+        image = archive.save(_preferred(family), path, store, context.say)
+    return ImageSaved.of(
+        image, time.monotonic() - began, file=str(path.absolute()), file_size=path.stat().st_size
+    )
+
+
+@operation
+def load(context: Context, file: Path | str) -> ImageLoaded:
+    """Load a node image from an archive."""
+    began, path = time.monotonic(), Path(file)
+    with _store() as store:
+        image = archive.load(path, store, context.say)
+    return ImageLoaded.of(image, time.monotonic() - began, file=str(path.absolute()))
+
+
+@operation
+def push(context: Context, reference: str, family: str = AUTO) -> ImageTransferred:
+    """Upload a node image to HOST/NAME or HOST/NAME:TAG."""
+    began = time.monotonic()
+    with _store() as store:
+        image, name = registry.push(_preferred(family), reference, store, context.say)
+    return ImageTransferred.of(image, time.monotonic() - began, reference=name)
+
+
+@operation
+def pull(context: Context, reference: str, family: str = AUTO) -> ImageTransferred:
+    """Download a node image from HOST/NAME or HOST/NAME:TAG."""
+    began = time.monotonic()
+    with _store() as store:
+        image, name = registry.pull(family, reference, store, context.say)
+    return ImageTransferred.of(image, time.monotonic() - began, reference=name)
+
+
+@operation
+def list_images(_context: Context, /) -> ImageList:
+    """List the stored images, and the labs and snapshots that use them."""
+    with _store() as store:
+        stored = map(ImageInfo.of, stored_images(store, images.image_users()))
+    return ImageList(
+        images=[image for image in stored if not image.is_unused_cache],
+        tags={family: published_tag(family) for family in families()},
+    )
+
+
+@operation
+def prune(context: Context, *, everything: bool = False, dry_run: bool = False) -> ImagesPruned:
+    """Remove outdated images, or with `everything` all unused ones. Raises Busy while a lab is changing."""
+    with _store() as store:
+        removed, freed = images.prune(store, context.say, everything=everything, dry_run=dry_run)
+    return ImagesPruned(removed=[ImageInfo.of(image) for image in removed], freed=freed, dry_run=dry_run)
+
+
+def _preferred(family: str) -> str:
+    from labctl.acceptance.selection import preferred_family  # imports most of labctl.lab, which is slow
+
+    return preferred_family(family)
+
+
+@contextmanager
+def _store() -> Iterator[ImageStore]:
+    require_podman()
+    try:
+        yield ImageStore(image_store())
+    except OSError as error:
+        if not is_full(error):
+            raise
+        raise HostLacks(
+            Text("The disk of the image store {path} is full.", path=image_store()),
+            details=Text("A transfer temporarily needs up to three times the size of the image."),
+            fix=Text("labctl image prune, or set LABCTL_STATE to a directory on a larger disk"),
+            commands=[["labctl", "image", "prune"]],
+            code="image.disk_full",
+        ) from None

@@ -1,0 +1,52 @@
+"""labctl build."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.frame import FamilyOption, JsonOption, showing_progress
+from labctl.cli.helping import add
+from labctl.errors import OK
+from labctl.text import Text
+
+SHOWN_PACKAGES = ("pacemaker", "corosync", "pcs", "resource-agents", "fence-agents")
+
+
+def register(app: typer.Typer) -> None:
+    add(app, "build", build, result="labctl.api.images:ImageBuilt", examples=["labctl build --family debian"])
+
+
+def build(
+    family: FamilyOption = "auto",
+    force: Annotated[bool, typer.Option("--force", help="Rebuild even if the image is up to date.")] = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Build the node image if it is missing or outdated.
+
+    `labctl up` does this automatically. --json also lists the version of every package in the image.
+    """
+    from labctl.api import images
+
+    with showing_progress("labctl build") as context:
+        result = images.build(context, family or "auto", force=force)
+    if as_json:
+        console.document(result.document())
+        return OK
+    values = {"image": result.image, "size": result.size / 1e9, "count": len(result.packages)}
+    if result.rebuilt:
+        console.line(
+            Text(
+                "{image}: built in {seconds:.0f} s, {size:.2f} GB, {count} packages",
+                seconds=result.seconds,
+                **values,
+            )
+        )
+    else:
+        console.line(Text("{image}: up to date, {size:.2f} GB, {count} packages", **values))
+    for package in SHOWN_PACKAGES:
+        if package in result.packages:
+            console.line(f"  {package} {result.packages[package]}")
+    return OK

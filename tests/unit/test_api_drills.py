@@ -1,0 +1,109 @@
+"""Lab.drill(): its options, its sequence of faults, and interruptions. The testbed is a stand-in."""
+
+import contextlib
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from labctl import Cancellation, Context, Lab
+from labctl.cli.main import run
+from labctl.context import cancellation
+from labctl.drills import cleanup, drill, plan, preflight, steps
+from labctl.drills.actions import ClusterActions
+from labctl.drills.ledger import Gap
+from labctl.errors import INTERRUPTED, USAGE, Cancelled
+from tests.rig.errors import raises_code, refuses
+
+
+@pytest.fixture
+def cleaned(running_lab, monkeypatch):
+    """A cluster that survives every step at once. Returns a list with an entry per cleanup."""
+
+    def prepared(members, paths, *_, **__):
+        reader = SimpleNamespace(
+            begin=lambda **_: None, look=lambda **_: (), await_healthy=lambda *_, **__: time.time()
+        )
+        testbed = SimpleNamespace(
+            actions=ClusterActions(members, paths, reader, "web"),
+            running=("web",),
+            is_answered=lambda: True,
+            outage=Gap,
+            compare=lambda outcome: outcome,
+        )
+        return contextlib.nullcontext(testbed)
+
+    calls = []
+    monkeypatch.setattr(preflight, "claim", lambda *_: None)
+    monkeypatch.setattr(drill, "prepared", prepared)
+    monkeypatch.setattr(cleanup, "clear", lambda *_: calls.append("clear"))
+    for name in steps.STEPS:
+        monkeypatch.setitem(steps.STEPS, name, lambda *_: None)
+    return calls
+
+
+def sequence(result):
+    return [(fault.number, fault.test, fault.where) for fault in result.faults]
+
+
+def test_cts_runs_every_test_once_and_resumes_with_its_seed(cleaned):
+    result = Lab("x").drill("cts")
+    assert result.ok
+    assert sorted(fault.test for fault in result.faults) == sorted(plan.CTS)
+    resumed = Lab("x").drill("cts", seed=result.seed, first=5, faults=3)
+    assert sequence(resumed) == sequence(result)[4:7]
+
+
+def test_failover_has_one_fault_and_no_seed(cleaned, tmp_path):
+    result = Lab("x").drill("failover", junit=str(tmp_path / "drill.xml"))
+    assert (sequence(result), result.seed) == ([(1, "failover", "node1")], None)
+    assert "drill.faults" in (tmp_path / "drill.xml").read_text()
+
+
+def test_ctrl_c_stops_a_python_caller_and_gives_the_command_a_result(cleaned, monkeypatch, capsys):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setitem(steps.STEPS, "failover", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        Lab("x").drill("failover")
+    assert run(["drill", "failover", "--json"]) == INTERRUPTED
+    assert '"interrupted": true' in capsys.readouterr().out
+    assert len(cleaned) == 2
+
+
+def test_a_cancelled_drill_cleans_up(cleaned, monkeypatch):
+    cancel = Cancellation()
+
+    def cancelled(*_):
+        cancel.cancel()
+        cancellation().check()
+
+    monkeypatch.setitem(steps.STEPS, "failover", cancelled)
+    with pytest.raises(Cancelled):
+        Lab("x", Context(cancel=cancel)).drill("failover")
+    assert len(cleaned) == 1
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        ["--probe", "true", "--resource", ""],
+        ["--probe", "true"],
+        ["--resource", " "],
+        ["--probe", "", "--resource", "web"],
+        ["--probe", "'", "--resource", "web"],
+        ["--probe", "no-such-program", "--resource", "web"],
+    ],
+)
+def test_an_invalid_resource_or_probe_is_refused(cleaned, capsys, options):
+    refuses(capsys, ["drill", "failover", *options], USAGE, "drill.invalid_option")
+
+
+def test_invalid_arguments_of_python_callers(cleaned):
+    with raises_code("drill.unknown"):
+        Lab("x").drill("failovre")
+    with raises_code("drill.invalid_option"):
+        Lab("x").drill("random", minutes=0)
+    with pytest.raises(TypeError):
+        Lab("x").drill("failover", seed=1)

@@ -25,8 +25,11 @@ if TYPE_CHECKING:
     from labctl.api.power import PowerAction, PowerResult
     from labctl.api.snapshots import SnapshotCreated, SnapshotList, SnapshotRestored, SnapshotsDeleted
     from labctl.api.ssh_access import Inventory, SshConfig
+    from labctl.api.status import Status
     from labctl.api.up import UntilName, UpResult
+    from labctl.api.validate import Validation
     from labctl.api.waits import NodeState, NodeWaited, ResourceState, ResourceWaited, Waited
+    from labctl.api.why import Explanation
     from labctl.lab.options import Mode, Storage
 
 EXIT_LOCK_SECONDS = 60.0
@@ -115,6 +118,24 @@ class Lab(LabHandle):
             self.with_context(cancel=Cancellation()).down(lock_timeout=EXIT_LOCK_SECONDS)
 
     # Inspection
+
+    def status(self, *, events: bool = False) -> Status:
+        """The state of nodes, cluster, resources and shared disks. events: add the recent history."""
+        from labctl.api.status import status
+
+        return status(self, events=events)
+
+    def validate(self, *, junit: str | Path | None = None) -> Validation:
+        """Run all health checks. A failed check is part of the result, not an error."""
+        from labctl.api.validate import validate
+
+        return validate(self, junit=junit)
+
+    def why(self, name: str) -> Explanation:
+        """Explain the state of a resource, group, clone or node."""
+        from labctl.api.why import why
+
+        return why(self, name)
 
     def logs(self, *, unit: str | None = None, lines: int = 100) -> Logs:
         """The last lines of every node's journal and of labctl's own logs."""

@@ -76,3 +76,25 @@ class Check(Result):
             hint=result.hint,
             cluster=result.cluster or None,
         )
+
+
+class ForwardedPort(Result):
+    """A port of 127.0.0.1 that leads into the lab. `requested` is None if any free port was acceptable."""
+
+    host_port: int
+    requested: int | None
+    address: str
+    port: int
+
+    @classmethod
+    def of(cls, host_port: int, requested: int, address: str, port: int) -> Self:
+        from labctl.description.values import ANY_PORTS
+
+        wanted = None if requested == ANY_PORTS[0] else requested
+        return cls(host_port=host_port, requested=wanted, address=address, port=port)
+
+    @property
+    def is_pcsd(self) -> bool:
+        from labctl.cluster.pcs import PCSD_PORT
+
+        return self.port == PCSD_PORT

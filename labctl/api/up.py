@@ -12,10 +12,8 @@ from pydantic import Field
 from labctl.acceptance.selection import select
 from labctl.api.families import valid_family
 from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Check, Message, Result, internal
-from labctl.cluster.pcs import PCSD_PORT
+from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.context import Interrupted
-from labctl.description.values import ANY_PORTS
 from labctl.errors import BadFile, HostLacks, LabError, unknown
 from labctl.host import packages
 from labctl.lab import down, resolved, storage
@@ -39,19 +37,6 @@ class PlannedAction(Result):
     do: str
     node: str
     reason: Message
-
-
-class ForwardedPort(Result):
-    """`requested` is null if any free port was acceptable."""
-
-    host_port: int
-    requested: int | None
-    address: str
-    port: int
-
-    @property
-    def is_pcsd(self) -> bool:
-        return self.port == PCSD_PORT
 
 
 class Summary(Result):
@@ -217,15 +202,7 @@ def _result(outcome: Outcome, progress: Progress, until: Until, exercise: str) -
             until=until.value,
             fencing=outcome.fencing,
             hacluster_password=lab.credentials.hacluster_password,
-            forwards=[
-                ForwardedPort(
-                    host_port=host_port,
-                    requested=None if requested == ANY_PORTS[0] else requested,
-                    address=address,
-                    port=port,
-                )
-                for host_port, requested, address, port in outcome.forwards
-            ],
+            forwards=[ForwardedPort.of(*each) for each in outcome.forwards],
             exercise=exercise,
             no_disks=storage.why_none(lab) if outcome.disks_refused else None,
         ),

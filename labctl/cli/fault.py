@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -11,7 +11,7 @@ from labctl import console
 from labctl.cli.frame import JsonOption, LabOption, open_lab
 from labctl.cli.helping import Group, add
 from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag
+from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -132,23 +132,6 @@ def heal(
 def fault_lines(lab: str, faults: Iterable[FaultInfo]) -> list[str]:
     """Describe active faults, so that a reader of a status does not search for another cause."""
     return [Text("injected fault: {fault}", fault=_describe(lab, fault)) for fault in faults]
-
-
-def tell(paths: LabPaths) -> None:
-    for line in lines(paths):
-        console.line(line)
-
-
-def lines(paths: LabPaths) -> list[str]:
-    from labctl.api.faults import active_faults
-
-    return fault_lines(paths.lab, active_faults(open_lab(paths.lab)))
-
-
-def documents(paths: LabPaths) -> list[dict[str, Any]]:
-    from labctl.api.faults import active_faults
-
-    return [one.document() for one in active_faults(open_lab(paths.lab))]
 
 
 def _describe(lab: str, fault: FaultInfo) -> str:

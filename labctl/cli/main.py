@@ -32,12 +32,14 @@ from labctl.cli import (
     forward,
     image,
     logs,
-    look,
+    ls,
     power,
     schema,
     snapshot,
     ssh_config,
+    status,
     up,
+    validate,
     wait,
     why,
 )
@@ -73,7 +75,7 @@ app = typer.Typer(
     context_settings={"help_option_names": ["-h", "--help"]},
 )
 for commands in (
-    up, down, look, why, wait, execute, cp, engines, forward,
+    up, down, ls, status, validate, why, wait, execute, cp, engines, forward,
     power, fault, drill, ssh_config, logs, agent, build, completion, doctor, image, snapshot,
     course, schema,
 ):  # fmt: skip

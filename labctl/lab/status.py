@@ -1,13 +1,11 @@
-"""What runs, as one document: `labctl status --json`, and the question whether the lab is well."""
+"""The state of a lab's nodes and clusters, derived from what the nodes report."""
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Mapping
 from typing import Any, Literal
 
 from labctl.checks.cluster import best_view
-from labctl.checks.report import as_json
-from labctl.checks.result import CheckResult
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Machine, State
 from labctl.probe.facts import ClusterView, Facts, NodeFacts, Resource
@@ -21,20 +19,10 @@ def status_document(
     machines: Mapping[str, Machine],
     facts: Facts,
     storage: Mapping[str, Any] | None = None,
-    wrong: Sequence[CheckResult] = (),
 ) -> dict[str, Any]:
-    """The contract of `status --json` (docs/scripts.md).
+    """The part of `status --json` that describes nodes and clusters; labctl.api.status has its schema.
 
-    machines: what the engine observes.  facts: of labctl.probe.gather.  storage: that part of
-    the document, made by labctl.storage.  wrong: the checks that fail.  Nodes have their short names, the
-    cluster's part has Pacemaker's names, which are the full ones.
-
-    A node's addresses and the cluster's name are as the lab's description plans them. What the nodes
-    have of that is next to it: addresses_set (None: the node was not asked, or does not answer),
-    configured (None: no node answers) and found, the name that a cluster that runs tells.
-
-    Where machines are no members, or clusters are several, each node has its role, and its cluster's name.
-    "cluster" is then the first one, and "clusters" are all.
+    machines: what the engine observes.  facts: from labctl.probe.gather.  storage: from labctl.lab.storage.
     """
     dead = {node.hostname for node in lab.nodes if machine_state(machines, node.name) in GONE}
     seen = [(cluster, best_view(cluster, facts)) for cluster in lab.clusters]
@@ -50,17 +38,16 @@ def status_document(
                 "name": node.name,
                 "hostname": node.hostname,
                 "state": machine_state(machines, node.name).value,
-                "addresses": {leg.network: str(leg.address) for leg in node.interfaces},
+                "addresses": {interface.network: str(interface.address) for interface in node.interfaces},
                 "addresses_set": _addresses_set(node, machine_state(machines, node.name), facts),
                 "cluster": _member_state(node, views.get(node.name), dead),
-                **_place(lab, node),
+                **_role(lab, node),
             }
             for node in lab.nodes
         ],
         "cluster": clusters[0],
         **({"clusters": clusters} if len(clusters) > 1 else {}),
         "storage": dict(storage) if storage else {"driver": None, "disks": []},
-        "problems": as_json(wrong)["checks"],
     }
 
 
@@ -79,7 +66,7 @@ def lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts) -> LabSta
         return "degraded"
     if not any(fact.corosync_conf or fact.cluster for fact in known):
         return "nodes"
-    return "up" if all(_well(cluster, facts) for cluster in lab.clusters) else "degraded"
+    return "up" if all(_is_healthy(cluster, facts) for cluster in lab.clusters) else "degraded"
 
 
 def machine_state(machines: Mapping[str, Machine], name: str) -> State:
@@ -92,11 +79,12 @@ def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool
     own = facts.get(node.name)
     if state is not State.ON or not isinstance(own, NodeFacts):
         unknown = None if state in {State.ON, State.FROZEN} else False
-        return {leg.network: unknown for leg in node.interfaces}
+        return {interface.network: unknown for interface in node.interfaces}
     return {
-        leg.network: leg.name in own.nics
-        and str(leg.address) in {address.partition("/")[0] for address in own.nics[leg.name].addresses}
-        for leg in node.interfaces
+        interface.network: interface.name in own.nics
+        and str(interface.address)
+        in {address.partition("/")[0] for address in own.nics[interface.name].addresses}
+        for interface in node.interfaces
     }
 
 
@@ -108,15 +96,15 @@ def _cluster_found(lab: Lab, facts: Facts) -> dict[str, Any]:
     return {"configured": configured, "found": next(filter(None, by_corosync + by_pacemaker), None)}
 
 
-def _well(cluster: Lab, facts: Facts) -> bool:
+def _is_healthy(cluster: Lab, facts: Facts) -> bool:
     view, own = best_view(cluster, facts), [facts.get(node.name) for node in cluster.nodes]
     if view is None or not all(isinstance(fact, NodeFacts) and fact.cluster for fact in own):
         return False
     return bool(view.quorate and view.dc) and all(node.hostname in view.healthy for node in cluster.nodes)
 
 
-def _place(lab: Lab, node: NodeSpec) -> dict[str, Any]:
-    """What a node is, in a lab whose nodes are not all members of one cluster."""
+def _role(lab: Lab, node: NodeSpec) -> dict[str, Any]:
+    """A node's role and cluster, in a lab whose nodes are not all members of one cluster."""
     if lab.is_one_cluster:
         return {}
     name = lab.cluster_of(node).cluster.name if node.is_member else None
@@ -124,7 +112,7 @@ def _place(lab: Lab, node: NodeSpec) -> dict[str, Any]:
 
 
 def _member_state(node: NodeSpec, view: ClusterView | None, dead: Container[str]) -> str | None:
-    """What the cluster says of a node, the worst first; None when it says nothing."""
+    """The node's state in its cluster, the most severe one that applies; None without a cluster status."""
     if view is None:
         return None
     known = next((one for one in view.nodes if one.name in (node.hostname, node.name)), None)

@@ -36,7 +36,7 @@ def test_not_root(image: str, line: str) -> None:
     lab = [] if words[0] in {"ls", "build"} else ["--lab", "t-nobody"]
     argv = [*nobody, *LABCTL, words[0], *lab, *words[1:]]
     result = run(argv, timeout=60, check=False, cwd=ROOT, env={"PYTHONDONTWRITEBYTECODE": "1"})
-    refused(result, NOT_PERMITTED, "needs root", fix=f"sudo labctl {words[0]}")
+    refused(result, NOT_PERMITTED, error="host.root_required", fix=f"sudo labctl {words[0]}")
 
 
 def test_an_unknown_node(calm: Driver) -> None:

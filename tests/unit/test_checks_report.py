@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
+from labctl.api.status import Status
 from labctl.checks.lab_checks import validate
 from labctl.checks.report import as_json, write_junit
 from labctl.checks.result import failed, passed, skipped
-from labctl.cli.status_words import headline, node_table, resource_table
+from labctl.cli.status_text import headline, node_table, resource_table
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
@@ -32,6 +33,10 @@ def machines(*states: State) -> dict[str, Machine]:
 
 
 ON = (State.ON,) * 4
+
+
+def as_status(document):
+    return Status(**document, problems=[], faults=[])
 
 
 def test_json_counts_and_keeps_every_check(lab: Lab) -> None:
@@ -163,7 +168,7 @@ def test_planned_addresses_are_told_from_those_that_are_set(lab: Lab) -> None:
     assert set(told[2].values()) == {None}, "nobody knows"
     assert set(told[3].values()) == {False}
     assert document["nodes"][1]["addresses"]["internal"] == "192.168.90.120", "as planned, all the same"
-    _, rows = node_table(document)
+    _, rows = node_table(as_status(document))
     assert "(192.168.90.120)" in rows[1][3]
     assert "(192.168.122.120)" not in rows[1][3]
     assert rows[3][3].count("(") == 3
@@ -191,7 +196,7 @@ def test_status_says_what_pcs_status_says(lab: Lab) -> None:
 
     document = status_document(lab, machines(*ON), recorded.edited(edit))
     assert [node["cluster"] for node in document["nodes"]] == ["standby", "maintenance", "online", "online"]
-    _, rows = resource_table(document["cluster"]["resources"])
+    _, rows = resource_table(as_status(document).cluster.resources)
     assert "blocked" in rows[0][2]
     assert "unmanaged" in rows[0][2]
     assert rows[1][2] == "Started"
@@ -205,15 +210,15 @@ def test_a_cluster_is_named_as_the_nodes_name_it(lab: Lab) -> None:
         table[name] = replace(own, corosync=replace(own.corosync, cluster_name="mine"))
     document = status_document(lab, machines(*ON), table)
     assert (document["cluster"]["name"], document["cluster"]["found"]) == ("ha_cluster_lab", "mine")
-    assert "cluster mine" in headline(document)
+    assert "cluster mine" in headline(as_status(document))
 
 
 def test_a_cluster_that_does_not_run_is_not_named(lab: Lab) -> None:
     document = status_document(lab, machines(*ON), without(State.ON))
-    assert "ha_cluster_lab" not in headline(document)
-    assert "no node answers" in headline(document)
+    assert "ha_cluster_lab" not in headline(as_status(document))
+    assert "no node answers" in headline(as_status(document))
     table = recorded.facts("healthy")
     for name, own in table.items():
         assert isinstance(own, NodeFacts)
         table[name] = replace(own, corosync=None, cluster=None)
-    assert "not running" in headline(status_document(lab, machines(*ON), table))
+    assert "not running" in headline(as_status(status_document(lab, machines(*ON), table)))

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from labctl.api.status import Status
 from labctl.checks.arbitration import qnetd
 from labctl.checks.lab_checks import validate
-from labctl.cli.status_words import cluster_lines, headline, node_table
+from labctl.cli.status_text import cluster_lines, headline, node_table
 from labctl.cluster import secrets
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
@@ -39,6 +40,10 @@ def lab_of(scenario: str | None, nodes: int | None = None) -> Lab:
 
 def shape(lab: Lab) -> dict[str, list[str]]:
     return {each.cluster.name: [node.name for node in each.nodes] for each in lab.clusters}
+
+
+def as_status(document):
+    return Status(**document, problems=[], faults=[])
 
 
 def test_the_scenarios_bring_what_they_are_for() -> None:
@@ -230,11 +235,13 @@ def test_status_tells_a_person_of_each_cluster() -> None:
         lab = lab_of(scenario)
         machines = {node.name: Machine(node.name, State.ON) for node in lab.nodes}
         documents[scenario] = status_document(lab, machines, recorded.facts("healthy"))
-    assert "fencing enabled" in headline(documents[None])
-    assert cluster_lines(documents[None]) == []
-    assert "cluster" not in headline(documents["dr"])
-    assert ["fencing enabled" in line for line in cluster_lines(documents["dr"])] == [True, True]
-    columns = {name: [row[2] for row in node_table(document)[1]] for name, document in documents.items()}
+    assert "fencing enabled" in headline(as_status(documents[None]))
+    assert cluster_lines(as_status(documents[None])) == []
+    assert "cluster" not in headline(as_status(documents["dr"]))
+    assert ["fencing enabled" in line for line in cluster_lines(as_status(documents["dr"]))] == [True, True]
+    columns = {
+        name: [row[2] for row in node_table(as_status(document))[1]] for name, document in documents.items()
+    }
     assert columns[None] == ["online"] * 4
     assert columns["qdevice"] == ["online"] * 4 + ["qnetd"]
     assert columns["dr"][2] == "DRsite: online"

@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 
 from labctl import console
-from labctl.cli import status_words
+from labctl.api.status import StorageStatus
+from labctl.cli import status_text
 from labctl.cli.language import speak
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import progress
@@ -185,10 +186,13 @@ def test_storage_is_told_in_korean() -> None:
             lack=Text("{program} is not installed on the host", program="iscsiadm"),
         ),
         "target": {"iqn": "iqn.x", "portal": "192.0.2.1:3260", "answers": True},
-        "sessions": [{"node": "node1", "logged_in": True}, {"node": "node2", "logged_in": False}],
-        "disks": [{"name": "data", "size": 2**30, "wwn": "", "nodes": []}],
+        "sessions": [
+            {"node": "node1", "initiator": "iqn.y", "logged_in": True},
+            {"node": "node2", "initiator": "iqn.y", "logged_in": False},
+        ],
+        "disks": [{"name": "data", "size": 2**30, "served": True, "wwn": "", "nodes": []}],
     }
-    lines = [console.told(line) for line in status_words.storage_lines({"storage": storage})]
+    lines = [console.told(line) for line in status_text.storage_lines(StorageStatus(**storage))]
     assert all(HANGUL.search(line) for line in lines), lines
     assert "호스트에 iscsiadm 없음" in lines[1]
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli import look
 from labctl.cli.main import run
 from labctl.errors import OK, UsageError
 from labctl.paths import LabPaths, lab_paths, state_root
@@ -40,7 +39,6 @@ def test_ls_shows_where_pcsd_is(
     forwards = [[2224, 2224, "192.168.90.110", 2224], [8080, 8080, "192.168.90.110", 80]]
     paths.ready.write_text(json.dumps({"forwards": forwards}))
     monkeypatch.setattr("labctl.bubble.start.find", lambda _: object())
-    monkeypatch.setattr(look, "require_root", lambda _: None)
     assert run(["ls"]) == OK
     said = capsys.readouterr().out
     assert ":2224" in said

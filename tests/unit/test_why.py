@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.api.cluster_events import ClusterEvent
 from labctl.checks.explain import names, of_node, of_resource
 from labctl.checks.lab_checks import validate
 from labctl.checks.timeline import concerning, last_fencing, sentence
-from labctl.cli.why import show_events
+from labctl.cli.status_text import print_events
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.probe.facts import (
@@ -153,7 +154,7 @@ def test_times_name_their_zone(
     with monkeypatch.context() as changed:
         changed.setenv("TZ", "KST-9")
         time.tzset()
-        show_events(events)
+        print_events([ClusterEvent.of(each) for each in events])
     time.tzset()
     assert "KST" in capsys.readouterr().out
 

@@ -1,0 +1,56 @@
+"""Listing the labs of a state directory."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from labctl.api.handle import operation
+from labctl.api.result import ForwardedPort, Message, Result, internal
+from labctl.bubble import start as bubble
+from labctl.context import Context
+from labctl.errors import LabError
+from labctl.lab import resolved
+from labctl.lab.down import labs
+from labctl.paths import lab_paths
+from labctl.text import Text
+
+
+class LabInfo(Result):
+    """One lab. `version` is that of the labctl that created it; `ports` are forwarded from 127.0.0.1."""
+
+    lab: str
+    state: Literal["up", "off"]
+    nodes: int
+    family: str
+    version: Message
+    ports: list[int]
+    forwards: list[ForwardedPort] = internal(())
+
+
+class LabList(Result):
+    labs: list[LabInfo]
+
+
+@operation
+def ls(_: Context) -> LabList:
+    """All labs, including those with a damaged record."""
+    return LabList(labs=[_info(name) for name in labs()])
+
+
+def _info(name: str) -> LabInfo:
+    paths = lab_paths(name)
+    try:
+        version, nodes, family = resolved.glance(paths) or ("?", 0, "?")
+    except LabError:
+        version, nodes, family = Text("damaged or another version's"), 0, "?"
+    running = bubble.find(paths) is not None
+    forwards = [ForwardedPort.of(*each) for each in bubble.forwards(paths)] if running else []
+    return LabInfo(
+        lab=name,
+        state="up" if running else "off",
+        nodes=nodes,
+        family=family,
+        version=version,
+        ports=[each.host_port for each in forwards],
+        forwards=forwards,
+    )

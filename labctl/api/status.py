@@ -1,0 +1,137 @@
+"""The current state of a lab."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
+from labctl.api.faults import FaultInfo, active_faults
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Check, ForwardedPort, Message, Result, internal, optional
+from labctl.bubble import start as bubble
+from labctl.engine.base import Machine, State
+from labctl.lab import storage
+from labctl.lab.examine import examine
+from labctl.lab.status import LabState, status_document
+
+
+class NodeStatus(Result):
+    name: str
+    hostname: str
+    state: Literal["on", "off", "frozen", "missing"]
+    addresses: dict[str, str] = Field(description="By network, as the lab file assigns them.")
+    addresses_set: dict[str, bool | None] = Field(description="Whether the node has them; null if unknown.")
+    cluster: Literal["online", "offline", "standby", "maintenance", "pending", "unclean"] | None = Field(
+        description="Null if Pacemaker answers on no node."
+    )
+
+
+class NodeStatusWithRole(NodeStatus):
+    """A node of a lab that has several clusters, or nodes outside of any cluster."""
+
+    role: str
+    cluster_name: str | None
+
+
+class ResourceStatus(Result):
+    id: str
+    agent: str
+    role: str
+    nodes: list[str]
+    managed: bool
+    failed: bool
+    disabled: bool
+    blocked: bool
+
+
+class FailedAction(Result):
+    resource: str
+    task: str
+    node: str
+    reason: str
+
+
+class ClusterStatus(Result):
+    """One cluster. Nodes have the names that Pacemaker uses."""
+
+    name: str = Field(description="According to the lab file.")
+    quorate: bool
+    dc: str | None
+    online: list[str]
+    offline: list[str]
+    fencing: Literal["enabled", "disabled"]
+    maintenance: bool
+    resources: list[ResourceStatus]
+    failures: list[FailedAction]
+    configured: bool | None = Field(description="Null if no node answers.")
+    found: str | None = Field(description="The name of the running cluster.")
+
+
+class TargetStatus(Result):
+    iqn: str
+    portal: str
+    answers: bool
+
+
+class SessionStatus(Result):
+    node: str
+    initiator: str
+    logged_in: bool
+
+
+class DiskStatus(Result):
+    name: str
+    size: int = Field(description="Bytes.")
+    served: bool
+    wwn: str
+    nodes: list[str]
+
+
+class StorageStatus(Result):
+    """The shared disks. `driver` is null if the lab has none or is not running."""
+
+    driver: str | None
+    reason: Message | None = optional()
+    target: TargetStatus | None = optional()
+    sessions: list[SessionStatus] | None = optional()
+    disks: list[DiskStatus]
+
+
+class Status(Result):
+    """The state of a lab's nodes, clusters and shared disks."""
+
+    lab: str
+    mode: Literal["container", "vm"] = Field(description="Of the first node.")
+    family: str
+    state: LabState
+    nodes: list[NodeStatus | NodeStatusWithRole]
+    cluster: ClusterStatus
+    clusters: list[ClusterStatus] | None = optional(description="Only if there are several.")
+    storage: StorageStatus
+    problems: list[Check]
+    events: list[ClusterEvent] | None = optional(description="Only with --events.")
+    faults: list[FaultInfo]
+    forwards: list[ForwardedPort] = internal(())
+
+
+@operation
+def status(lab: LabHandle, *, events: bool = False) -> Status:
+    """Ask every node for its state. events: also read the last hours of their journals."""
+    known = lab.resolved()
+    if not lab.running:
+        off = {node.name: Machine(node.name, State.OFF) for node in known.lab.nodes}
+        return Status(
+            **status_document(known.lab, off, {}), problems=[], events=[] if events else None, faults=[]
+        )
+    with lab.engine() as engine:
+        seen = examine(engine, known, try_it=False, since=HISTORY_SECONDS if events else 0)
+    disks = storage.status(known.lab, seen.storage, seen.facts)
+    return Status(
+        **status_document(known.lab, seen.machines, seen.facts, disks),
+        problems=[Check.of(each) for each in seen.wrong],
+        events=[ClusterEvent.of(each) for each in seen.events] if events else None,
+        faults=active_faults(lab),
+        forwards=[ForwardedPort.of(*each) for each in bubble.forwards(lab.paths)],
+    )

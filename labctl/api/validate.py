@@ -1,0 +1,29 @@
+"""Running all health checks of a lab."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from labctl.api.check_report import CheckReport
+from labctl.api.faults import FaultInfo, active_faults
+from labctl.api.handle import LabHandle, operation
+from labctl.checks.report import write_junit
+from labctl.lab.validate import validate_lab
+from labctl.paths import require_output_path
+
+
+class Validation(CheckReport):
+    """The results of all checks, and how many have each status."""
+
+    faults: list[FaultInfo]
+
+
+@operation
+def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
+    """junit: also write the results to this file as JUnit XML."""
+    if junit:
+        require_output_path(Path(junit))
+    results = validate_lab(lab.paths, lab.require_running())
+    if junit:
+        write_junit(results, Path(junit), f"labctl validate {lab.name}")
+    return Validation.of(results, faults=active_faults(lab))

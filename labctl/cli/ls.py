@@ -1,0 +1,45 @@
+"""labctl ls."""
+
+from __future__ import annotations
+
+import typer
+
+from labctl import console
+from labctl.cli.frame import (
+    JsonOption,
+    cli_context,
+)
+from labctl.cli.helping import add
+from labctl.errors import OK
+from labctl.text import Text
+
+
+def register(app: typer.Typer) -> None:
+    add(app, "ls", ls, result="labctl.api.ls:LabList")
+
+
+def ls(as_json: JsonOption = False) -> int:
+    """List the labs on this host."""
+    from labctl.api import ls as api
+
+    result = api.ls(cli_context())
+    if as_json:
+        console.document(result.document())
+    elif not result.labs:
+        console.line(Text("There are no labs. To create one: {command}", command="labctl up"))
+    else:
+        rows = [
+            [
+                each.lab,
+                Text("up") if each.state == "up" else Text("off"),
+                str(each.nodes),
+                each.family,
+                " ".join(f"127.0.0.1:{port.host_port}" for port in each.forwards if port.is_pcsd),
+                each.version,
+            ]
+            for each in result.labs
+        ]
+        console.table(
+            [Text("lab"), Text("state"), Text("nodes"), Text("family"), "pcsd", Text("version")], rows
+        )
+    return OK

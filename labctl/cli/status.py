@@ -1,0 +1,93 @@
+"""labctl status."""
+
+from __future__ import annotations
+
+import time
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli import status_text as text
+from labctl.cli.fault import fault_lines
+from labctl.cli.frame import (
+    JsonOption,
+    LabOption,
+    open_lab,
+)
+from labctl.cli.helping import add
+from labctl.errors import OK
+from labctl.paths import DEFAULT_LAB
+from labctl.text import Joined, Text
+
+if TYPE_CHECKING:
+    from labctl.api.status import Status
+
+WATCH_SECONDS = 2.0
+
+
+def register(app: typer.Typer) -> None:
+    add(
+        app,
+        "status",
+        status,
+        result="labctl.api.status:Status",
+        examples=["labctl status", "labctl status --watch"],
+    )
+
+
+def status(
+    lab: LabOption = DEFAULT_LAB,
+    watch: Annotated[bool, typer.Option("--watch", "-w", help="Refresh the display until Ctrl-C.")] = False,
+    events: Annotated[
+        bool, typer.Option("--events", help="Also show the cluster's events of the last six hours.")
+    ] = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Show the state of the nodes, the cluster, its resources and the shared disks."""
+    result = open_lab(lab).status(events=events)
+    if as_json:
+        console.document(result.document())
+    elif watch:
+        with console.watch() as show:
+            while True:
+                lines = [
+                    text.headline(result),
+                    *fault_lines(lab, result.faults),
+                    *text.cluster_lines(result),
+                    *text.address_legend(result),
+                    *text.problem_lines(result),
+                ]
+                show(*text.node_table(result), Joined("\n", lines))
+                time.sleep(WATCH_SECONDS)
+                result = open_lab(lab).status()
+    else:
+        _print(result)
+    return OK
+
+
+def _print(result: Status) -> None:
+    console.heading(text.headline(result))
+    for line in (*fault_lines(result.lab, result.faults), *text.cluster_lines(result)):
+        console.line(line)
+    console.table(*text.node_table(result))
+    for line in text.address_legend(result):
+        console.line(line)
+    for cluster in result.clusters or [result.cluster]:
+        if cluster.resources:
+            console.table(*text.resource_table(cluster.resources))
+    for line in text.storage_lines(result.storage):
+        console.line(line)
+    if result.problems:
+        console.heading(Text("Problems:"))
+        console.checks(result.problems)
+    for each in result.forwards if result.state != "stopped" else ():
+        console.line(
+            Text(
+                "127.0.0.1:{port} is forwarded to {address}:{inside}",
+                port=each.host_port,
+                address=each.address,
+                inside=each.port,
+            )
+        )
+    text.print_events(result.events or ())

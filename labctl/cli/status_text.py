@@ -1,0 +1,168 @@
+"""The lines and tables of `labctl status`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+from typing import TYPE_CHECKING
+
+from labctl import console
+from labctl.text import Joined, Text
+
+if TYPE_CHECKING:
+    from labctl.api.cluster_events import ClusterEvent
+    from labctl.api.status import ClusterStatus, NodeStatus, ResourceStatus, Status, StorageStatus
+
+MAX_EVENTS = 20
+WITHOUT_CLUSTER = ("stopped", "absent", "nodes")
+# The translatable names of the states in `status --json`.
+STATES = {
+    **{str(each): each for each in (
+        Text("up"), Text("degraded"), Text("stopped"), Text("absent"), Text("off"),
+        Text("on"), Text("frozen"), Text("missing"),
+        Text("online"), Text("offline"), Text("enabled"), Text("disabled"), Text("failed"),
+        Text("standby"), Text("maintenance"), Text("pending"), Text("unclean"),
+    )},
+    "nodes": Text("nodes only"),
+}  # fmt: skip
+
+
+def storage_lines(storage: StorageStatus) -> list[str]:
+    if storage.target is None:
+        return [Text("shared disks: none ({reason})", reason=storage.reason)] if storage.reason else []
+    target, sessions = storage.target, storage.sessions or []
+    absent = [each.node for each in sessions if not each.logged_in]
+    counts = {"there": len(sessions) - len(absent), "count": len(sessions)}
+    lines: list[str] = [
+        Text("shared disks: {iqn} at {portal}", iqn=target.iqn, portal=target.portal)
+        if target.answers
+        else Text("shared disks: {iqn} at {portal}, does not answer", iqn=target.iqn, portal=target.portal),
+        Text("  driver {driver}: {reason}", driver=storage.driver, reason=storage.reason),
+        Text("  {there} of {count} nodes logged in; missing: {absent}", absent=", ".join(absent), **counts)
+        if absent
+        else Text("  {there} of {count} nodes logged in", **counts),
+    ]
+    for disk in storage.disks:
+        where = (
+            Text("all nodes") if len(disk.nodes) == len(sessions) else _short(disk.nodes) or Text("no node")
+        )
+        lines.append(
+            Text(
+                "  {name}  {size} MiB  {wwn}  on {where}",
+                name=disk.name,
+                size=disk.size // 2**20,
+                wwn=disk.wwn or "-",
+                where=where,
+            )
+        )
+    return lines
+
+
+def headline(status: Status) -> str:
+    lab = Text(
+        "Lab {lab} ({family}): {state}", lab=status.lab, family=status.family, state=STATES[status.state]
+    )
+    if status.state in WITHOUT_CLUSTER or status.clusters:
+        return lab
+    return _with_cluster(lab, status.cluster, status.nodes)
+
+
+def cluster_lines(status: Status) -> list[str]:
+    """One line per cluster if there are several. A single cluster is part of the headline."""
+    if status.state in WITHOUT_CLUSTER:
+        return []
+    return [_with_cluster(each.name, each, status.nodes) for each in status.clusters or ()]
+
+
+def _with_cluster(lab: str, cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
+    if cluster.found is None:
+        if cluster.configured:
+            return Text("{lab} · the cluster is not running", lab=lab)
+        if cluster.configured is None:
+            return Text("{lab} · no node answers", lab=lab)
+        return Text("{lab} · no cluster", lab=lab)
+    values = {
+        "lab": lab,
+        "name": cluster.found,
+        "quorum": Text("quorate") if cluster.quorate else Text("no quorum"),
+        "dc": cluster.dc or Text("none"),
+        "fencing": _fencing(cluster, nodes),
+    }
+    if cluster.maintenance:
+        return Text(
+            "{lab} · cluster {name}, {quorum}, DC {dc}, fencing {fencing}, in maintenance mode", **values
+        )
+    return Text("{lab} · cluster {name}, {quorum}, DC {dc}, fencing {fencing}", **values)
+
+
+def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
+    """The cluster property is useless without a device. If all nodes are in standby, none can be running."""
+    members = [node for node in nodes if getattr(node, "cluster_name", cluster.name) == cluster.name]
+    idle = all(node.cluster in ("standby", "offline") for node in members)
+    has_device = any(
+        each.agent.startswith("stonith:") and (each.nodes or (idle and not each.disabled))
+        for each in cluster.resources
+    )
+    if cluster.fencing == "enabled" and not has_device:
+        return Text("enabled, but without a device")
+    return STATES[cluster.fencing]
+
+
+def _short(hosts: Sequence[str]) -> str:
+    return " ".join(host.partition(".")[0] for host in hosts)
+
+
+def node_table(status: Status) -> tuple[list[str], list[list[str]]]:
+    rows = []
+    clusters = {each.name: each for each in status.clusters or ()}
+    for node in status.nodes:
+        cluster = clusters.get(getattr(node, "cluster_name", ""), status.cluster)
+        membership = "-" if cluster.configured is False else STATES[node.cluster or "offline"]
+        if (role := getattr(node, "role", "member")) != "member":
+            membership = role
+        elif clusters:
+            membership = Text("{name}: {state}", name=cluster.name, state=membership)
+        addresses = [
+            address if node.addresses_set[network] else f"({address})"
+            for network, address in node.addresses.items()
+        ]
+        rows.append([node.name, STATES[node.state], membership, "  ".join(addresses)])
+    return [Text("node"), Text("machine"), Text("cluster"), Text("addresses")], rows
+
+
+def address_legend(status: Status) -> list[str]:
+    if all(all(node.addresses_set.values()) for node in status.nodes):
+        return []
+    return [Text("(address): assigned in the lab file, but not found on the node")]
+
+
+def resource_table(resources: Sequence[ResourceStatus]) -> tuple[list[str], list[list[str]]]:
+    """Roles are not translated, so that they match the output of pcs."""
+    rows = [[each.id, each.agent, _state(each), _short(each.nodes)] for each in resources]
+    return [Text("resource"), Text("agent"), Text("state"), Text("runs on")], rows
+
+
+def _state(resource: ResourceStatus) -> str:
+    role = STATES["failed"] if resource.failed else resource.role
+    flags = {
+        Text("blocked"): resource.blocked,
+        Text("disabled"): resource.disabled,
+        Text("unmanaged"): not resource.managed,
+    }
+    notes = [name for name, applies in flags.items() if applies]
+    return Text("{role} ({notes})", role=role, notes=Joined(", ", notes)) if notes else role
+
+
+def problem_lines(status: Status) -> list[str]:
+    return [Text("{check}: {message}", check=each.id, message=each.message) for each in status.problems]
+
+
+def print_events(events: Sequence[ClusterEvent]) -> None:
+    """The most recent events in the host's time zone, with the date unless it is today."""
+    shown = [(datetime.fromisoformat(each.time).astimezone(), each.message) for each in events[-MAX_EVENTS:]]
+    if shown:
+        console.heading(Text("Recent events (times in {zone}):", zone=shown[-1][0].tzname()))
+    today = datetime.now().astimezone().date()
+    for at, message in shown:
+        clock = at.strftime("%H:%M:%S" if at.date() == today else "%Y-%m-%d %H:%M:%S")
+        console.line(Text("  {time}  {event}", time=clock, event=message))

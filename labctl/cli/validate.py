@@ -1,0 +1,51 @@
+"""labctl validate."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.fault import fault_lines
+from labctl.cli.frame import (
+    JsonOption,
+    LabOption,
+    open_lab,
+)
+from labctl.cli.helping import add
+from labctl.errors import FAILED, OK
+from labctl.paths import DEFAULT_LAB
+from labctl.text import Text
+
+
+def register(app: typer.Typer) -> None:
+    examples = ["labctl validate", "labctl validate --junit lab.xml"]
+    add(app, "validate", validate, result="labctl.api.validate:Validation", examples=examples)
+
+
+def validate(
+    lab: LabOption = DEFAULT_LAB,
+    as_json: JsonOption = False,
+    verbose: Annotated[
+        bool, typer.Option("--verbose", "-v", help="Show each node's result, even if all are the same.")
+    ] = False,
+    junit: Annotated[
+        Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
+    ] = None,
+) -> int:
+    """Check the lab's health, and exit with 1 if a check fails.
+
+    The checks cover nodes, name resolution, time, networks, the cluster, fencing, shared disks and logins.
+    """
+    result = open_lab(lab).validate(junit=junit)
+    if as_json:
+        console.document(result.document())
+    else:
+        console.checks(result.checks, every=verbose)
+        for line in fault_lines(lab, result.faults):
+            console.line(line)
+        counts = {"passed": result.passed, "failed": result.failed, "skipped": result.skipped}
+        console.heading(Text("{passed} passed, {failed} failed, {skipped} skipped", **counts))
+    return FAILED if result.failed else OK

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from typing import Unpack
 
     from labctl.api.agents import AgentResult
+    from labctl.api.course.session import Course
     from labctl.api.down import DownResult
     from labctl.api.drill_result import DrillResult
     from labctl.api.drills import DrillName, DrillOptions
@@ -300,3 +301,9 @@ class Lab(LabHandle):
         return check_agent(self, file, parameters, junit=junit, lock_timeout=lock_timeout)
 
     # Course
+
+    def course(self, directories: Sequence[Path | str] = ()) -> Course:
+        """The course in this lab. directories: a teacher's additional exercises."""
+        from labctl.api.course.session import Course
+
+        return Course(self, directories)

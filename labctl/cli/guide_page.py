@@ -6,6 +6,7 @@ narrow table cells. Here a table becomes a list, and console.prose() keeps each 
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Literal, NamedTuple
@@ -25,6 +26,7 @@ class Line(NamedTuple):
 
 
 def show(page: str) -> None:
+    page = re.sub(r"`labctl [^`]*`", lambda match: console.command(match[0]), page)
     if not (sys.stdout and sys.stdout.isatty()):
         console.line(page)
         return

@@ -5,18 +5,14 @@ from __future__ import annotations
 import functools
 import json
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from labctl import console
 from labctl.errors import LabError
 from labctl.language import Code, from_locale, known, load
 from labctl.paths import LabPaths, lab_paths
-
-if TYPE_CHECKING:
-    from labctl.checks.result import CheckResult
 
 ENVIRONMENT = "LABCTL_LANG"
 
@@ -54,11 +50,3 @@ def for_a_learner(command: Callable[..., int]) -> Callable[..., int]:
         return command(**given)
 
     return wrapped
-
-
-def translated(results: Iterable[CheckResult]) -> list[CheckResult]:
-    """Check results for a document that a learner reads."""
-    return [
-        replace(result, message=console.told(result.message), hint=console.told(result.hint))
-        for result in results
-    ]

@@ -1,115 +1,125 @@
-"""The life of an exercise in a lab: begin, solve, finish."""
+"""Starts and finishes an exercise in a lab, and records the help that the learner gets."""
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
+from labctl.cluster.pcs import await_pcsd
 from labctl.course import progress, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
 from labctl.course.needs import require
-from labctl.course.observe import gathered
+from labctl.course.observe import gather_facts
 from labctl.course.progress import CourseProgress
-from labctl.course.steps import StepResult, await_boot, await_pcsd_everywhere, run_steps
-from labctl.errors import BadFile, Busy, UsageError, is_full
+from labctl.course.proofs import await_boot
+from labctl.course.steps import run_steps
+from labctl.errors import BadFile, Busy, LabError, UsageError, is_full
 from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
+from labctl.threads import ThreadPool
 
-BEFORE = "before-course"
+BACKUP = "before-course"
 
 
-def kept_name(exercise: Exercise) -> str:
-    """The snapshot of a prepared start; another name when the preparation changes."""
+def prepared_snapshot(exercise: Exercise) -> str:
+    """The name of the snapshot of a prepared lab. It changes when the preparation does."""
     steps = repr((exercise.start, [step.model_dump() for step in exercise.prepare])).encode()
     return f"start-{exercise.day}-{exercise.name}-{hashlib.sha256(steps).hexdigest()[:8]}"
 
 
-def begin(
+def start(
     env: ExerciseEnv,
     paths: LabPaths,
     exercise: Exercise,
     *,
-    left: Exercise | None = None,
-    anew: bool = False,
+    previous: Exercise | None = None,
+    reset: bool = False,
     folders: Iterable[Path] = (),
     say: ProgressCallback = lambda _: None,
 ) -> str:
-    """Bring the lab to the exercise's start, whatever state it is in, and remember that.
+    """Bring the lab from any state to the start of the exercise, and record it as active. Raises LabError.
 
-    left: the exercise that was under way; it is cleaned up first.
-    anew: whatever the record says of the lab, go back to the start's snapshot.
-    folders: a teacher's, which the exercise may be from.
-    Returns the snapshot that holds the lab as it was before the course, "" if none was
-    made now. Raises LabError.
+    previous: the active exercise, which is cleaned up first.
+    reset: restore the start state even if the lab seems to be in it.
+    folders: the teacher's course directories.
+    Returns the name of the backup snapshot if this is the lab's first exercise, else "".
     """
     require(exercise, env.lab)
-    known = progress.load(paths)
-    before = ""
-    if not known.exercises and BEFORE not in env.host.snapshots():
-        say(Text("keeping the lab as it is in snapshot {name}, before the course changes it", name=BEFORE))
-        env.host.keep(BEFORE, Text("the lab before the course"))
-        before = BEFORE
-    _on_the_way(paths)
-    say(Text("bringing the lab to the start of {id}", id=exercise.id))
-    if left is not None:
-        run_steps(env, left, left.cleanup, keep_going=True)
-    kept = kept_name(exercise) if exercise.keep else ""
+    record = progress.load(paths)
+    backup = ""
+    if not record.exercises and BACKUP not in env.host.snapshots():
+        say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
+        env.host.create_snapshot(BACKUP, Text("the lab before the course"))
+        backup = BACKUP
+    _deactivate(paths)
+    say(Text("resetting the lab for {id}", id=exercise.id))
+    if previous is not None:
+        run_steps(env, previous, previous.cleanup, keep_going=True)
+    snapshot = prepared_snapshot(exercise) if exercise.keep else ""
     try:
-        restored = bool(kept) and _restored(env, kept)
-        if not restored:
-            if kept:
-                say(Text("making this start for the first time; later it is only restored"))
-            untouched = known.at == exercise.start and not known.active and not anew
-            if not untouched or not at_rest(env, known.rest):
-                # What changes the cluster and then lets it settle need not wait for the fence devices before.
-                settles = any(step.settle for step in exercise.prepare)
-                env.host.go_to(exercise.start, fencing=not settles)
-                env.disconnect()
-    except Busy:  # another labctl holds the lab: it is as it was, and so is what was under way
-        as_before = {"active": known.active, "at": known.at, "rest": known.rest}
-        progress.change(paths, lambda now: now.model_copy(update=as_before))
+        prepared = bool(snapshot) and _try_restore(env, snapshot)
+        clean = record.at == exercise.start and not record.active and not reset
+        if not prepared and not (clean and is_unchanged(env, record.rest)):
+            # A preparation that waits for an idle cluster also waits for the fence devices.
+            env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
+            env.disconnect()
+    except Busy:  # another labctl has the lock, so nothing was changed
+        unchanged = {"active": record.active, "at": record.at, "rest": record.rest}
+        progress.change(paths, lambda now: now.model_copy(update=unchanged))
         raise
-    if not restored:
+    if not prepared:
         _prepare(env, exercise, say)
-        if kept:
-            _forget(env, kept.rpartition("-")[0])
-            env.host.keep(kept, Text("the start of {exercise}", exercise=exercise.id))
-
+        if snapshot:
+            _delete_outdated(env, snapshot)
+            env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
     shell_history.start_recording(env)
 
-    def begun(now: CourseProgress) -> CourseProgress:
-        started = now.with_record(exercise.id, **progress.begun(now.of(exercise.id)))
+    def activate(now: CourseProgress) -> CourseProgress:
+        started = now.with_record(exercise.id, **progress.started(now.of(exercise.id)))
         resolved = tuple(str(folder.resolve()) for folder in folders)
         active = started.model_copy(update={"active": exercise.id, "folders": resolved})
         return active.with_case(exercise.id, exercise.case)
 
-    progress.change(paths, begun)
-    return before
+    progress.change(paths, activate)
+    return backup
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
     """Run the preparation, and wait for the nodes that it has rebooted."""
     if exercise.prepare:
         say(
-            Text(
-                "setting up what {id} begins with; this may take minutes, but only the first time",
-                id=exercise.id,
-            )
+            Text("preparing {id}; the first time, this can take minutes", id=exercise.id)
             if exercise.keep
-            else Text("setting up what {id} begins with", id=exercise.id)
+            else Text("preparing {id}", id=exercise.id)
         )
     run_steps(env, exercise, exercise.prepare)
     if exercise.keep:
-        await_boot(env)
+        _on_every_node(env, lambda node: await_boot(env, node))
     if exercise.prepare:
         await_pcsd_everywhere(env)
 
 
-def _on_the_way(paths: LabPaths) -> None:
-    """Until its start the lab is no exercise's. A full disk is no obstacle: the start makes room."""
+def await_pcsd_everywhere(env: ExerciseEnv) -> None:
+    """Wait for pcsd on every node where it is still starting."""
+
+    def wait(node: str) -> None:
+        with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
+            await_pcsd(env.node(node))
+
+    _on_every_node(env, wait)
+
+
+def _on_every_node(env: ExerciseEnv, action: Callable[[str], None]) -> None:
+    with ThreadPool(len(env.lab.nodes)) as pool:
+        list(pool.map(action, [node.name for node in env.lab.nodes]))
+
+
+def _deactivate(paths: LabPaths) -> None:
+    """Record that no exercise is active. A full disk is tolerated, because the reset frees space."""
     try:
         progress.change(paths, lambda now: now.model_copy(update={"active": "", "at": "", "rest": ""}))
     except OSError as error:
@@ -117,67 +127,62 @@ def _on_the_way(paths: LabPaths) -> None:
             raise
 
 
-def _restored(env: ExerciseEnv, kept: str) -> bool:
-    """Go back to a kept start; False when there is none that can be restored."""
-    if kept not in env.host.snapshots():
+def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:
+    if snapshot not in env.host.snapshots():
         return False
     try:
-        env.host.restore(kept)
-    except (BadFile, UsageError):  # damaged, or of a lab that was described differently
+        env.host.restore_snapshot(snapshot, discard_first=True)
+    except (BadFile, UsageError):  # damaged, or taken with another lab description
         return False
     env.disconnect()
     return True
 
 
-def _forget(env: ExerciseEnv, beginning: str) -> None:
-    """Remove the kept starts of an exercise's former preparations."""
+def _delete_outdated(env: ExerciseEnv, snapshot: str) -> None:
+    """Delete all snapshots of this exercise's preparation."""
     for name in list(env.host.snapshots()):
-        if name.rpartition("-")[0] == beginning:
-            env.host.labctl(["snapshot", "delete", name])
+        if name.rpartition("-")[0] == snapshot.rpartition("-")[0]:
+            with contextlib.suppress(LabError):  # an outdated one only takes up space
+                env.host.delete_snapshot(name)
 
 
-def at_rest(env: ExerciseEnv, rest: str) -> bool:
-    """Whether the lab is as `finish` left it: the digest of its facts is the same."""
-    return bool(rest) and rest == _digest(env)
+def is_unchanged(env: ExerciseEnv, recorded: str) -> bool:
+    """Whether the lab still has the digest that finish() recorded."""
+    return bool(recorded) and recorded == _digest(env)
 
 
 def _digest(env: ExerciseEnv) -> str:
-    return digest(gathered(env, [node.name for node in env.lab.nodes]))
+    return digest(gather_facts(env, [node.name for node in env.lab.nodes]))
 
 
-def solve(
-    env: ExerciseEnv,
-    paths: LabPaths,
-    exercise: Exercise,
-    *,
-    tell: Callable[[StepResult], None],
-    before: Callable[..., None],
-) -> None:
-    """Run the reference solution, from wherever the lab is. Raises LabError."""
-    solution_seen(paths, exercise)
-    await_pcsd_everywhere(env)  # the learner may have just rebooted a node
-    run_steps(env, exercise, exercise.solution, tell=tell, before=before)
+def reveal_hint(paths: LabPaths, exercise: Exercise) -> int:
+    """Count one more hint as shown, if there is one. Returns the number shown before."""
+    before = progress.load(paths).of(exercise.id).shown
+    if before < len(exercise.hints):
+        progress.change(
+            paths,
+            lambda now: now.with_record(
+                exercise.id, **progress.helped(now.of(exercise.id), hints=before + 1)
+            ),
+        )
+    return before
 
 
-def solution_seen(paths: LabPaths, exercise: Exercise) -> None:
-    """Remember that the learner has seen the solution. Raises UsageError when the lab is gone."""
+def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     progress.change(
         paths, lambda now: now.with_record(exercise.id, **progress.helped(now.of(exercise.id), solved=True))
     )
 
 
 def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
-    """Clean the exercise up: its own cleanup for what is outside of the nodes, then its start state.
-
-    Raises LabError; called again it finishes what is left.
-    """
+    """Run the exercise's cleanup and restore its start state. Raises LabError; it can be called again."""
     run_steps(env, exercise, exercise.cleanup, keep_going=True)
     env.host.go_to(exercise.start)
     env.disconnect()
-    rest = _digest(env)
+    state = _digest(env)
 
-    def over(now: CourseProgress) -> CourseProgress:
+    def deactivate(now: CourseProgress) -> CourseProgress:
         ended = now.with_record(exercise.id, finished=progress.now())
-        return ended.model_copy(update={"active": "", "at": exercise.start, "rest": rest})
+        return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state})
 
-    progress.change(paths, over)
+    progress.change(paths, deactivate)

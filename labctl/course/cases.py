@@ -80,18 +80,29 @@ def chosen(exercise: Exercise, word: str) -> Exercise:
         return exercise.in_case(names[(int(word) - 1) % len(names)])
     if word not in names:
         raise unknown(
-            Text("case of {id}", id=exercise.id), word, sorted(names), fix=f"labctl exercise {exercise.id}"
+            Text("case of {id}", id=exercise.id),
+            word,
+            sorted(names),
+            fix=f"labctl exercise {exercise.id}",
+            code="exercise.case_not_found",
         )
     return exercise.in_case(word)
 
 
-def begun(exercise: Exercise, known: CourseProgress) -> Exercise:
+def last_started(exercise: Exercise, known: CourseProgress) -> Exercise:
     """The exercise in the case in which it was begun last."""
     last = known.cases.get(exercise.id, "")
     return exercise.in_case(last) if last in exercise.cases else exercise
 
 
-def to_begin(exercise: Exercise, known: CourseProgress) -> Exercise:
+def is_active(exercise: Exercise, known: CourseProgress) -> bool:
+    """Whether this exercise is active, and in the requested case if it names one."""
+    if known.active != exercise.id or known.of(exercise.id).finished:
+        return False
+    return last_started(exercise, known).case == known.cases.get(exercise.id, "")
+
+
+def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
     """The exercise in the case that was asked for, else in that which is under way, else in the next one."""
     if not exercise.cases:
         return exercise

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -70,49 +70,52 @@ class Catalog:
                 Text("{word!r} is the name of several exercises.", word=word),
                 details=Text("There are: {names}", names=", ".join(each.id for each in named)),
                 fix=f"labctl exercise {named[0].id}",
+                code="exercise.ambiguous_name",
             )
         if wrong := [one for one in self.broken if Path(one.where.file).stem == word.rpartition("/")[2]]:
             raise bad_course(wrong)
         known = [each.id for each in self.exercises]
         also = [*(each.name for each in self.exercises), *self.days, PATH]
-        raise unknown(Text("exercise"), word, known, also=also, fix="labctl exercise list")
+        raise unknown(
+            Text("exercise"), word, known, also=also, fix="labctl exercise list", code="exercise.not_found"
+        )
 
     def is_day(self, word: str) -> bool:
         return word in (*self.days, PATH)
 
 
-def load(folders: Sequence[Path] = (), *, variables: Collection[str] | None = None) -> Catalog:
-    """The course with these folders of a teacher added; their exercises come after labctl's own of the day.
+def load(
+    folders: Sequence[Path] = (), *, variables: Collection[str] | None = None, only: Collection[str] = ()
+) -> Catalog:
+    """Load the built-in exercises and those in a teacher's directories.
 
-    An exercise of the same id takes the place of labctl's. Raises UsageError for a folder that is not
-    there, BadFile when labctl's own exercises are broken; a teacher's are only listed in `broken`.
+    A teacher's exercise follows the built-in ones of its day, or replaces the one with the same id.
+    only: if all of these are exercise ids, the other built-in exercises are not read, which saves a second.
+    Raises UsageError for a missing directory, and BadFile if a built-in exercise is invalid.
     """
-    own, wrong = _read_directory(OWN, variables)
-    if wrong:
-        raise bad_course(wrong)
-    found = {each.id: (0, each) for each in own}
+    added: list[Exercise] = []
     broken: list[Mistake] = []
     for folder in folders:
         if not folder.is_dir():
             raise UsageError(
-                Text("There is no folder {path}.", path=folder), fix="labctl exercise --course DIR"
+                Text("The course directory {path} does not exist.", path=folder),
+                fix=Text("Correct --course or LABCTL_COURSE."),
+                code="course.directory_not_found",
             )
-        added, wrong = _read_directory(folder, variables)
-        broken += wrong
-        found |= {each.id: (found.get(each.id, (1, each))[0], each) for each in added}
-    ranked = sorted(found.values(), key=lambda item: (item[1].day, item[0], item[1].place, item[1].name))
-    return Catalog(tuple(each for _, each in ranked), tuple(broken))
-
-
-def own(name: str) -> Exercise | None:
-    """One of labctl's own exercises by its id, without reading the others. Raises BadFile."""
-    path = OWN / f"{name}.yaml"
-    if path not in files(OWN):
-        return None
-    exercise, mistakes = read_exercise(path)
-    if exercise is None or mistakes:
-        raise bad_course(mistakes)
-    return exercise if exercise.id == name else None
+        exercises, errors = _read_files(files(folder), folder, variables)
+        added += exercises
+        broken += errors
+    own_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
+    if only and set(only) <= {*own_files, *(each.id for each in added)}:
+        own_files = {name: path for name, path in own_files.items() if name in only}
+    own, errors = _read_files(own_files.values(), OWN, variables)
+    if errors:
+        raise bad_course(errors)
+    found = {each.id: each for each in (*own, *added)}
+    ranked = sorted(
+        found.values(), key=lambda each: (each.day, each.id not in own_files, each.place, each.name)
+    )
+    return Catalog(tuple(ranked), tuple(broken))
 
 
 def read_exercise(
@@ -152,10 +155,11 @@ def _day(root: Item) -> str:
 
 
 def bad_course(mistakes: Sequence[Mistake]) -> BadFile:
-    """All mistakes as one error."""
-    return mistake.bad_file(
-        mistakes, Text("correct the lines above; labctl exercise lint FILE reports what is left")
-    )
+    """All errors of the files as one exception."""
+    fix = Text("Correct the lines above, then run `labctl exercise lint` on the files again.")
+    error = mistake.bad_file(mistakes, fix)
+    error.code = "exercise.invalid_file"
+    return error
 
 
 def files(folder: Path) -> list[Path]:
@@ -189,8 +193,8 @@ def read_all(
     return loaded, errors
 
 
-def _read_directory(
-    directory: Path, variables: Collection[str] | None
+def _read_files(
+    paths: Iterable[Path], course_dir: Path, variables: Collection[str] | None
 ) -> tuple[list[Exercise], list[Mistake]]:
-    loaded, errors = read_all(dict.fromkeys(files(directory), directory), variables)
+    loaded, errors = read_all(dict.fromkeys(paths, course_dir), variables)
     return [exercise for exercise, _ in loaded], errors

@@ -6,7 +6,7 @@ import json
 import os
 import stat
 import unicodedata
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -31,56 +31,17 @@ class ClassResults:
     damaged: tuple[str, ...]
     mixed: dict[str, list[str]]
 
-    def document(self) -> dict[str, Any]:
-        """`progress report --json`."""
-        students = list(self.exports.values())
-        return {"students": students, "damaged": list(self.damaged), "mixed": self.mixed}
-
     def only(self, student: str) -> ClassResults:
         """The class of this one student. Raises UsageError, naming the nearest."""
         name = next((name for name in self.exports if _key(name) == _key(student)), None)
         if name is None:
-            raise unknown(Text("student"), student, list(self.exports), fix="labctl progress report DIR")
+            raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
         return ClassResults({name: self.exports[name]}, self.damaged, {})
 
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
         """Each student with the record of all of its exports, by name."""
         for name, one in sorted(self.exports.items()):
             yield name, CourseProgress(lab=str(one.get("lab", "")), exercises=_records(one))
-
-    def table(self, exercises: Sequence[str]) -> tuple[list[str], list[list[str]]]:
-        """A row for each student: how many are done, in all and of each day, hints, and where they are.
-
-        exercises: those of the course. What somebody has begun besides, from a teacher's folder, counts, too.
-        """
-        students = list(self.records())
-        begun = [
-            name for _, known in students for name, one in known.exercises.items() if state_of(one) != "todo"
-        ]
-        days: dict[str, list[str]] = {}
-        for name in dict.fromkeys([*exercises, *begun]):
-            days.setdefault(name.partition("/")[0], []).append(name)
-        every = [name for names in days.values() for name in names]
-        columns = [Text("student"), Text("done"), *days, Text("hints"), Text("under way")]
-        return columns, [
-            [
-                student,
-                *(_done(known, names) for names in (every, *days.values())),
-                str(sum(one.hints for one in known.exercises.values()) or ""),
-                _under_way(known),
-            ]
-            for student, known in students
-        ]
-
-
-def _done(known: CourseProgress, names: Sequence[str]) -> str:
-    return f"{sum(state_of(known.of(name)) == 'done' for name in names)}/{len(names)}"
-
-
-def _under_way(known: CourseProgress) -> str:
-    """The exercise that was begun last and is not passed; "" for none."""
-    begun = {name: one.started for name, one in known.exercises.items() if state_of(one) == "open"}
-    return max(begun, key=begun.__getitem__, default="")
 
 
 def merge(folder: Path) -> ClassResults:
@@ -89,7 +50,9 @@ def merge(folder: Path) -> ClassResults:
     Every file is looked into, whatever its name: people save an export as PARK.JSON or kim.json.txt.
     """
     if not folder.is_dir():
-        raise UsageError(Text("There is no folder {path}.", path=folder), fix="labctl progress report DIR")
+        raise UsageError(
+            Text("The directory {path} does not exist.", path=folder), code="progress.directory_not_found"
+        )
     found: dict[str, list[Export]] = {}
     damaged: list[str] = []
     for path in _handed_in(folder, damaged):
@@ -127,8 +90,16 @@ def _read(path: Path) -> Export:
     one: Export = json.loads(path.read_bytes())
     if one["format"] != FORMAT:
         raise ValueError(Text("it has format {format}, of another labctl", format=one["format"]))
-    _records(one)
-    return {**one, "student": _tidy(one["student"]), "exported": str(one["exported"])}
+    return {
+        "format": FORMAT,
+        "student": _tidy(one["student"]),
+        **({"host": str(one["host"])} if one.get("host") else {}),
+        "lab": str(one.get("lab", "")),
+        "exported": str(one["exported"]),
+        "exercises": {
+            name: {"state": state_of(record), **record.model_dump()} for name, record in _records(one).items()
+        },
+    }
 
 
 def _records(one: Export) -> dict[str, ExerciseRecord]:

@@ -1,73 +1,76 @@
-"""Where an exercise takes place: the lab, its nodes, and what labctl can do with them."""
+"""The lab as an exercise sees it: its description, its nodes, its variables and its snapshots."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+import threading
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
 from labctl.course.variables import fill
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Node
-from labctl.run import Result
+from labctl.paths import for_lab
+from labctl.text import MappedText, Text
+
+LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
 class LabControl(Protocol):
-    """What the course asks of labctl itself; the command line ties it to the lab (labctl.cli.course_host)."""
+    """The operations on a whole lab that the course needs. labctl.api.course.environment implements it.
+
+    Those that change the lab raise LabError.
+    """
 
     def engine(self) -> Engine:
-        """A new connection to the lab's machines."""
+        """Open a new connection to the lab's engine."""
         ...
 
     def snapshots(self) -> Mapping[str, float]:
-        """Name of each snapshot of the lab, to its age in seconds."""
+        """The age in seconds of each snapshot, by name."""
         ...
 
     def restored(self) -> tuple[str, float]:
-        """The snapshot that the lab was last restored to, and the seconds since; ("", 0.0) for none."""
-        ...
-
-    def labctl(self, words: Sequence[str]) -> Result:
-        """Run labctl with these words for this lab. Never raises for a non-zero exit."""
+        """The snapshot restored last, and the seconds since then; ("", 0.0) if none was."""
         ...
 
     def go_to(self, start: str, *, fencing: bool = True) -> None:
-        """Bring the lab to a state that `up` makes; the first time it is made and kept.
+        """Restore a start state; on first use, build it with `up` and save it.
 
-        Without `fencing`, the fence devices may still be starting. Raises LabError.
+        fencing: also wait for the fence devices to start.
         """
         ...
 
-    def keep(self, name: str, note: str) -> None:
-        """Keep the lab as it is as a snapshot. Raises LabError."""
+    def create_snapshot(self, name: str, note: str = "") -> None: ...
+
+    def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
+        """discard_first: delete the current state first if the disk cannot hold both."""
         ...
 
-    def restore(self, name: str) -> None:
-        """Bring the lab back to a snapshot. Raises LabError."""
-        ...
+    def delete_snapshot(self, name: str) -> None: ...
 
 
 @dataclass
 class ExerciseEnv:
-    """One lab while the course works on it.
-
-    variables: see labctl.course.variables.  units: logical names to the family's unit names.
-    """
+    """variables: see labctl.course.variables.  units: the family's systemd units by logical name."""
 
     lab: Lab
     host: LabControl
     variables: Mapping[str, str]
     units: Mapping[str, str]
     _engine: Engine | None = field(default=None, repr=False)
+    _connecting: threading.Lock = field(default_factory=threading.Lock, repr=False)
 
     @property
     def engine(self) -> Engine:
-        if self._engine is None:
-            self._engine = self.host.engine()
-        return self._engine
+        with self._connecting:
+            if self._engine is None:
+                self._engine = self.host.engine()
+            return self._engine
 
     def disconnect(self) -> None:
-        """The lab was restarted: connections to it are closed."""
+        """Close the connection to the engine, e.g. after a restore. The next use opens a new one."""
         if self._engine is not None:
             self._engine.close()
             self._engine = None
@@ -77,3 +80,12 @@ class ExerciseEnv:
 
     def fill(self, text: str, *, shell: bool = True) -> str:
         return fill(text, self.variables, shell=shell)
+
+    def fill_text(self, text: str) -> Text:
+        """A text for the learner, with its variables filled in and --lab added to its labctl commands."""
+        return MappedText(text, lambda words: with_lab(self.fill(words, shell=False), self.lab.name))
+
+
+def with_lab(text: str, lab: str) -> str:
+    """Add --lab to each `labctl ...` command in a text."""
+    return LABCTL_COMMAND.sub(lambda match: f"`{for_lab(lab, match[1])}`", text)

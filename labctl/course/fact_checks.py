@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
@@ -30,7 +29,6 @@ from labctl.text import Joined, Text
 
 MAX_PROBLEMS = 4
 SWITCHED_OFF = Text("it is switched off")  # as labctl.probe.gather says it
-COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
 @dataclass(frozen=True)
@@ -85,11 +83,6 @@ def result(observed: Observation, check: BaseCheck, node: str | None, problems: 
 
 def skipped(check: BaseCheck, reason: str) -> PointResult:
     return PointResult(check.id, None, Status.SKIPPED, reason, expected=check.point.text, task=check.task)
-
-
-def with_lab(text: str, lab: str) -> str:
-    """The text, its commands of labctl with the option that names the lab."""
-    return COMMAND.sub(lambda match: f"`{for_lab(lab, match[1])}`", text)
 
 
 def silent(observed: Observation, node: str) -> str:

@@ -10,13 +10,13 @@ from labctl.checks.result import Status
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation, PointResult, judge, skipped, with_lab
+from labctl.course.fact_checks import Observation, PointResult, judge, skipped
 from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
 from labctl.errors import TimedOut
-from labctl.text import Joined, MappedText, ProgressCallback, Text
+from labctl.text import Joined, ProgressCallback, Text
 from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
@@ -32,17 +32,17 @@ def grade(
     exercise: Exercise,
     *,
     proofs: bool = True,
-    patient: bool = True,
+    wait: bool = True,
     say: ProgressCallback = lambda _: None,
 ) -> list[PointResult]:
     """Every check's results, in the exercise's order.
 
     proofs: also do what changes the lab for a while (reboots); they are skipped while a check that
-    they require fails.  patient: wait for a lab that is still busy before calling it wrong.
+    they require fails.  wait: wait for a lab that is still busy before calling it wrong.
     """
     say(Text("looking at the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
-    observed, found = _settled(env, exercise, plain, say) if patient else _once(env, exercise, plain)
+    observed, found = _settled(env, exercise, plain, say) if wait else _once(env, exercise, plain)
     results: list[PointResult] = []
     disturbed = False
     for check in exercise.checks:
@@ -68,22 +68,14 @@ def _blocked(check: Check, missing: list[str]) -> PointResult:
 
 def _filled(env: ExerciseEnv, one: PointResult) -> PointResult:
     """The result with its variables filled in, and its message prefixed with the number of its task."""
-
-    def fill(text: str) -> Text:
-        return MappedText(text, lambda words: with_lab(env.fill(words, shell=False), env.lab.name))
-
+    message = env.fill_text(one.message)
     return replace(
         one,
-        message=Joined("", [f"{one.task}. ", fill(one.message)]) if one.task else fill(one.message),
+        message=Joined("", [f"{one.task}. ", message]) if one.task else message,
         hint=env.fill(one.hint, shell=False),
-        expected=fill(one.expected),
-        found=tuple(map(fill, one.found)),
+        expected=env.fill_text(one.expected),
+        found=tuple(map(env.fill_text, one.found)),
     )
-
-
-def all_passed(results: Iterable[PointResult]) -> bool:
-    """Whether the exercise is done: nothing failed, and nothing was left out."""
-    return all(one.status is Status.PASSED for one in results)
 
 
 def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import json
-import os
 import socket
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 from labctl import files
 from labctl.checks.result import CheckResult, failed, passed, skipped
@@ -15,20 +14,17 @@ from labctl.course.progress import FORMAT, CourseProgress, ExerciseRecord, now
 from labctl.paths import require_output_path
 from labctl.text import Text
 
-COLUMNS: Final = (Text("exercise"), Text("state"), Text("checks"), Text("hints"), Text("solved"))
-STATES: Final = {"done": Text("done"), "open": Text("open"), "todo": Text("to do")}
-
 
 def state_of(record: ExerciseRecord) -> str:
     """done, open (begun, graded or not) or todo."""
     return "done" if record.passed else "open" if record.started else "todo"
 
 
-def export(course: Catalog, known: CourseProgress, *, student: str | None) -> dict[str, Any]:
+def export(course: Catalog, known: CourseProgress, *, student: str) -> dict[str, Any]:
     """A learner's record as a document that labctl.course.class_report merges."""
     return {
         "format": FORMAT,
-        "student": student or os.environ.get("SUDO_USER") or socket.gethostname(),
+        "student": student,
         "host": socket.gethostname(),
         "lab": known.lab,
         "exported": now(),
@@ -48,21 +44,6 @@ def write(document: dict[str, Any], path: Path) -> None:
         path.write_text(text, encoding="utf-8")  # replacing /dev/null would break the host
     else:
         files.write(path, text)
-
-
-def rows(course: Catalog, known: CourseProgress) -> list[list[str]]:
-    """One row for each exercise, in the order of COLUMNS."""
-    return [
-        [
-            each.id,
-            STATES[state_of(record)],
-            f"{record.right}/{record.right + record.wrong}" if record.checks else "",
-            str(record.hints or ""),
-            Text("solved by the tool") if record.solved else "",
-        ]
-        for each in course.exercises
-        for record in [known.of(each.id)]
-    ]
 
 
 def of_record(exercise: str, record: ExerciseRecord, lab: str) -> CheckResult:

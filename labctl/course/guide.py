@@ -22,7 +22,7 @@ def page(day: str, language: str) -> str:
     """A day's page, or the errata, in a language (en or ko). Raises UsageError, naming the nearest."""
     known = [*days(), ERRATA]
     if day not in known:
-        raise unknown(Text("guide"), day, known, fix=f"labctl guide {known[0]}")
+        raise unknown(Text("guide"), day, known, fix=f"labctl guide {known[0]}", code="guide.not_found")
     if day == ERRATA:
         # One file for both languages, each below a heading of its own.
         english, korean = data_file("docs/errata.md").read_text(encoding="utf-8").split("\n# ")

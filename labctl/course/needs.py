@@ -16,11 +16,11 @@ from labctl.image.family import auto_families, families, load_family
 from labctl.text import Joined, Text
 
 # These need a node with its own kernel.
-OF_A_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})
+NEED_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})
 # Not every distribution ships these; `capabilities` in family.yaml lists those of a family.
-OF_A_FAMILY = frozenset({"dlm", "drbd"})
+NEED_FAMILY = frozenset({"dlm", "drbd"})
 # These need the machines or clusters of the scenario with the same name.
-OF_A_SCENARIO = {
+NEED_SCENARIO = {
     "qdevice": Text("a host for corosync-qnetd"),
     "dr": Text("a second cluster"),
     "booth": Text("two sites and an arbitrator"),
@@ -33,7 +33,7 @@ NO_LABS: Labs = MappingProxyType({})
 def unmet(exercise: Exercise, lab: Lab) -> str:
     """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
     lacks: list[str] = []
-    if (needs := sorted(OF_A_VM.intersection(exercise.needs))) and lab.has_containers:
+    if (needs := sorted(NEED_VM.intersection(exercise.needs))) and lab.has_containers:
         machines = Text("virtual machines")
         lacks.append(machines if needs == ["vm"] else Joined("", [machines], end=f" ({', '.join(needs)})"))
     if absent := absent_from(lab.family, exercise):
@@ -44,13 +44,13 @@ def unmet(exercise: Exercise, lab: Lab) -> str:
     if not (scenario := _scenario(exercise)):
         lacks += missing
     elif missing or not _has(lab, scenario):
-        lacks.append(OF_A_SCENARIO[scenario])
+        lacks.append(NEED_SCENARIO[scenario])
     return Joined(", ", lacks) if lacks else ""
 
 
 def absent_from(family: str, exercise: Exercise) -> list[str]:
     """The exercise's needs that this family cannot meet in any mode."""
-    wanted = OF_A_FAMILY.intersection(exercise.needs)
+    wanted = NEED_FAMILY.intersection(exercise.needs)
     return sorted(wanted - load_family(family).capabilities) if wanted and family != "auto" else []
 
 
@@ -82,13 +82,14 @@ def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
                 "This makes a second lab with a record of its own; lab {lab} stays as it is.", lab=lab.name
             ),
             fix=second_lab(exercise, lab, existing),
+            code="exercise.needs_unmet",
         )
 
 
 def _options(exercise: Exercise, lab: Lab) -> tuple[str, list[str]]:
     """A name for a lab that fits, and the options of `up` that create it."""
     names, options = [], []
-    if not OF_A_VM.isdisjoint(exercise.needs):
+    if not NEED_VM.isdisjoint(exercise.needs):
         names.append("vm")
         # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
         options.append("--mode vm --storage auto")
@@ -114,7 +115,7 @@ def _lacks_disks(exercise: Exercise, lab: Lab) -> bool:
 
 
 def _scenario(exercise: Exercise) -> str:
-    return next((need for need in exercise.needs if need in OF_A_SCENARIO), "")
+    return next((need for need in exercise.needs if need in NEED_SCENARIO), "")
 
 
 def _missing_nodes(exercise: Exercise, lab: Lab) -> list[str]:

@@ -16,11 +16,11 @@ from labctl.description.model import Lab
 class NextExercise:
     """exercise: the one to do, None if the lab has nothing for the rest of the day.
 
-    elsewhere: those before it, which need what the lab lacks.
+    skipped: those before it, which need what the lab lacks.
     """
 
     exercise: Exercise | None
-    elsewhere: tuple[Exercise, ...] = ()
+    skipped: tuple[Exercise, ...] = ()
 
 
 def of_day(

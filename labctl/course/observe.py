@@ -24,11 +24,11 @@ def pause(env: ExerciseEnv, seconds: float) -> float:
 
 def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = None) -> Observation:
     """The facts of the exercise's nodes, right now."""
-    facts = gathered(env, exercise.nodes if nodes is None else nodes)
+    facts = gather_facts(env, exercise.nodes if nodes is None else nodes)
     return Observation(env.lab, exercise.nodes, facts, env.units, env.engine.pace)
 
 
-def gathered(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
+def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
     """The facts of these nodes, with every unit that the family has a name for."""
     units = [name.removesuffix(".service") for name in env.units.values() if "@" not in name]
     return gather(env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, units=units, hardware=False)

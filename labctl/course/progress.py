@@ -46,7 +46,7 @@ class ExerciseRecord(Frozen):
     wrong: Annotated[int, Field(ge=0)] = 0
 
 
-def begun(record: ExerciseRecord) -> dict[str, object]:
+def started(record: ExerciseRecord) -> dict[str, object]:
     """What changes when an attempt begins."""
     again: dict[str, object] = {"started": now(), "finished": "", "shown": 0, "helped": False}
     return again if record.passed else again | {"hints": 0, "solved": False}
@@ -103,11 +103,11 @@ class CourseProgress(Frozen):
         known = {**self.cases, exercise: case}
         return self.model_copy(update={"cases": known, "format": WITH_CASES}) if case else self
 
-    def forgotten(self, exercises: Collection[str], *, but: str) -> CourseProgress:
-        """Without the records of these exercises; of one of them that has just begun only that is left."""
-        left = {name: one for name, one in self.exercises.items() if name not in exercises}
-        begun = {but: ExerciseRecord(started=self.of(but).started)}
-        return self.model_copy(update={"exercises": left | begun})
+    def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
+        """Without the records of these exercises, except for the start time of the one just started."""
+        others = {name: one for name, one in self.exercises.items() if name not in exercises}
+        fresh = {started: ExerciseRecord(started=self.of(started).started)}
+        return self.model_copy(update={"exercises": others | fresh})
 
 
 def now() -> str:
@@ -140,7 +140,9 @@ def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress]) -> 
             return changed
     except (FileNotFoundError, FileExistsError):  # the latter of mkdir(), when it went in between
         raise UsageError(
-            Text("There is no lab {lab!r}.", lab=paths.lab), fix=f"labctl up --lab {paths.lab}"
+            Text("There is no lab {lab!r}.", lab=paths.lab),
+            fix=f"labctl up --lab {paths.lab}",
+            code="lab.not_found",
         ) from None
 
 

@@ -12,7 +12,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import Observation, PointResult, result
 from labctl.course.move_check import move_through_nodes
-from labctl.course.observe import gathered, pause
+from labctl.course.observe import gather_facts, pause
 from labctl.course.query_checks import cut_off
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
@@ -139,7 +139,7 @@ def reboot(env: ExerciseEnv, node: str) -> None:
         env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
 
     def back() -> bool:
-        facts = gathered(env, [node])[node]
+        facts = gather_facts(env, [node])[node]
         return isinstance(facts, NodeFacts) and facts.uptime < time.monotonic() - began
 
     wait_until(
@@ -149,9 +149,9 @@ def reboot(env: ExerciseEnv, node: str) -> None:
         every=pause(env, 0.5),
         fix="labctl up",
     )
-    booted(env, node)
+    await_boot(env, node)
 
 
-def booted(env: ExerciseEnv, node: str) -> None:
+def await_boot(env: ExerciseEnv, node: str) -> None:
     """Wait until systemd has started everything on a node, whether or not all of it went well."""
     env.node(node).run(["systemctl", "is-system-running", "--wait"], timeout=BOOT_SECONDS, check=False)

@@ -46,10 +46,10 @@ def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[s
     if not found:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(found))
-    return [*said, *dead_constraints(cib)]
+    return [*said, *ineffective_constraints(cib)]
 
 
-def dead_constraints(cib: ET.Element) -> Iterator[str]:
+def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
     """Constraints for a node that the cluster does not know, such as a short name: they do nothing."""
     known = {name.lower() for name in members(cib)}
     for one in cib.iterfind("configuration/constraints/rsc_location"):
@@ -63,10 +63,10 @@ def dead_constraints(cib: ET.Element) -> Iterator[str]:
                 )
 
 
-def without_effect(node: Node) -> list[str]:
+def ineffective_constraints_on(node: Node) -> list[str]:
     """The constraints of the node's cluster that do nothing; none where it has no cluster."""
     try:
-        return list(dead_constraints(configuration(node)))
+        return list(ineffective_constraints(configuration(node)))
     except (LabError, ET.ParseError):
         return []
 

@@ -1,123 +1,93 @@
-"""Running the steps of an exercise: preparation, solution, near miss, cleanup."""
+"""Runs the steps of an exercise: preparation, solution, near misses and cleanup."""
 
 from __future__ import annotations
 
-import contextlib
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 
-from labctl.cluster.pcs import await_pcsd
 from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, Step
-from labctl.course.proofs import booted
 from labctl.errors import ActionFailed, LabError
 from labctl.paths import lab_flag
-from labctl.run import Result
-from labctl.text import Text
+from labctl.text import Joined, Text
 from labctl.threads import ThreadPool
 
 UNLESS_SECONDS = 30.0
+MAX_OUTPUT = 2000  # characters in an error's details
 
 
 @dataclass(frozen=True)
 class StepResult:
-    """One step on one node (or on "host"); result None: `unless` said that there was nothing to do."""
+    """The output of a step on one node, or on "host". skipped: there was nothing to do."""
 
-    step: Step
-    where: str
-    command: str
-    result: Result | None
+    node: str
+    skipped: bool = False
+    stdout: str = ""
+    stderr: str = ""
 
 
 def run_steps(
-    env: ExerciseEnv,
-    exercise: Exercise,
-    steps: Iterable[Step],
-    *,
-    tell: Callable[[StepResult], None] = lambda _: None,
-    before: Callable[[Step, str], None] = lambda *_: None,
-    keep_going: bool = False,
+    env: ExerciseEnv, exercise: Exercise, steps: Iterable[Step], *, keep_going: bool = False
 ) -> None:
-    """Run steps in order, each on its nodes together.
-
-    tell: called for every step and node when it is done; before: with the command, as it begins.
-    Raises ActionFailed at the first step that fails, unless keep_going.
-    """
+    """Run steps in order. Raises LabError at the first one that fails, unless keep_going is set."""
     for step in steps:
-        before(step, command_of(env, step))
         try:
-            for done in _run(env, exercise, step):
-                tell(done)
+            run_step(env, exercise, step)
         except LabError:
             if not keep_going:
                 raise
 
 
-def await_boot(env: ExerciseEnv) -> None:
-    """Wait until systemd has started everything on every node of the lab. Raises LabError."""
-    nodes = [node.name for node in env.lab.nodes]
-    with ThreadPool(len(nodes)) as pool:
-        list(pool.map(lambda node: booted(env, node), nodes))
-
-
-def await_pcsd_everywhere(env: ExerciseEnv) -> None:
-    """Wait for pcsd on every node where it is still starting."""
-
-    def wait(node: str) -> None:
-        with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
-            await_pcsd(env.node(node))
-
-    nodes = [node.name for node in env.lab.nodes]
-    with ThreadPool(len(nodes)) as pool:
-        list(pool.map(wait, nodes))
-
-
-def command_of(env: ExerciseEnv, step: Step) -> str:
-    """The command of a step as a learner would type it."""
-    return env.fill(step.run)
-
-
-def _run(env: ExerciseEnv, exercise: Exercise, step: Step) -> list[StepResult]:
-    command = command_of(env, step)
+def run_step(env: ExerciseEnv, exercise: Exercise, step: Step) -> list[StepResult]:
+    """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
-        words = shlex.split(command)[1:]
-        if words[:2] == ["snapshot", "delete"] and words[2] not in env.host.snapshots():
-            return [StepResult(step, HOST, command, None)]
-        result = env.host.labctl(words)
-        env.disconnect()
-        if not result.ok:
-            raise ActionFailed(
-                Text("A step on the host failed."),
-                details=f"# {command}\n{result.describe()}",
-                fix=_anew(env, exercise),
-            )
-        return [StepResult(step, HOST, command, result)]
+        return [_on_host(env, exercise, env.fill(step.run))]
     nodes = exercise.targets(step.on)
     with ThreadPool(len(nodes)) as pool:
-        return list(pool.map(lambda node: _on_node(env, exercise, step, node, command), nodes))
+        return list(pool.map(lambda node: _on_node(env, exercise, step, node), nodes))
 
 
-def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, node: str, command: str) -> StepResult:
-    handle = env.node(node)
-    if step.unless:
-        asked = handle.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False)
-        if asked.ok:
-            return StepResult(step, node, command, None)
-    result = handle.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
+def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:
+    """Perform `labctl snapshot ACTION NAME`, the only command that crosscheck allows on the host."""
+    *_, action, name = shlex.split(command)
+    host = env.host
+    if action == "delete" and name not in host.snapshots():
+        return StepResult(HOST, skipped=True)
+    try:
+        if action == "create":
+            host.create_snapshot(name)
+        elif action == "restore":
+            host.restore_snapshot(name)
+        else:
+            host.delete_snapshot(name)
+    except LabError as error:
+        details = Joined("\n", filter(None, [f"# {command}", error.message, error.details]))
+        raise _failed(env, exercise, Text("A step on the host failed."), details) from error
+    finally:
+        env.disconnect()
+    return StepResult(HOST)
+
+
+def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, name: str) -> StepResult:
+    node, command = env.node(name), env.fill(step.run)
+    if (
+        step.unless
+        and node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False).ok
+    ):
+        return StepResult(name, skipped=True)
+    result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
     if result.ok and step.settle:
-        result = wait_until_idle(handle, pace=env.engine.pace, timeout=step.timeout)
+        result = wait_until_idle(node, pace=env.engine.pace, timeout=step.timeout)
     if not result.ok:
-        said = (result.stderr.strip() or result.stdout.strip())[-2000:]
-        raise ActionFailed(
-            Text("A step failed on {node} (exit code {rc}).", node=node, rc=result.rc),
-            details=f"[root@{node}]# {command}\n{said}",
-            fix=_anew(env, exercise),
-        )
-    return StepResult(step, node, command, result)
+        output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
+        message = Text("A step failed on {node} (exit code {rc}).", node=name, rc=result.rc)
+        raise _failed(env, exercise, message, f"[root@{name}]# {command}\n{output}")
+    return StepResult(name, stdout=result.stdout, stderr=result.stderr)
 
 
-def _anew(env: ExerciseEnv, exercise: Exercise) -> str:
-    """The command that begins the exercise from its start; by its id, since it may not be under way yet."""
-    return f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
+def _failed(env: ExerciseEnv, exercise: Exercise, message: str, details: str) -> ActionFailed:
+    # The fix names the exercise, which is not active yet if its preparation failed.
+    reset = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
+    return ActionFailed(message, details=details, fix=reset, code="exercise.step_failed")

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from labctl.engine.base import Engine
-from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
 
@@ -28,18 +27,17 @@ class FakeHost:
     def restored(self) -> tuple[str, float]:
         return self.back
 
-    def labctl(self, words: Sequence[str]) -> Result:
-        self.calls.append(tuple(words))
-        return Result(tuple(words), 0, "", "")
+    def delete_snapshot(self, name: str) -> None:
+        self.calls.append(("snapshot", "delete", name))
 
     def go_to(self, start: str, *, fencing: bool = True) -> None:
         self.calls.append(("go_to", start) if fencing else ("go_to", start, "fencing later"))
 
-    def keep(self, name: str, note: str) -> None:
+    def create_snapshot(self, name: str, note: str = "") -> None:
         self.calls.append(("keep", name))
         self.ages[name] = 0.0
 
-    def restore(self, name: str) -> None:
+    def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
         self.calls.append(("restore", name))
         if self.fails:
             raise self.fails

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.course_host import variable_names
+from labctl.api.course.environment import variable_names
 from labctl.course import catalog
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
@@ -109,12 +109,12 @@ def test_hints_come_one_by_one_and_are_counted(lab: Driver) -> None:
 def test_watching_goes_on_until_all_is_right(lab: Driver) -> None:
     lab("exercise", "day1/names", "--reset")
     begun = lab.begin("check", "--watch")
-    begun.await_words("missing")
+    begun.await_words("failed")
     begun.signal(signal.SIGINT)
     assert begun.end() == INTERRUPTED, begun.said
     assert "Traceback" not in begun.said
     begun = lab.begin("check", "--watch")
-    begun.await_words("missing")
+    begun.await_words("failed")
     lab("solve")
     assert begun.end() == 0, begun.said
     assert "is done" in begun.said
@@ -147,7 +147,7 @@ def test_a_lab_in_ruins_is_graded_in_words_and_brought_back(lab: Driver) -> None
 def test_a_lab_that_does_not_run_is_said_so_and_comes_back(lab: Driver) -> None:
     lab("exercise", "day1/names", "--reset")
     lab("down", "--keep", "--wait", "60")
-    refused(lab("check", check=False), FAILED, "is not running", fix="labctl up")
+    refused(lab("check", check=False), FAILED, error="lab.not_running", fix="labctl up")
     lab("exercise", "day1/names", "--reset")
     assert set(wrong(graded(lab))) == {"hostname", "table"}
 
@@ -191,12 +191,14 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
 
 
 def test_what_is_asked_wrongly(lab: Driver) -> None:
-    refused(lab("exercise", "day1/nmaes", check=False), USAGE, "did you mean day1/names?")
-    refused(lab("exercise", "day1", "day2", check=False), USAGE, "One exercise at a time")
-    refused(lab("exercise", "list", "--lang", "de", check=False), USAGE, "no language", fix="--lang en")
+    refused(lab("exercise", "day1/nmaes", check=False), USAGE, error="exercise.not_found")
+    refused(lab("exercise", "day1", "day2", check=False), USAGE, error="usage")
+    refused(
+        lab("exercise", "list", "--lang", "de", check=False), USAGE, error="language.unknown", fix="--lang en"
+    )
     lab("exercise", "day1/names", "--reset")
     lab("finish")
-    refused(lab("check", check=False), USAGE, "No exercise is under way", fix="labctl exercise day1")
+    refused(lab("check", check=False), USAGE, error="exercise.none_active", fix="labctl exercise day1")
 
 
 @pytest.mark.timeout(600)
@@ -207,7 +209,7 @@ def test_an_exercise_that_needs_a_virtual_machine(lab: Driver, tmp_path: Path) -
     )
     (tmp_path / "gfs.yaml").write_text(text, encoding="utf-8")
     result = lab("exercise", "day3/gfs", "--course", str(tmp_path), check=False)
-    refused(result, USAGE, "needs virtual machines (dlm)", fix="labctl up --lab vm --mode vm")
+    refused(result, USAGE, error="exercise.needs_unmet", fix="labctl up --lab vm --mode vm")
 
 
 @pytest.mark.timeout(900)

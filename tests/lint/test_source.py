@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.course_host import variable_names
+from labctl.api.course.environment import variable_names
 from labctl.course import catalog
 from labctl.course.lint import lint
 from labctl.run import run

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from labctl.cli.frame import known_lab
+from labctl import Lab
 from labctl.course.exercise import Exercise
 from labctl.course.needs import absent_from
 from tests.rig.contract import COURSE, IN_MACHINES, IN_SCENARIOS, Starts, hold
@@ -45,6 +45,6 @@ def starts() -> Starts:
 @pytest.mark.timeout(7200)
 @pytest.mark.parametrize("exercise", EXERCISES, ids=lambda each: each.id)
 def test_the_contract(lab: Driver, starts: Starts, exercise: Exercise) -> None:
-    if absent := absent_from(known_lab(lab.paths).family, exercise):
+    if absent := absent_from(Lab(lab.name).description().family, exercise):
         pytest.skip(f"the family of this run lacks {', '.join(absent)}")
     hold(lab, exercise, starts)

@@ -16,15 +16,15 @@ from queue import SimpleQueue
 from threading import Lock
 from typing import Any
 
-from labctl.cli.course_host import place_of, variable_names
-from labctl.cli.frame import known_lab
+from labctl import Lab
+from labctl.api.course.environment import environment_of, variable_names
 from labctl.course import catalog
 from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import AlsoRight, Exercise
 from labctl.course.fingerprint import fingerprint
-from labctl.course.needs import OF_A_SCENARIO, OF_A_VM
-from labctl.course.observe import gathered
+from labctl.course.needs import NEED_SCENARIO, NEED_VM
+from labctl.course.observe import gather_facts
 from labctl.course.steps import run_steps
 from labctl.errors import FAILED, LabError
 from labctl.wait import wait_until
@@ -36,11 +36,11 @@ COURSE = catalog.load(variables=variable_names())
 EXERCISES = [
     one for each in COURSE.exercises for one in ([each.in_case(name) for name in each.cases] or [each])
 ]
-IN_MACHINES = [each for each in EXERCISES if OF_A_VM.intersection(each.needs)]
+IN_MACHINES = [each for each in EXERCISES if NEED_VM.intersection(each.needs)]
 # The quick run holds these two: one on bare nodes, one on a cluster. tests/lab holds the others.
 QUICK = [COURSE.find(each) for each in ("day2/acl", "day1/ssh")]
 # On labs with other machines or clusters: tests/lab/test_clusters.py.
-IN_SCENARIOS = [each for each in EXERCISES if not OF_A_SCENARIO.keys().isdisjoint(each.needs)]
+IN_SCENARIOS = [each for each in EXERCISES if not NEED_SCENARIO.keys().isdisjoint(each.needs)]
 IN_CONTAINERS = [each for each in EXERCISES if each not in [*IN_MACHINES, *QUICK, *IN_SCENARIOS]]
 LONG = 600.0  # s; pcs needs a minute for a cluster, and a busy machine several
 JOURNAL_LINES = 3000  # of each node
@@ -72,7 +72,7 @@ class Starts:
 
 
 def _driver(lab: Driver) -> str:
-    return known_lab(lab.paths).storage.driver
+    return Lab(lab.name).description().storage.driver
 
 
 class Contracts:
@@ -115,11 +115,11 @@ def patience(lab: Driver) -> float:
 
 
 def place(lab: Driver) -> ExerciseEnv:
-    return place_of(known_lab(lab.paths), lab.paths)
+    return environment_of(Lab(lab.name))
 
 
 def print_of(here: ExerciseEnv) -> Prints:
-    found: Prints = json.loads(json.dumps(fingerprint(gathered(here, ALL))))
+    found: Prints = json.loads(json.dumps(fingerprint(gather_facts(here, ALL))))
     return found
 
 

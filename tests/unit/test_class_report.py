@@ -12,13 +12,12 @@ from types import MappingProxyType
 
 import pytest
 
+from labctl.api.course.offline import class_report
 from labctl.cli.main import run
 from labctl.course import catalog, gradebook
 from labctl.course.class_report import merge
 from labctl.course.progress import CourseProgress
 from labctl.errors import OK, USAGE, UsageError
-from labctl.language import load
-from labctl.text import told
 
 COURSE = catalog.load()
 
@@ -48,12 +47,10 @@ def test_a_class_is_merged(tmp_path: Path) -> None:
     merged = merge(tmp_path)
     assert sorted(merged.exports) == ["kim", "lee"]
     assert len(merged.damaged) == 3
-    columns, rows = merged.table(["day1/names", "day1/ssh", "day2/acl"])
-    assert columns == ["student", "done", "day1", "day2", "hints", "under way"]
-    assert rows == [
-        ["kim", "1/3", "1/2", "0/1", "", ""],
-        ["lee", "0/3", "0/2", "0/1", "", "day1/names"],
-    ]
+    kim, lee = class_report(tmp_path).summaries
+    assert (kim.student, kim.overall.done, kim.days["day1"].done, kim.current) == ("kim", 1, 1, None)
+    assert (lee.student, lee.overall.done, lee.current) == ("lee", 0, "day1/names")
+    assert (kim.overall.total, kim.days["day1"].total) == (len(COURSE.exercises), len(COURSE.of_day("day1")))
 
 
 def test_exports_of_one_student_are_merged_exercise_by_exercise(tmp_path: Path) -> None:
@@ -81,7 +78,7 @@ def test_one_name_from_two_hosts_is_doubtful(tmp_path: Path) -> None:
     merged = merge(tmp_path)
     assert merged.damaged == ()
     assert merged.mixed == {"root": ["pc1", "pc2"]}
-    assert merged.document()["mixed"] == merged.mixed
+    assert class_report(tmp_path).document()["mixed"] == merged.mixed
 
 
 def test_exports_are_taken_as_people_save_them(tmp_path: Path) -> None:
@@ -134,9 +131,8 @@ def test_each_file_that_is_left_out_is_named_with_the_reason(tmp_path: Path) -> 
 def test_what_only_a_teachers_folder_has_counts_where_somebody_began_it(tmp_path: Path) -> None:
     exported(tmp_path, "a.json", "kim", exercise="extra/motd", started="x", passed="2026-01-01")
     exported(tmp_path, "b.json", "lee", exercise="extra/never")
-    columns, rows = merge(tmp_path).table(["day1/names"])
-    assert columns[1:4] == ["done", "day1", "extra"]
-    assert [row[1:4] for row in rows] == [["1/2", "0/1", "1/1"], ["0/2", "0/1", "0/1"]]
+    scores = [each.days["extra"] for each in class_report(tmp_path).summaries]
+    assert [(score.done, score.total) for score in scores] == [(1, 1), (0, 1)]
 
 
 @pytest.mark.parametrize("student", ["kim", "김철수"])
@@ -160,10 +156,17 @@ def test_the_report_of_one_student(tmp_path: Path, capsys: pytest.CaptureFixture
     assert "kim" in capsys.readouterr().err
 
 
-def test_the_report_is_told_in_korean(tmp_path: Path) -> None:
+def test_the_report_is_told_in_korean(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     exported(tmp_path, "a.json", "kim")
-    columns = [told(name, load("ko")) for name in merge(tmp_path).table([])[0]]
-    assert columns == ["학생", "완료", "힌트", "진행 중"]
+    assert run(["progress", "report", str(tmp_path), "--lang", "ko"]) == OK
+    assert capsys.readouterr().out.split()[:2] == ["학생", "완료"]
+
+
+def test_the_report_repeats_each_export(tmp_path: Path) -> None:
+    exported(tmp_path, "a.json", "kim", started="x", hints=2)
+    exported(tmp_path, "b.json", "lee", changes={"host": ""})
+    handed_in = [json.loads((tmp_path / name).read_text()) for name in ("a.json", "b.json")]
+    assert class_report(tmp_path).document() == {"students": handed_in, "damaged": [], "mixed": {}}
 
 
 def test_there_is_no_such_folder(tmp_path: Path) -> None:

@@ -11,15 +11,13 @@ from typing import Any
 import pytest
 
 from labctl.checks.result import Status
-from labctl.cli.course_open import course_flag, under_way
-from labctl.cli.course_results import remember, watched
 from labctl.cluster import pcs
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
-from labctl.course.steps import StepResult, run_steps
+from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
@@ -31,6 +29,7 @@ from labctl.text import told as in_language
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
 LAB = load_lab("spike", environment={})
 ALL = tuple(node.name for node in LAB.nodes)
@@ -119,13 +118,17 @@ def statuses(results: list[Any]) -> dict[str, set[str]]:
     return found
 
 
+def all_passed(results) -> bool:
+    return all(one.status is Status.PASSED for one in results)
+
+
 # -- grading ----------------------------------------------------------------------------------------
 
 
 def test_all_right_but_the_proof_was_left_out(here: ExerciseEnv, engine: FakeEngine) -> None:
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results) == {"name": {"passed"}, "said": {"passed"}, "reboot": {"skipped"}}
-    assert not grading.all_passed(results)
+    assert not all_passed(results)
     assert commands(engine, "reboot") == []
 
 
@@ -136,7 +139,7 @@ def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) 
 
     engine.script(["systemctl", "reboot"], reboot)
     results = grading.grade(here, made())
-    assert grading.all_passed(results), statuses(results)
+    assert all_passed(results), statuses(results)
 
 
 def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine: FakeEngine) -> None:
@@ -165,7 +168,7 @@ def test_a_proof_by_a_command_is_put_back(here: ExerciseEnv, engine: FakeEngine,
     if not works:
         engine.script(["bash", "-c", PROBLEM + "shake it"], Result((), 1, "", "no way"), node="node2")
     results = grading.grade(here, made(checks=[check("name", "hostname"), proof]))
-    assert grading.all_passed(results) is works
+    assert all_passed(results) is works
     assert works or "`shake it` failed on node2: no way" in results[-1].message
     assert [node for node, _ in commands(engine, "calm it")] == ["node1", "node2"]
 
@@ -203,7 +206,7 @@ def test_a_proof_that_is_cut_off_says_so(
 def test_points_and_findings_name_the_labs_own_values(here: ExerciseEnv, engine: FakeEngine) -> None:
     named = {"en": "of {cluster.name}", "ko": "{cluster.name}의 것"}
     one = check("it", "command", run="say it", equals="no", on=["node1"], found=named) | {"point": named}
-    [found] = grading.grade(here, made(checks=[one]), patient=False)
+    [found] = grading.grade(here, made(checks=[one]), wait=False)
     filled = f"of {LAB.cluster.name}"
     assert (found.expected, found.found) == (filled, (filled,))
     assert found.message == f"Expected: {filled}. Found: {filled}."
@@ -221,7 +224,7 @@ def test_the_clusters_name_may_be_the_labs_own(
 
 def test_a_silent_node_is_told_in_the_learners_language(here: ExerciseEnv, engine: FakeEngine) -> None:
     engine.stop("node3", timeout=1)
-    results = grading.grade(here, made(), proofs=False, patient=False)
+    results = grading.grade(here, made(), proofs=False, wait=False)
     [message] = [
         in_language(one.message, load("ko")) for one in results if one.failed and one.node == "node3"
     ]
@@ -331,20 +334,18 @@ def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEn
 
 
 def test_steps_run_on_their_nodes_and_stop_at_a_failure(here: ExerciseEnv, engine: FakeEngine) -> None:
-    told: list[StepResult] = []
-    run_steps(here, made(), made().solution, tell=told.append)
-    assert [done.where for done in told] == list(ALL)
+    assert [done.node for done in run_step(here, made(), made().solution[0])] == list(ALL)
     engine.script(["bash", "-e"], Result((), 3, "", "broken"), node="node2")
-    with pytest.raises(ActionFailed, match=r"failed on node2 \(exit code 3\)") as caught:
+    with raises_code("exercise.step_failed") as caught:
         run_steps(here, made(), made().solution)
+    assert caught.value.message.values == {"node": "node2", "rc": 3}
     assert "broken" in caught.value.details
 
 
 def test_a_step_that_is_so_already_is_left_out(here: ExerciseEnv, engine: FakeEngine) -> None:
     step = {"on": ["node1"], "run": "solve it", "unless": "is it so", "why": TEXT}
-    told: list[StepResult] = []
-    run_steps(here, made(), made(solution=[step]).solution, tell=told.append)
-    assert told[0].result is None
+    [done] = run_step(here, made(), made(solution=[step]).solution[0])
+    assert done.skipped
     assert commands(engine, "solve it") == []
     engine.script(["bash", "-c", "is it so"], Result((), 1, "", ""))
     run_steps(here, made(), made(solution=[step]).solution)
@@ -389,22 +390,33 @@ def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeH
     assert host.calls == [("snapshot", "delete", "old")]
 
 
+def test_steps_on_the_host_create_and_restore_snapshots(here: ExerciseEnv, host: FakeHost) -> None:
+    commands = [{"on": "host", "run": f"labctl snapshot {action} mine"} for action in ("create", "restore")]
+    steps = made(cleanup=commands).cleanup
+    run_steps(here, made(), steps)
+    assert host.calls == [("keep", "mine"), ("restore", "mine")]
+    host.fails = BadFile("damaged")
+    with raises_code("exercise.step_failed", ActionFailed) as caught:
+        run_steps(here, made(), steps)
+    assert "damaged" in caught.value.details
+
+
 # -- an exercise's life -----------------------------------------------------------------------------
 
 
 def test_the_first_exercise_keeps_the_lab_as_it_was(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths
 ) -> None:
-    assert attempt.begin(here, paths, made()) == attempt.BEFORE
-    assert attempt.begin(here, paths, made()) == ""
+    assert attempt.start(here, paths, made()) == attempt.BACKUP
+    assert attempt.start(here, paths, made()) == ""
     assert host.calls == [("keep", "before-course"), ("go_to", "nodes"), ("go_to", "nodes")]
 
 
 def test_begin_prepares_and_remembers(here: ExerciseEnv, engine: FakeEngine, paths: LabPaths) -> None:
     said: list[str] = []
-    attempt.begin(here, paths, made(), say=said.append)
+    attempt.start(here, paths, made(), say=said.append)
     assert commands(engine, "prepare it") == [("node1", "prepare it")]
-    assert said[-1] == "setting up what day1/small begins with"
+    assert said[-1] == "preparing day1/small"
     known = progress.load(paths)
     assert known.active == "day1/small"
     assert known.of("day1/small").started
@@ -413,7 +425,7 @@ def test_begin_prepares_and_remembers(here: ExerciseEnv, engine: FakeEngine, pat
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths
 ) -> None:
-    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
+    attempt.start(here, paths, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
     assert host.calls[-1] == ("go_to", "nodes", "fencing later")
 
 
@@ -421,13 +433,13 @@ def test_a_start_worth_keeping_is_restored_the_next_time(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths
 ) -> None:
     exercise = made(keep=True)
-    attempt.begin(here, paths, exercise)
-    kept = attempt.kept_name(exercise)
+    attempt.start(here, paths, exercise)
+    kept = attempt.prepared_snapshot(exercise)
     assert host.calls[1:] == [("go_to", "nodes"), ("keep", kept)]
-    attempt.begin(here, paths, exercise)
+    attempt.start(here, paths, exercise)
     assert host.calls[3:] == [("restore", kept)]
     other = made(keep=True, prepare=[{"on": ["node1"], "run": "another"}])
-    assert attempt.kept_name(other) != kept
+    assert attempt.prepared_snapshot(other) != kept
 
 
 @pytest.mark.parametrize("error", [BadFile("damaged"), UsageError("other nodes")])
@@ -435,15 +447,15 @@ def test_a_kept_start_that_cannot_be_restored_is_made_anew(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths, error: Exception
 ) -> None:
     exercise = made(keep=True)
-    kept = attempt.kept_name(exercise)
+    kept = attempt.prepared_snapshot(exercise)
     host.ages |= {
         kept: 1.0,
         "start-day1-small-00000000": 1.0,
-        attempt.BEFORE: 1.0,
+        attempt.BACKUP: 1.0,
         "start-day1-smaller-1": 1.0,
     }
     host.fails = error
-    attempt.begin(here, paths, exercise)
+    attempt.start(here, paths, exercise)
     assert host.calls == [
         ("restore", kept),
         ("go_to", "nodes"),
@@ -457,7 +469,7 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The record cannot be written before the start has made room; then it is."""
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
     change = progress.change
 
     def full(*words: Any) -> Any:
@@ -467,35 +479,35 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
 
     host.calls.clear()
     monkeypatch.setattr(progress, "change", full)
-    attempt.begin(here, paths, made(), anew=True)
+    attempt.start(here, paths, made(), reset=True)
     assert host.calls == [("go_to", "nodes")]
     assert progress.load(paths).active == "day1/small"
 
 
 def test_what_was_under_way_is_cleared_away_first(here: ExerciseEnv, host: FakeHost, paths: LabPaths) -> None:
     left = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}])
-    host.ages |= {"old": 1.0, attempt.BEFORE: 1.0}
-    attempt.begin(here, paths, made(), left=left)
+    host.ages |= {"old": 1.0, attempt.BACKUP: 1.0}
+    attempt.start(here, paths, made(), previous=left)
     assert host.calls == [("snapshot", "delete", "old"), ("go_to", "nodes")]
 
 
 def test_after_finish_the_next_one_needs_no_restore(
     here: ExerciseEnv, engine: FakeEngine, host: FakeHost, paths: LabPaths
 ) -> None:
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
     attempt.finish(here, paths, made())
     assert (progress.load(paths).active, progress.load(paths).at) == ("", "nodes")
     before = len(host.calls)
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
     assert host.calls[before:] == []
     attempt.finish(here, paths, made())
     probed(engine, "node1", corosync_conf=False)
     before = len(host.calls)
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
     assert host.calls[before:] == [("go_to", "nodes")], "somebody has used the lab meanwhile"
     attempt.finish(here, paths, made())
     before = len(host.calls)
-    attempt.begin(here, paths, made(), anew=True)
+    attempt.start(here, paths, made(), reset=True)
     assert host.calls[before:] == [("go_to", "nodes")], "--reset takes nobody's word"
 
 
@@ -504,70 +516,35 @@ def test_a_preparation_that_fails_leaves_no_exercise_under_way(
 ) -> None:
     engine.script(["bash", "-e"], Result((), 1, "", "broken"))
     with pytest.raises(ActionFailed) as caught:
-        attempt.begin(here, paths, made())
+        attempt.start(here, paths, made())
     assert progress.load(paths).active == ""
     # By its id: nothing is under way that a bare --reset could mean.
     assert caught.value.fix == "labctl exercise day1/small --reset --lab spike"
 
 
-def test_an_exercise_of_a_teacher_is_found_without_naming_its_folder_again(
-    here: ExerciseEnv, paths: LabPaths, tmp_path: Path
-) -> None:
-    example = Path(__file__).parents[2] / "docs" / "writing-exercises.md"
-    text = example.read_text(encoding="utf-8").partition("```yaml\n")[2].partition("```")[0]
-    (tmp_path / "my course").mkdir()
-    (tmp_path / "my course" / "ssh.yaml").write_text(text.replace("extra/motd", "day1/ssh"), encoding="utf-8")
-    attempt.begin(here, paths, made(id="day1/ssh"), folders=[tmp_path / "my course"])
-    known = progress.load(paths)
-    assert under_way(None, known, "spike").title.en == "A greeting on every node", "not labctl's own"
-    assert course_flag(known) == f" --course '{tmp_path}/my course'"
-    attempt.begin(here, paths, made(id="day1/ssh"))
-    assert under_way(None, progress.load(paths), "spike").title.en != "A greeting on every node"
-
-
-def test_what_is_graded_after_the_exercise_has_ended_does_not_count(
-    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
-) -> None:
-    attempt.begin(here, paths, made())
-    attempt.begin(here, paths, made(id="day1/other"))
-    with pytest.raises(UsageError, match="not under way any more"):
-        watched(here, paths, made())
-    with pytest.raises(UsageError, match="not under way any more"):
-        remember(here, paths, made(), [])
-    assert progress.load(paths).of("day1/small").passed == ""
-    remember(here, paths, made(id="day1/other"), [])
-    assert progress.load(paths).of("day1/other").passed
-
-
 def test_a_lab_that_is_held_leaves_what_is_under_way(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
 
     def held(*_: object, **__: object) -> None:
         raise Busy("Lab spike is held by labctl up.")
 
     monkeypatch.setattr(host, "go_to", held)
     with pytest.raises(Busy):
-        attempt.begin(here, paths, made(id="day1/other"))
+        attempt.start(here, paths, made(id="day1/other"))
     assert progress.load(paths).active == "day1/small"
 
 
-def test_solve_is_remembered_as_help(here: ExerciseEnv, paths: LabPaths) -> None:
-    attempt.begin(here, paths, made())
-    attempt.solve(here, paths, made(), tell=lambda _: None, before=lambda *_: None)
-    assert progress.load(paths).of("day1/small").helped
-
-
 def test_a_node_that_is_off_counts_as_used(here: ExerciseEnv, engine: FakeEngine, paths: LabPaths) -> None:
-    attempt.begin(here, paths, made())
+    attempt.start(here, paths, made())
     attempt.finish(here, paths, made())
     rest = progress.load(paths).rest
-    assert attempt.at_rest(here, rest)
+    assert attempt.is_unchanged(here, rest)
     engine.stop("node2", timeout=1)
     assert engine.observe()["node2"].state is State.OFF
-    assert not attempt.at_rest(here, rest)
-    assert not attempt.at_rest(here, "")
+    assert not attempt.is_unchanged(here, rest)
+    assert not attempt.is_unchanged(here, "")
 
 
 def commands_on(engine: FakeEngine, node: str, *wanted: str) -> list[str]:
@@ -580,22 +557,10 @@ def test_a_start_ends_by_waiting_for_pcsd(
     here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, keep: bool
 ) -> None:
     engine.script(["bash", "-e"], Result((), 0, "", ""))
-    attempt.begin(here, paths, made(prepare=[{"on": ["node1"], "run": "./prepare"}], keep=keep))
+    attempt.start(here, paths, made(prepare=[{"on": ["node1"], "run": "./prepare"}], keep=keep))
     assert commands_on(engine, "node1", "./prepare", pcs.AWAIT) == ["./prepare", pcs.AWAIT]
     assert commands_on(engine, "node4", pcs.AWAIT) == [pcs.AWAIT]
     assert asked_for_boot(engine) == keep, "what is kept is a start that has come to its end"
-
-
-def test_a_solution_waits_for_pcsd_on_the_nodes_that_are_on(
-    here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
-) -> None:
-    engine.script(["bash", "-e"], Result((), 0, "", ""))
-    exercise = made(solution=[{"on": ["node1"], "run": "./solve", "why": TEXT}])
-    attempt.begin(here, paths, exercise)
-    engine.stop("node2", timeout=1)
-    engine.calls.clear()
-    attempt.solve(here, paths, exercise, tell=lambda _: None, before=lambda *_: None)
-    assert commands_on(engine, "node1", "./solve", pcs.AWAIT) == [pcs.AWAIT, "./solve"]
 
 
 def asked_for_boot(engine: FakeEngine) -> bool:

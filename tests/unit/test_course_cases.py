@@ -7,8 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.course_host import variable_names
-from labctl.cli.course_open import under_way
+from labctl.api.course.environment import variable_names
 from labctl.course import cases, catalog, gradebook, next_exercise, progress
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
@@ -118,23 +117,23 @@ def known(**cases_begun: str) -> CourseProgress:
 def test_each_start_brings_another_case_until_all_were_there() -> None:
     record, seen = known(), []
     for _ in FAULTS.cases:
-        begun = cases.to_begin(FAULTS, record)
+        begun = cases.to_start(FAULTS, record)
         seen.append(begun.case)
         record = record.with_case(begun.id, begun.case)
     assert sorted(seen) == sorted(FAULTS.cases)
     assert seen != sorted(seen), "the order tells nothing"
-    assert cases.to_begin(FAULTS, record).case == seen[0]
+    assert cases.to_start(FAULTS, record).case == seen[0]
 
 
 def test_beginning_anew_brings_the_same_case() -> None:
     record = known(last="firewall").model_copy(update={"active": FAULTS.id})
-    assert cases.to_begin(FAULTS, record).case == "firewall"
-    assert cases.begun(FAULTS, record).case == "firewall"
+    assert cases.to_start(FAULTS, record).case == "firewall"
+    assert cases.last_started(FAULTS, record).case == "firewall"
 
 
 def test_a_case_that_is_gone_is_followed_by_any() -> None:
-    assert cases.to_begin(FAULTS, known(last="gone")).case in FAULTS.cases
-    assert cases.begun(FAULTS, known(last="gone")) == FAULTS
+    assert cases.to_start(FAULTS, known(last="gone")).case in FAULTS.cases
+    assert cases.last_started(FAULTS, known(last="gone")) == FAULTS
 
 
 @pytest.mark.parametrize("before", ["day4/break-fix", "break-fix"])
@@ -143,7 +142,7 @@ def test_a_case_goes_by_its_name_and_by_a_number(before: str) -> None:
     third = OWN.find(f"{before}/3")
     assert third.word == f"day4/break-fix/{cases.order(FAULTS)[2]}"
     assert OWN.find(f"{before}/{3 + len(FAULTS.cases)}") == third
-    assert cases.to_begin(third, known(last="ban")) == third
+    assert cases.to_start(third, known(last="ban")) == third
 
 
 @pytest.mark.parametrize("word", ["break-fix/bna", "break-fix/0", "break-fix/-1", "break-fix/"])
@@ -155,8 +154,8 @@ def test_a_case_that_does_not_exist(word: str) -> None:
 
 def test_an_exercise_without_cases_is_as_it_is() -> None:
     names = OWN.find("day1/names")
-    assert cases.to_begin(names, known()) is names
-    assert cases.begun(names, known()) is names
+    assert cases.to_start(names, known()) is names
+    assert cases.last_started(names, known()) is names
     assert (names.case, names.word) == ("", "day1/names")
     with pytest.raises(UsageError):
         OWN.find("day1/names/1")
@@ -182,5 +181,5 @@ def test_the_record_knows_the_case_and_is_of_a_new_format_only_then(tmp_path: Pa
     )
     assert json.loads(paths.course.read_text())["format"] == progress.WITH_CASES
     record = progress.load(paths)
-    assert under_way(None, record, "x").case == "ban"
+    assert cases.last_started(FAULTS, record).case == "ban"
     assert gradebook.export(OWN, record, student="kim")["format"] == progress.FORMAT

@@ -12,8 +12,8 @@ from pydantic import TypeAdapter
 
 from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import Check
-from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge, with_lab
+from labctl.course.environment import ExerciseEnv, with_lab
+from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge
 from labctl.course.fingerprint import fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled

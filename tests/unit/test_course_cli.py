@@ -8,22 +8,20 @@ from pathlib import Path
 
 import pytest
 
-from labctl import console
-from labctl.checks.result import CheckResult
-from labctl.cli.course_debrief import farewell
-from labctl.cli.course_host import variable_names
-from labctl.cli.course_print import slide, task
+from labctl.api.course import convert
+from labctl.cli import course_output
 from labctl.cli.main import how_to_go_on, run
-from labctl.course import attempt, catalog, guide, progress
+from labctl.course import catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
-from labctl.errors import BAD_FILE, BUSY, FAILED, OK, USAGE, Busy
+from labctl.errors import BAD_FILE, FAILED, OK, USAGE
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import refuses
 
 
 @pytest.fixture(autouse=True)
@@ -85,8 +83,8 @@ def test_the_errata_are_a_page_of_the_guide(capsys: pytest.CaptureFixture[str]) 
 
 
 def test_a_guide_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["guide", "day11"]) == USAGE
-    assert "did you mean day1?" in capsys.readouterr().err
+    refuses(capsys, ["guide", "day11"], USAGE, "guide.not_found")
+    refuses(capsys, ["guide", "--lang", "de"], USAGE, "language.unknown")
 
 
 @pytest.mark.parametrize("day", guide.days())
@@ -129,41 +127,24 @@ IN_CONTAINERS = ("day3/apache", "day3/apache-second", "day3/tomcat", "day3/maria
 
 def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
     known(*IN_CONTAINERS)
+    command = (
+        "labctl up --lab vm --mode vm --storage auto --family centos && labctl exercise day3/gfs2 --lab vm"
+    )
+    assert run(["exercise", "day3", "--json"]) == OK
+    result = json.loads(capsys.readouterr().out)
+    assert result["exercise"] is None
+    assert {"id": "day3/gfs2", "needs": "virtual machines (dlm, lvm)", "command": command} in result[
+        "skipped"
+    ]
+    assert not {each["id"] for each in result["skipped"]}.intersection(IN_CONTAINERS)
     assert run(["exercise", "day3"]) == OK
-    told = capsys.readouterr()
-    assert "All exercises of day3 that lab default can hold are done." in told.out
-    assert (
-        "day3/gfs2 needs virtual machines (dlm, lvm), which this lab lacks: "
-        "`labctl up --lab vm --mode vm --storage auto --family centos && labctl exercise day3/gfs2 --lab vm`"
-    ) in told.err
-    assert "apache" not in told.err
+    assert command in capsys.readouterr().err
 
 
 def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
     paths = known(active="day1/ssh")
-    assert run(["exercise", "day1"]) == FAILED
-    assert "Lab default is not running." in capsys.readouterr().err, "only the task would have been told"
+    refuses(capsys, ["exercise", "day1"], FAILED, "lab.not_running")
     assert progress.load(paths).active == "day1/ssh"
-
-
-def test_the_farewell_tells_what_is_left(capsys: pytest.CaptureFixture[str]) -> None:
-    course, lab = catalog.load(), load_lab("default", environment={})
-    env = ExerciseEnv(lab, FakeHost(FakeEngine()), {}, {})
-
-    def told(*ids: str) -> str:
-        record = progress.CourseProgress(lab="default")
-        for each in ids:
-            record = record.with_record(each, passed="2026-01-01")
-        farewell(env, course, course.find(ids[-1]), record)
-        return capsys.readouterr().out
-
-    day1 = [each.id for each in course.of_day("day1")]
-    assert "All exercises of day1" not in told(day1[-1]), "the earlier ones are still open"
-    assert "labctl exercise day1" in told(day1[-1])
-    everything = told(*day1)
-    assert "All exercises of day1 are done." in everything
-    assert "labctl exercise day2" in everything
-    assert "that lab default can hold" in told(*IN_CONTAINERS)
 
 
 @pytest.mark.parametrize(
@@ -171,7 +152,6 @@ def test_the_farewell_tells_what_is_left(capsys: pytest.CaptureFixture[str]) -> 
     [
         (["exercise", "day2/fence-sbd"], USAGE, "가상 머신"),
         (["exercise", "day1/nmaes"], USAGE, "혹시 day1/names인가요?"),
-        (["exercise", "day1", "day2"], USAGE, "한 번에 하나만"),
         (["hint"], USAGE, "진행 중인 실습이 없습니다"),
         (["check"], FAILED, "실행되고 있지 않습니다"),
         (["check", "--lab", "none"], USAGE, "'none' 랩이 없습니다"),
@@ -194,27 +174,6 @@ def test_the_language_that_was_asked_for_once_holds_for_errors(
     capsys.readouterr()
     assert run(["check"]) == FAILED
     assert "실행되고 있지 않습니다" in capsys.readouterr().err
-
-
-def test_a_day_that_cannot_begin_anew_keeps_its_record(known: Known, monkeypatch: pytest.MonkeyPatch) -> None:
-    paths = known("day1/names", "day1/ssh", "day2/acl", active="day1/time")
-    lab = load_lab("default", environment={})
-    host = FakeHost(FakeEngine(on=[node.name for node in lab.nodes]))
-    here = ExerciseEnv(lab, host, {}, {})
-    monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: here)
-
-    def held(*_: object, **__: object) -> str:
-        raise Busy("Lab default is held by labctl up.")
-
-    begin = attempt.begin
-    monkeypatch.setattr(attempt, "begin", held)
-    assert run(["exercise", "day1", "--reset"]) == BUSY
-    assert progress.load(paths).of("day1/names").passed
-    monkeypatch.setattr(attempt, "begin", begin)
-    run(["exercise", "day1", "--reset"])
-    after = progress.load(paths)
-    assert set(after.exercises) == {"day1/snapshot", "day2/acl"}
-    assert (after.active, after.of("day1/snapshot").passed) == ("day1/snapshot", "")
 
 
 def test_the_whole_course_is_told_in_the_same_keys(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
@@ -249,29 +208,6 @@ def test_a_result_that_can_be_written_nowhere_is_refused_at_once(
         assert "folder" in capsys.readouterr().err
 
 
-def test_watching_has_no_moving_line_beside_its_results(
-    known: Known, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    known(active="day1/names")
-    env = ExerciseEnv(load_lab("default", environment={}), FakeHost(FakeEngine()), {}, {})
-    shown: list[str] = []
-
-    def watched(*_: object) -> list[CheckResult]:
-        shown.append("results")
-        return []
-
-    def line(steps: console.Steps) -> console.Steps:
-        shown.append("line")
-        return steps
-
-    monkeypatch.setattr("labctl.cli.course_results.require_running", lambda lab: (lab_paths(lab), None))
-    monkeypatch.setattr("labctl.cli.course_host.place_of", lambda *_, **__: env)
-    monkeypatch.setattr("labctl.cli.course_results.watched", watched)
-    monkeypatch.setattr(console.Steps, "__enter__", line)
-    assert run(["check", "--watch", "--quick"]) == OK
-    assert shown == ["results", "line"]
-
-
 @pytest.mark.parametrize("option", [["--json"], ["--junit", "x.xml"], ["--all"]])
 def test_watching_goes_with_no_report(option: list[str], capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["check", "--watch", *option]) == USAGE
@@ -296,6 +232,62 @@ def test_an_interrupted_command_is_told_how_to_go_on_where_it_made_something(
     assert ("labctl down" in how_to_go_on(words)) is way_on
 
 
+@pytest.mark.parametrize(
+    ("words", "key"),
+    [
+        ("exercise --json", "active"),
+        ("exercise --json -l default list --wait 3", "active"),
+        ("exercise -ldefault --lang=en --json", "active"),
+        ("exercise --lab default --json day3", "resumed"),
+        ("exercise --json -- day3", "resumed"),
+        ("exercise start day3 --json", "resumed"),
+        ("exercise --json --lab default --reset lint {file}", "mistakes"),
+        ("progress --json", "exported"),
+        ("progress --student show export", "exported"),
+        ("progress export {tmp}/out.json --json", "exported"),
+        ("progress --lab default report {tmp} --json", "students"),
+    ],
+)
+def test_the_groups_accept_options_anywhere_and_have_a_default_command(known, capsys, tmp_path, words, key):
+    known(*IN_CONTAINERS)
+    assert run(words.format(tmp=tmp_path, file=catalog.OWN / "day1/ssh.yaml").split()) == OK
+    assert key in json.loads(capsys.readouterr().out)
+
+
+@pytest.mark.parametrize(
+    ("words", "code"),
+    [
+        ("exercise --reset", "exercise.none_active"),
+        ("exercise list --reset", "exercise.none_active"),
+        ("exercise day1/nmaes", "exercise.not_found"),
+        ("exercise break-fix/none", "exercise.case_not_found"),
+        ("exercise --course /none", "course.directory_not_found"),
+        ("exercise day1 day2", "usage"),
+        ("exercise day1 --lab", "usage"),
+        ("exercise --rest", "usage"),
+        ("progress shw", "usage"),
+        ("progress report", "usage"),
+        ("debrief day1/ssh", "exercise.not_passed"),
+    ],
+)
+def test_wrong_arguments_are_refused(known, capsys, words, code):
+    known()
+    refuses(capsys, words.split(), USAGE, code)
+
+
+@pytest.mark.parametrize(
+    ("words", "usage"),
+    [
+        ("exercise", "exercise [OPTIONS] COMMAND"),
+        ("exercise day1", "exercise start"),
+        ("progress report", "progress report"),
+    ],
+)
+def test_groups_and_subcommands_have_their_own_help(capsys, words, usage):
+    assert run([*words.split(), "--help"]) == OK
+    assert f"Usage: labctl {usage}" in capsys.readouterr().out
+
+
 # -- what is printed -------------------------------------------------------------------------------
 
 
@@ -313,7 +305,8 @@ def test_a_task_names_the_way_in_that_works(
     whole = load_lab("spike", environment={})
     nodes = tuple(node.model_copy(update={"mode": mode}) for node in whole.nodes)
     lab = whole.model_copy(update={"nodes": nodes, "family": "debian"})
-    task(catalog.load(variables=variable_names()).find(id_), lab, carry_on=False)
+    env = ExerciseEnv(lab, FakeHost(FakeEngine()), {}, {})
+    course_output.assignment(convert.assignment(env, catalog.load(only=[id_]).find(id_)), lab.name)
     assert f"{entered} --lab {lab.name}" in capsys.readouterr().out
 
 
@@ -326,5 +319,5 @@ def test_a_task_names_the_way_in_that_works(
     ],
 )
 def test_a_korean_learner_reads_the_slides_own_heading(words: str, korean: str) -> None:
-    assert slide(words) == words
-    assert told(slide(words), load("ko")) == korean
+    assert convert.slide(words) == words
+    assert told(convert.slide(words), load("ko")) == korean

@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from labctl.checks.result import CheckResult, failed, passed, skipped
-from labctl.cli.course_debrief import farewell
-from labctl.cli.course_host import variable_names
-from labctl.cli.course_work import Grades
+from labctl.api.course import convert
+from labctl.api.course.environment import variable_names
+from labctl.checks.result import Status
 from labctl.cli.main import run
+from labctl.cli.work import TaskPane
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
+from labctl.course.fact_checks import PointResult
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import OK, USAGE, HostLacks
@@ -22,6 +22,7 @@ from labctl.host import capacity
 from labctl.paths import lab_paths
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
+from tests.rig.errors import refuses
 
 COURSE = catalog.load(variables=variable_names())
 LAB = load_lab("default", environment={})
@@ -86,19 +87,6 @@ def test_what_comes_next_goes_by_the_learners_own_order(done: list[str], next_on
     assert next_exercise.following(COURSE, record(*done), LAB, chosen) == next_ones
 
 
-def test_success_has_something_to_remember_and_a_question(capsys: pytest.CaptureFixture[str]) -> None:
-    chosen = COURSE.find("day1/names")
-    farewell(place(), COURSE, chosen, record(chosen.id))
-    told = capsys.readouterr().out
-    assert chosen.debrief
-    assert chosen.debrief.remember.en in told
-    assert chosen.debrief.question.en in told
-    assert chosen.debrief.answer.en not in told
-    bare = chosen.model_copy(update={"debrief": None})
-    farewell(place(), COURSE, bare, record(chosen.id))
-    assert "Question" not in capsys.readouterr().out
-
-
 def test_the_path_is_listed_with_its_times(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: object
 ) -> None:
@@ -112,26 +100,24 @@ def test_the_path_is_listed_with_its_times(
     assert run(["exercise", PATH]) == USAGE, "there is no lab"
 
 
-class Graded(Grades):
-    """With the results given, instead of a thread that looks at a lab."""
-
-    def __init__(self, chosen: Exercise, results: list[CheckResult]) -> None:
-        self.done = False
-        self._place, self._chosen, self._results, self._trouble = place(), chosen, results, ""
-
-
-def test_where_there_is_little_room_the_first_missing_task_is_shown() -> None:
+def test_a_small_pane_shows_the_first_failed_task() -> None:
     chosen = COURSE.find("day1/cluster")
-    tasks = {check.task: check.id for check in chosen.checks}
-    results = [passed(tasks[1], "node1", "1. so"), failed(tasks[2], "node2", "2. Not yet: no token", "")]
-    results.append(skipped(tasks[4], None, "4. later"))
-    grades = Graded(chosen, results)
-    whole = grades.lines(70, 9)
+    ids = {check.task: check.id for check in chosen.checks}
+    results = [
+        PointResult(ids[1], "node1", Status.PASSED, "", task=1),
+        PointResult(ids[2], "node2", Status.FAILED, "", found=("no token",), task=2),
+        PointResult(ids[2], "node3", Status.FAILED, "", found=("no token",), task=2),
+        PointResult(ids[4], None, Status.SKIPPED, "", task=4),
+    ]
+    assignment = convert.assignment(place(), chosen)
+    assert [line[:4] for line in TaskPane(assignment).lines(70, 3)[1:]] == ["  1.", "  2."]
+    pane = TaskPane(assignment, convert.marks(place(), chosen, results))
+    whole = pane.lines(70, 9)
     assert [line[:4] for line in whole[1:]] == ["✔ 1.", "✘ 2.", "    ", "  3.", "- 4."]
-    assert "node2: Not yet: no token" in whole[3]
+    assert whole[3].strip() == "node2 (+1): no token"
     assert max(map(len, whole)) <= 70
-    assert [line[:4] for line in grades.lines(70, 3)[1:]] == ["✘ 2.", "    "]
-    assert grades.lines(70, 1) == whole[:1]
+    assert [line[:4] for line in pane.lines(70, 3)[1:]] == ["✘ 2.", "    "]
+    assert pane.lines(70, 1) == whole[:1]
 
 
 def test_machines_without_room_are_refused_before_anything_starts(
@@ -140,12 +126,10 @@ def test_machines_without_room_are_refused_before_anything_starts(
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     lab_paths("default").root.mkdir(parents=True)
     monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.Host(8000, 3000, 99_000, 2))
-    assert run(["exercise", "day3/gfs2"]) == HostLacks.exit_code
-    told = capsys.readouterr().err
-    assert "no room" in told
-    assert "labctl down --keep && labctl up --lab vm --mode vm" in told
+    fix = "labctl down --keep && labctl up --lab vm --mode vm"
+    refuses(capsys, ["exercise", "day3/gfs2"], HostLacks.exit_code, "exercise.no_capacity", fix=fix)
     monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.Host(32_000, 24_000, 99_000, 2))
-    assert run(["exercise", "day3/gfs2"]) == USAGE, "only the lab lacks something"
+    refuses(capsys, ["exercise", "day3/gfs2"], USAGE, "exercise.needs_unmet")
 
 
 def test_an_exercise_on_the_host_does_not_send_its_learner_into_a_node() -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from labctl.cli.course_host import variable_names
+from labctl.api.course.environment import variable_names
 from labctl.course import catalog
 from labctl.course.bilingual import HANGUL
 from labctl.course.catalog import bad_course, read_exercise
@@ -134,11 +134,8 @@ def test_a_teachers_folder_adds_and_replaces(tmp_path: Path) -> None:
 
 def test_one_exercise_is_read_alone() -> None:
     for each in OWN.exercises:
-        assert catalog.own(each.id) == each
-    assert catalog.own("day1/nothing") is None
-    assert catalog.own("x" * 300) is None, "longer than a file's name may be"
-    first = catalog.load().exercises[0]
-    assert catalog.own(f"{first.day}/../{first.id}") is None, "an id is no path"
+        assert catalog.load(only=[each.id]).exercises == (each,)
+    assert catalog.load(only=["day1/names", "day1/../day1/ssh"]) == OWN, "an id is not a path"
 
 
 def test_a_broken_file_of_a_teacher_leaves_the_rest_usable(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from labctl.cli.course_host import existing_labs
+from labctl.api.course.environment import existing_labs
 from labctl.course import catalog, needs
 from labctl.errors import UsageError
 from labctl.image.family import families
@@ -84,7 +84,7 @@ def test_the_highest_node_decides_the_size():
     assert advised(exercise, lab_with())["nodes"] == 5
 
 
-@pytest.mark.parametrize("scenario", needs.OF_A_SCENARIO)
+@pytest.mark.parametrize("scenario", needs.NEED_SCENARIO)
 def test_a_scenario_is_named(scenario):
     assert advised(COURSE.find(scenario), lab_with())["scenario"] == scenario
 

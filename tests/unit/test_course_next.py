@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.cli.course_host import variable_names
+from labctl.api.course.environment import variable_names
 from labctl.course import catalog, next_exercise
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
@@ -37,14 +37,14 @@ def test_what_the_lab_cannot_hold_is_passed_over_and_named() -> None:
     choice = next_exercise.of_day(DAY3, NOTHING, CONTAINERS)
     assert choice.exercise is not None
     assert choice.exercise.id == "day3/apache"
-    assert [each.id for each in choice.elsewhere] == ["day3/ha-lvm", "day3/lvm-shared", "day3/nfs"]
+    assert [each.id for each in choice.skipped] == ["day3/ha-lvm", "day3/lvm-shared", "day3/nfs"]
     assert next_exercise.of_day(DAY3, NOTHING, MACHINES) == next_exercise.NextExercise(DAY3[0])
 
 
 def test_a_day_of_which_only_the_rest_needs_another_lab() -> None:
     choice = next_exercise.of_day(DAY3, passed(*IN_CONTAINERS), CONTAINERS)
     assert choice.exercise is None
-    assert {each.id for each in choice.elsewhere} == {each.id for each in DAY3} - set(IN_CONTAINERS)
+    assert {each.id for each in choice.skipped} == {each.id for each in DAY3} - set(IN_CONTAINERS)
 
 
 def test_a_day_of_which_the_lab_can_hold_nothing_is_refused() -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.cli.course_host import variable_names
+from labctl.api.course.environment import variable_names
 from labctl.course import catalog, gradebook, progress
 from labctl.course.bilingual import HANGUL
 from labctl.course.progress import CourseProgress, ExerciseRecord
@@ -137,7 +137,7 @@ def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
     def then(changes: dict[str, object]) -> ExerciseRecord:
         return ExerciseRecord.model_validate(record.model_dump() | changes)
 
-    record = then(progress.begun(record))
+    record = then(progress.started(record))
     record = then(progress.helped(record, hints=2))
     record = then(progress.helped(record, solved=True))
     record = then(progress.graded(record, right=1, wrong=1, done=False))
@@ -145,12 +145,12 @@ def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
     record = then(progress.graded(record, right=2, wrong=0, done=True))
     first = record.passed
     assert (record.hints, record.solved, record.checks) == (2, True, 2)
-    record = then(progress.begun(record))
+    record = then(progress.started(record))
     record = then(progress.helped(record, hints=1))
     assert (record.passed, record.hints, record.solved) == (first, 2, True)
     record = then(progress.graded(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False)
-    record = then(progress.helped(then(progress.begun(record)), solved=True))
+    record = then(progress.helped(then(progress.started(record)), solved=True))
     record = then(progress.graded(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False), "help does not spoil what was reached without"
 

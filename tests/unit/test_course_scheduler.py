@@ -11,7 +11,7 @@ from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
 from labctl.course.scheduler import ALONE, FAILURES, failure, forget, move, parsed, resource_of, stop
-from labctl.course.scheduler_checks import dead_constraints, problems
+from labctl.course.scheduler_checks import ineffective_constraints, problems
 from labctl.errors import ActionFailed
 from labctl.run import Result
 from tests.fakes.course import FakeHost
@@ -177,7 +177,7 @@ def test_a_resource_is_tried_on_each_node_that_may_run_it(engine: FakeEngine) ->
 
 
 def test_a_constraint_for_an_unknown_node_is_named(engine: FakeEngine) -> None:
-    dead = list(dead_constraints(ET.fromstring(CIB)))
+    dead = list(ineffective_constraints(ET.fromstring(CIB)))
     assert [("dead" in one, "node2" in one) for one in dead] == [(True, True), (False, False)]
     assert "nodeX" in dead[1]
     engine.script(["crm_simulate"], Result((), 0, answer({"web": "node1"}), ""))

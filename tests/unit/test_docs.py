@@ -89,6 +89,8 @@ def unknown(words: list[str]) -> str:
     name = "labctl"
     while words and f"{name} {words[0]}" in COMMANDS:
         name = f"{name} {words.pop(0)}"
+    if name == "labctl exercise":  # the default command
+        name += " start"
     command = COMMANDS[name]
     takes_words = any(isinstance(one, TyperArgument) for one in command.params)
     if words and not takes_words and re.match(r"[a-z]", words[0]):

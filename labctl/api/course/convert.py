@@ -1,0 +1,151 @@
+"""Builds the results of the API from the models of labctl.course."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from labctl.api.course import results
+from labctl.api.result import Check
+from labctl.checks.result import CheckResult
+from labctl.course import catalog, guide, needs
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import Exercise, SolutionStep
+from labctl.course.fact_checks import PointResult
+from labctl.course.progress import CourseProgress
+from labctl.description.model import Lab
+from labctl.text import InlineTranslation, Text
+
+# The slide's Korean heading, in parentheses at the end of an exercise's `slide`.
+KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")
+
+
+def exercise_list(
+    course: catalog.Catalog, record: CourseProgress, description: Lab | None
+) -> results.ExerciseList:
+    """description: None if the lab does not exist yet."""
+
+    def info(exercise: Exercise) -> results.ExerciseInfo:
+        history = record.of(exercise.id)
+        return results.ExerciseInfo(
+            id=exercise.id,
+            title=exercise.title.text,
+            state="done" if history.passed else "open" if record.active == exercise.id else "todo",
+            hints=history.hints,
+            solved=history.solved,
+            needs=needs.unmet(exercise, description) if description else "",
+            path=exercise.path,
+            minutes=exercise.minutes,
+        )
+
+    days = [
+        results.Day(
+            id=day,
+            title=catalog.TITLES[day].text if day in catalog.TITLES else day,
+            exercises=[info(exercise) for exercise in course.of_day(day)],
+        )
+        for day in course.days
+    ]
+    return results.ExerciseList(
+        lab=record.lab,
+        active=record.active,
+        exercises=[exercise for day in days for exercise in day.exercises],
+        days=days,
+        beginners_path=[info(exercise) for exercise in course.of_day(catalog.PATH)],
+    )
+
+
+def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) -> results.Assignment:
+    workplace = env.lab.node(node or exercise.workplace)
+    modes = {"any", *(each.mode for each in env.lab.nodes)}
+    # A virtual machine without a network has only its console.
+    console = exercise.enter == "exec" and workplace.mode == "vm"
+    return results.Assignment(
+        id=exercise.id,
+        title=exercise.title.text,
+        aim=env.fill_text(exercise.aim.text),
+        tasks=[env.fill_text(task.text) for task in exercise.tasks],
+        notes=[env.fill_text(note.text.text) for note in exercise.notes if note.mode in modes],
+        nodes=list(exercise.nodes),
+        minutes=exercise.minutes,
+        slide=slide(exercise.slide),
+        links=list(exercise.links),
+        hints=len(exercise.hints),
+        node=workplace.name,
+        access="console" if console else exercise.enter,
+        on_host=exercise.on_the_host,
+        guide=exercise.day if exercise.day in guide.days() else None,
+    )
+
+
+def slide(topic: str) -> Text:
+    """The topic of the slides; in Korean, the slide's own heading if the exercise names it."""
+    heading = KOREAN_HEADING.search(topic)
+    return InlineTranslation(topic, ko=heading[1] if heading else topic)
+
+
+def unavailable(exercises: Iterable[Exercise], lab: Lab, existing: needs.Labs) -> list[results.Unavailable]:
+    return [
+        results.Unavailable(
+            id=exercise.id,
+            needs=needs.unmet(exercise, lab),
+            command=needs.second_lab(exercise, lab, existing),
+        )
+        for exercise in exercises
+    ]
+
+
+def solution_step(env: ExerciseEnv, exercise: Exercise, step: SolutionStep) -> results.SolutionStep:
+    nodes = exercise.targets(step.on)
+    return results.SolutionStep(
+        why=step.why.text,
+        nodes=list(nodes),
+        all_nodes=len(nodes) > 1 and nodes == exercise.nodes,
+        command=env.fill(step.run),
+    )
+
+
+def lesson(env: ExerciseEnv, exercise: Exercise) -> results.Lesson | None:
+    if exercise.debrief is None:
+        return None
+    return results.Lesson(**{key: env.fill_text(text.text) for key, text in exercise.debrief})
+
+
+def grade(lab: str, exercise: str | None, checks: Sequence[CheckResult], **extra: Any) -> results.Grade:
+    counts = Counter(check.status.value for check in checks)
+    return results.Grade(
+        passed=counts["passed"],
+        failed=counts["failed"],
+        skipped=counts["skipped"],
+        checks=[Check.of(check) for check in checks],
+        lab=lab,
+        exercise=exercise,
+        done=counts["passed"] == len(checks),
+        **extra,
+    )
+
+
+def marks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult]) -> results.Marks:
+    points = [
+        results.Point(
+            id=check.id,
+            node=check.node,
+            task=check.task,
+            status=check.status.value,
+            expected=check.expected,
+            found=list(check.found),
+            hint=check.hint,
+        )
+        for check in checks
+    ]
+    # A skipped proof does not hide that the task's other checks have passed.
+    precedence: tuple[results.Status, ...] = ("failed", "passed", "skipped")
+    tasks = []
+    for number, task in enumerate(exercise.tasks, start=1):
+        statuses = {point.status for point in points if point.task == number}
+        status = next((each for each in precedence if each in statuses), None)
+        tasks.append(results.TaskMark(number=number, text=env.fill_text(task.text), status=status))
+    ok = not any(check.failed for check in checks)
+    return results.Marks(exercise=exercise.id, ok=ok, tasks=tasks, points=points)

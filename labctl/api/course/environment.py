@@ -1,0 +1,157 @@
+"""Connects labctl.course to a lab on this host: its engine, snapshots, variables and capacity."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+
+from labctl.api.handle import LabHandle
+from labctl.course import needs
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import Exercise
+from labctl.course.variables import of_lab
+from labctl.description.model import Lab
+from labctl.engine.base import Engine
+from labctl.engine.pace import Pace
+from labctl.errors import BadFile, HostLacks, LabError
+from labctl.image.family import families, load_family
+from labctl.lab import engine, resolved
+from labctl.lab.snapshots import snapshot, swap
+from labctl.paths import lab_paths, labs_root
+from labctl.storage import saveconfig
+from labctl.text import Joined, Text
+
+
+class LocalLab:
+    """Implements labctl.course.environment.LabControl.
+
+    The methods import what changes a lab on first use, which keeps `labctl check` fast.
+    """
+
+    def __init__(self, lab: LabHandle, lock_timeout: float) -> None:
+        self._paths = lab.paths
+        self._say = lab.context.say
+        self._lock_timeout = lock_timeout
+
+    def engine(self) -> Engine:
+        return engine.engine_of(self._paths)
+
+    def snapshots(self) -> Mapping[str, float]:
+        return {name: self._age(name) for name in snapshot.names(self._paths)}
+
+    def _age(self, name: str) -> float:
+        try:
+            return snapshot.load(self._paths, name).age
+        except BadFile:
+            return 0.0  # it exists, but is damaged and cannot have been restored
+
+    def restored(self) -> tuple[str, float]:
+        return swap.last(self._paths)
+
+    def go_to(self, start: str, *, fencing: bool = True) -> None:
+        from labctl.lab.progress import Progress
+        from labctl.lab.snapshots import starts
+
+        starts.go_to(
+            self._paths, start, Progress(say=self._say), fencing=fencing, lock_timeout=self._lock_timeout
+        )
+
+    def create_snapshot(self, name: str, note: str = "") -> None:
+        from labctl.lab.snapshots import capture
+
+        capture.create(self._paths, name, note=note, say=self._say, lock_timeout=self._lock_timeout)
+
+    def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
+        from labctl.lab.progress import Progress
+        from labctl.lab.snapshots.restore import restore
+
+        progress = Progress(say=self._say)
+        restore(self._paths, name, progress, discard_first=discard_first, lock_timeout=self._lock_timeout)
+
+    def delete_snapshot(self, name: str) -> None:
+        snapshot.delete(self._paths, [name], say=self._say, lock_timeout=self._lock_timeout)
+
+
+def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
+    """The lab as exercises see it. It connects to the engine on first use. Raises UsageError, BadFile."""
+    record = lab.resolved()
+    family = _family_variables(record.lab.family)
+    variables = of_lab(record.lab, family, _machine_variables(record.lab, Pace(record.pace)))
+    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"])
+
+
+@contextmanager
+def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[ExerciseEnv]:
+    """environment_of(), disconnected after the block."""
+    env = environment_of(lab, lock_timeout=lock_timeout)
+    try:
+        yield env
+    finally:
+        env.disconnect()
+
+
+def existing_labs() -> dict[str, Lab | None]:
+    """The labs of this host by name; None for one whose description cannot be read."""
+
+    def described(directory: Path) -> Lab | None:
+        try:  # with a directory, load() does not migrate a record in an older format
+            found = resolved.load(lab_paths(directory.name), directory)
+        except (LabError, OSError):
+            return None
+        return found.lab if found else None
+
+    return {directory.name: described(directory) for directory in labs_root().glob("*/")}
+
+
+def require_capacity(lab: LabHandle, exercise: Exercise) -> None:
+    """Raises HostLacks if the exercise needs a second lab of VMs that would not fit next to this lab."""
+    from labctl.host import capacity
+
+    description = lab.description()
+    if not needs.unmet(exercise, description) or needs.NEED_VM.isdisjoint(exercise.needs):
+        return
+    guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in description.nodes]
+    if "block" in exercise.needs:
+        guests.append(capacity.target_guest())
+    try:
+        host = capacity.read_host(lab.paths.root)
+        capacity.fit(guests, host, "kvm", disk=lab.paths.root)  # a lower bound: emulated VMs need more
+    except HostLacks as error:
+        raise HostLacks(
+            Text(
+                "Exercise {id} needs virtual machines, but this host lacks the free resources for them.",
+                id=exercise.id,
+            ),
+            details=Joined(" ", filter(None, [error.message, error.details])),
+            fix=f"labctl down --keep{lab.flag} && {needs.second_lab(exercise, description, existing_labs())}",
+            code="exercise.no_capacity",
+        ) from None
+
+
+def variable_names() -> frozenset[str]:
+    """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
+    from labctl.description.load import load_lab
+    from labctl.description.sections import MAX_NODES
+
+    labs = [load_lab("default", nodes=MAX_NODES)]
+    labs += [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
+    machine = _machine_variables(labs[0], Pace())
+    by_family = [_family_variables(family) for family in families()]
+    return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
+
+
+def _machine_variables(lab: Lab, pace: Pace) -> dict[str, str]:
+    return {
+        **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
+        "pace.operation": str(pace.operation_seconds(60)),
+        "pace.start": str(pace.operation_seconds(120)),
+        "pace.watchdog": str(pace.watchdog_seconds),
+        "pace.msgwait": str(2 * pace.watchdog_seconds),
+        "pace.grace": str(min(90, pace.operation_seconds(10))),
+    }
+
+
+def _family_variables(name: str) -> dict[str, dict[str, str]]:
+    family = load_family(name)
+    return {"unit": family.units, "path": family.paths, "value": family.values}

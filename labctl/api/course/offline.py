@@ -1,0 +1,149 @@
+"""The parts of the course that need neither a lab nor root: the guide, lint, and the class report."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pwd
+import socket
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from labctl.api.course import results
+from labctl.context import Context, current
+from labctl.errors import UsageError
+from labctl.language import Code, known
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.course.progress import CourseProgress
+    from labctl.yamlfile.mistake import Mistake
+
+
+def valid_language(name: str) -> Code:
+    """Raises UsageError for anything but "en" and "ko"."""
+    if (code := known(name)) is None:
+        raise UsageError(
+            Text("Unknown language {lang!r}.", lang=name),
+            fix=Text("Use --lang en or --lang ko."),
+            code="language.unknown",
+        )
+    return code
+
+
+def default_student(context: Context) -> str:
+    """The name of the context's owner, or else of the user who ran sudo, or else of the host."""
+    if context.owner is not None:
+        with contextlib.suppress(KeyError):
+            return pwd.getpwuid(context.owner).pw_name
+    return os.environ.get("SUDO_USER") or socket.gethostname()
+
+
+def guide(page: str = "day1", language: str = "en") -> results.GuidePage:
+    """The background of a day, or "errata", as Markdown. Raises UsageError."""
+    from labctl.course import guide as pages
+
+    code = valid_language(language)
+    return results.GuidePage(page=page, language=code, markdown=pages.page(page, code))
+
+
+def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) -> results.LintReport:
+    """Check exercise files and directories, by default the built-in course.
+
+    Errors in the files are part of the result. Raises UsageError if a path does not exist.
+    """
+    from labctl.api.course.environment import variable_names
+    from labctl.course import catalog
+    from labctl.course.lint import lint as check
+
+    with (context or current()).active():
+        found = check([*map(Path, paths)] or [catalog.OWN], variables=variable_names())
+    return results.LintReport(
+        exercises=[exercise.id for exercise in found.exercises],
+        mistakes=_findings(found.mistakes),
+        warnings=_findings(found.warnings),
+        shellcheck=found.shellcheck,
+        titles={exercise.id: exercise.title.text for exercise in found.exercises},
+    )
+
+
+def _findings(mistakes: Iterable[Mistake]) -> list[results.Finding]:
+    return [
+        results.Finding(
+            file=one.where.file,
+            line=one.where.line,
+            key=".".join(map(str, one.path)),
+            code=one.code,
+            text=one.text,
+            message=one.message,
+        )
+        for one in sorted(dict.fromkeys(mistakes), key=lambda one: (one.where.file, one.where.line))
+    ]
+
+
+def class_report(
+    directory: Path | str,
+    *,
+    student: str | None = None,
+    courses: Iterable[Path | str] = (),
+    context: Context | None = None,
+) -> results.ClassReport:
+    """Merge the exports in a directory and its subdirectories. Raises UsageError.
+
+    student: report only this one.  courses: directories with additional exercises.
+    """
+    from labctl.api.course.selection import load_catalog
+    from labctl.course import class_report as exports
+    from labctl.course.gradebook import state_of
+
+    context = context or current()
+    course = load_catalog(context, [*map(Path, courses)])
+    merged = exports.merge(Path(directory))
+    for problem in merged.damaged:
+        context.warn(problem)
+    if student is not None:
+        merged = merged.only(student)
+    for name, hosts in merged.mixed.items():
+        context.warn(
+            Text(
+                "{student} has exports from several hosts ({hosts}). If these are different people, they"
+                " should export with --student.",
+                student=name,
+                hosts=", ".join(hosts),
+            )
+        )
+    records = dict(merged.records())
+    # Exercises from a directory that was not given count as soon as one student has started them.
+    started = [
+        name
+        for record in records.values()
+        for name, one in record.exercises.items()
+        if state_of(one) != "todo"
+    ]
+    exercises = list(dict.fromkeys([*(each.id for each in course.exercises), *started]))
+    return results.ClassReport(
+        students=[results.Export.model_validate(export) for export in merged.exports.values()],
+        damaged=list(merged.damaged),
+        mixed=merged.mixed,
+        summaries=[_summary(name, record, exercises) for name, record in records.items()],
+    )
+
+
+def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> results.StudentSummary:
+    def score(names: Sequence[str]) -> results.Score:
+        return results.Score(done=sum(bool(record.of(name).passed) for name in names), total=len(names))
+
+    days: dict[str, list[str]] = {}
+    for name in exercises:
+        days.setdefault(name.partition("/")[0], []).append(name)
+    unfinished = {
+        name: one.started for name, one in record.exercises.items() if one.started and not one.passed
+    }
+    return results.StudentSummary(
+        student=student,
+        overall=score(exercises),
+        days={day: score(names) for day, names in days.items()},
+        hints=sum(one.hints for one in record.exercises.values()),
+        current=max(unfinished, key=unfinished.__getitem__, default=None),
+    )

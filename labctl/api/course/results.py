@@ -1,0 +1,332 @@
+"""The results and events of the course. Texts have their variables filled in; code is in backticks."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Literal
+
+from pydantic import Field, PlainSerializer
+
+from labctl.api.result import Check, Message, Result, internal, optional
+from labctl.events import Event
+from labctl.language import Code, load
+from labctl.text import told
+
+State = Literal["todo", "open", "done"]
+Status = Literal["passed", "failed", "skipped"]
+EnglishMessage = Annotated[Message, PlainSerializer(str, return_type=str)]
+"""Translatable for display, but English in the document, as released."""
+
+
+# Listing
+
+
+class ExerciseInfo(Result):
+    """An exercise and the learner's progress in it."""
+
+    id: str
+    title: Message
+    state: State = Field(description="`open` is the active exercise.")
+    hints: int = Field(description="Number of hints used.")
+    solved: bool = Field(description="Whether the learner ran or read the reference solution.")
+    needs: EnglishMessage = Field(description="What the lab lacks for this exercise; empty if nothing.")
+    path: int | None = Field(description="Rank on the beginners' path.")
+    minutes: int | None
+
+
+class Day(Result):
+    id: str
+    title: Message
+    exercises: list[ExerciseInfo]
+
+
+class ExerciseList(Result):
+    """All exercises, in the order of the course."""
+
+    lab: str
+    active: str = Field(description="Id of the active exercise; empty if there is none.")
+    exercises: list[ExerciseInfo]
+    days: list[Day] = internal([])
+    beginners_path: list[ExerciseInfo] = internal([])
+
+
+# Starting and finishing
+
+
+class Assignment(Result):
+    """An exercise as the learner reads it. It reveals neither the hints nor the case."""
+
+    id: str
+    title: Message
+    aim: Message
+    tasks: list[Message]
+    notes: list[Message]
+    nodes: list[str]
+    minutes: int | None
+    slide: Message
+    links: list[str]
+    hints: int = Field(description="Number of hints available.")
+    node: str = Field(description="The node on which most of the work is done.")
+    access: Literal["ssh", "exec", "console"] = Field(description="The command that opens a shell there.")
+    on_host: bool = Field(description="Whether most of the work is done with labctl, outside the nodes.")
+    guide: str | None = Field(description="Argument of `labctl guide` for the background.")
+
+
+class Unavailable(Result):
+    """An exercise that this lab cannot run."""
+
+    id: str
+    needs: Message
+    command: str = Field(description="Creates a second lab and starts the exercise there.")
+
+
+class Started(Result):
+    """The result of starting or resuming an exercise."""
+
+    lab: str
+    exercise: Assignment | None = Field(description="Null if the lab can run nothing more of the given day.")
+    resumed: bool = Field(default=False, description="It was active already; the lab was not changed.")
+    backup: str | None = Field(default=None, description="Snapshot of the lab before its first exercise.")
+    cleared: str | None = Field(default=None, description="The day whose progress was reset.")
+    skipped: list[Unavailable] = Field(default_factory=list)
+
+
+class Suggestion(Result):
+    target: str = Field(description="A day, or `path`; the argument of `labctl exercise`.")
+    command: str
+
+
+class NextSteps(Result):
+    """How to continue after an exercise."""
+
+    day: str
+    day_complete: bool = Field(description="Every exercise of the day that this lab can run is passed.")
+    skipped: list[Unavailable] = Field(description="The rest of a complete day.")
+    suggestions: list[Suggestion]
+
+
+class Finished(Result):
+    """The exercise was cleaned up."""
+
+    lab: str
+    exercise: str
+    next: NextSteps
+
+
+# Grading
+
+
+class Point(Result):
+    """One check on one node, or on the whole lab if `node` is null."""
+
+    id: str
+    node: str | None
+    task: int | None
+    status: Status
+    expected: Message
+    found: list[Message] = Field(description="The problems, if it failed.")
+    hint: Message = Field(description="A command that shows more, if it failed.")
+
+
+class TaskMark(Result):
+    number: int
+    text: Message
+    status: Status | None = Field(description="Null if no check belongs to the task.")
+
+
+class Marks(Result):
+    """The state of each task of the active exercise."""
+
+    exercise: str
+    ok: bool = Field(description="No check failed; some may have been skipped.")
+    tasks: list[TaskMark]
+    points: list[Point]
+
+
+class Grade(Result):
+    """The checks of one exercise; or, if `exercise` is null, one check for each exercise of the course."""
+
+    passed: int
+    failed: int
+    skipped: int
+    checks: list[Check]
+    lab: str
+    exercise: str | None
+    done: bool = Field(description="No check failed or was skipped.")
+    marks: Marks | None = internal()
+    notes: list[Message] = internal([])
+
+    def write_junit(self, path: Path, language: Code = "en") -> None:
+        """Write a JUnit XML file with one test case for each check. Raises OSError."""
+        from labctl.checks import report, result
+
+        catalogue = load(language)
+        cases = [
+            result.CheckResult(
+                check.id,
+                check.node,
+                result.Status(check.status),
+                told(check.message, catalogue),
+                told(check.hint, catalogue),
+            )
+            for check in self.checks
+        ]
+        suite = f"labctl check {self.exercise}" if self.exercise else f"labctl course {self.lab}"
+        report.write_junit(cases, path, suite)
+
+
+# Hints and solutions
+
+
+class Hints(Result):
+    """The hints revealed so far."""
+
+    lab: str
+    exercise: str
+    hints: list[Message]
+    total: int
+    exhausted: bool = Field(description="All hints had been revealed before this call.")
+
+
+class StepOutput(Result):
+    node: str = Field(description="A node, or `host`.")
+    skipped: bool = Field(description="There was nothing to do.")
+    stdout: str
+    stderr: str
+
+
+class SolutionStep(Result):
+    why: Message
+    nodes: list[str] = Field(description="Node names, or `host`.")
+    all_nodes: bool = Field(description="It runs on each of the exercise's several nodes.")
+    command: str
+    outputs: list[StepOutput] = Field(default=[], description="Empty if the step was not run.")
+
+
+class Solution(Result):
+    """The reference solution."""
+
+    lab: str
+    exercise: str
+    executed: bool
+    steps: list[SolutionStep]
+
+
+@dataclass(frozen=True)
+class StepStarted(Event):
+    """A step of the reference solution begins; the message is its explanation."""
+
+    step: SolutionStep
+
+
+@dataclass(frozen=True)
+class StepFinished(Event):
+    """A step of the reference solution has ended on one node."""
+
+    output: StepOutput
+
+
+class Lesson(Result):
+    remember: Message
+    question: Message
+    answer: Message
+
+
+class Debrief(Result):
+    """The review of a passed exercise."""
+
+    lab: str
+    exercise: str
+    title: Message
+    history: dict[str, list[str]] = Field(description="The learner's commands by node, while it is active.")
+    solution: list[SolutionStep]
+    lesson: Lesson | None
+
+
+# Progress
+
+
+class Record(Result):
+    """The history of one exercise. Times are UTC in ISO 8601, or empty."""
+
+    state: State
+    started: str
+    passed: str
+    finished: str
+    hints: int = Field(description="Hints used in the attempt that passed, or else in the last one.")
+    solved: bool = Field(description="Whether that attempt used the reference solution.")
+    shown: int = Field(description="Hints used in the current attempt.")
+    helped: bool = Field(description="Whether the current attempt used the reference solution.")
+    checks: int = Field(description="Number of gradings.")
+    right: int
+    wrong: int
+
+
+class Export(Result):
+    """One learner's progress."""
+
+    format: int
+    student: str
+    host: str | None = optional(description="Missing in exports of early versions.")
+    lab: str
+    exported: str
+    exercises: dict[str, Record]
+
+    def write(self, path: Path) -> None:
+        """Save it for `labctl progress report`. Raises UsageError if path cannot be a file."""
+        from labctl.course import gradebook
+
+        gradebook.write(self.document(), path)
+
+
+class Score(Result):
+    done: int
+    total: int
+
+
+class StudentSummary(Result):
+    student: str
+    overall: Score
+    days: dict[str, Score]
+    hints: int
+    current: str | None = Field(description="The exercise started last and not yet passed.")
+
+
+class ClassReport(Result):
+    """The exports of a class, merged into one for each student."""
+
+    students: list[Export]
+    damaged: list[Message] = Field(description="The files that were skipped, each with the reason.")
+    mixed: dict[str, list[str]] = Field(description="Students with exports from several hosts.")
+    summaries: list[StudentSummary] = internal([])
+
+
+# Authoring and reading
+
+
+class Finding(Result):
+    file: str
+    line: int
+    key: str
+    code: str
+    text: Message
+    message: Message = internal("")
+
+
+class LintReport(Result):
+    """The result of checking exercise files."""
+
+    exercises: list[str] = Field(description="Ids of the exercises without errors.")
+    mistakes: list[Finding]
+    warnings: list[Finding] = Field(description="From ShellCheck; they do not affect the exit code.")
+    shellcheck: bool = Field(description="Whether ShellCheck is installed.")
+    titles: dict[str, Message] = internal({})
+
+
+class GuidePage(Result):
+    """The background of a day, or the errata."""
+
+    page: str
+    language: Code
+    markdown: str

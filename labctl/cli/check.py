@@ -1,0 +1,93 @@
+"""labctl check."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli import course_output
+from labctl.cli.course_options import CourseOption, LangOption, open_course
+from labctl.cli.course_output import RESULTS
+from labctl.cli.frame import JsonOption, LabOption, showing_progress
+from labctl.cli.helping import add
+from labctl.errors import FAILED, OK, UsageError
+from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.api.course.session import Course
+
+
+def register(app: typer.Typer) -> None:
+    examples = ["labctl check", "labctl check --watch", "labctl check --all --junit grades.xml"]
+    add(app, "check", check, result=f"{RESULTS}:Grade", examples=examples)
+
+
+def check(
+    lab: LabOption = DEFAULT_LAB,
+    watch: Annotated[
+        bool, typer.Option("--watch", "-w", help="Grade repeatedly until no check fails.")
+    ] = False,
+    every: Annotated[
+        bool, typer.Option("--all", help="Show the last recorded result of every exercise instead.")
+    ] = False,
+    quick: Annotated[
+        bool, typer.Option("--quick", help="Skip the checks that disturb the lab, such as a reboot.")
+    ] = False,
+    as_json: JsonOption = False,
+    junit: Annotated[
+        Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
+    ] = None,
+    lang: LangOption = None,
+    course: CourseOption = None,
+) -> int:
+    """Grade the active exercise and record the result. Exits with 1 if a check fails."""
+    if watch and (option := "--json" if as_json else "--junit" if junit else "--all" if every else ""):
+        raise UsageError(
+            Text("--watch cannot be combined with {option}.", option=option),
+            fix=f"labctl check {option}{f' {junit}' if option == '--junit' else ''}{lab_flag(lab)}",
+            code="check.conflicting_options",
+        )
+    if junit:
+        require_output_path(junit)
+    session = open_course(lab, course, lang)
+    if watch:  # before the spinner starts, which would garble the results
+        _watch(session)
+    with showing_progress("labctl check", quiet=as_json) as context:
+        graded = open_course(lab, course, None, context)
+        grade = graded.check_all() if every else graded.check(proofs=not quick)
+    if junit:
+        grade.write_junit(junit, session.context.language)
+    if as_json:
+        course_output.document(grade)
+    elif every:
+        console.checks(grade.checks, every=True)
+    else:
+        course_output.grade(grade)
+        if grade.done:  # a teacher's invalid files were reported above
+            silent = open_course(lab, course, None, replace(session.context, on_event=None))
+            _congratulate(silent, grade.exercise)
+    return FAILED if grade.failed else OK
+
+
+def _congratulate(course: Course, exercise: str | None) -> None:
+    try:
+        debrief = course.debrief(exercise)
+    except UsageError as error:
+        if error.code != "exercise.not_passed":
+            raise
+        return  # the disk is full, so the grade was not recorded; check() has warned about it
+    course_output.success(debrief, course.next_steps(exercise))
+
+
+def _watch(course: Course) -> None:
+    for number, grade in enumerate(course.watch()):
+        if number == 0:
+            console.note(Text("Grading repeatedly until no check fails. Press Ctrl-C to stop."))
+        console.heading(f"\n{time.strftime('%H:%M:%S')}")
+        course_output.grade(grade)

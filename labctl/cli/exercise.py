@@ -1,0 +1,208 @@
+"""labctl exercise list, start and lint."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli import course_output
+from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
+from labctl.cli.course_output import RESULTS
+from labctl.cli.frame import JsonOption, LabOption, WaitOption, showing_progress
+from labctl.cli.helping import add
+from labctl.errors import BAD_FILE, OK, BadFile
+from labctl.paths import DEFAULT_LAB, lab_flag
+from labctl.text import Joined, Text
+
+if TYPE_CHECKING:
+    from labctl.api.course.results import ExerciseInfo, ExerciseList
+
+MARKS = {"done": "✔", "open": "▶", "todo": " "}
+ResetOption = Annotated[
+    bool,
+    typer.Option(
+        "--reset",
+        help="Restart the exercise and discard changes to the lab. With a day, also clear its progress.",
+    ),
+]
+
+
+class ExerciseGroup(DefaultingGroup):
+    def route(self, words: list[str], flags: set[str]) -> list[str]:
+        if words in ([], ["list"]):
+            return ["start"] if "--reset" in flags else ["list"]
+        return words if words[0] in self.commands else ["start", *words]
+
+
+def register(app: typer.Typer) -> None:
+    group = typer.Typer(cls=ExerciseGroup, callback=_group)
+    add(group, "list", list_, result=f"{RESULTS}:ExerciseList")
+    examples = ["labctl exercise path", "labctl exercise day2", "labctl exercise day1/names --reset"]
+    add(group, "start", start, result=f"{RESULTS}:Started", examples=examples)
+    add(group, "lint", lint, result=f"{RESULTS}:LintReport", examples=["labctl exercise lint my-course/"])
+    app.add_typer(group, name="exercise")
+
+
+def _group(
+    lab: LabOption = DEFAULT_LAB,
+    reset: ResetOption = False,
+    as_json: JsonOption = False,
+    lang: LangOption = None,
+    course: CourseOption = None,
+    wait: WaitOption = 0,
+) -> None:
+    """List or start exercises, or check exercise files.
+
+    `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
+    """
+    del lab, reset, as_json, lang, course, wait  # the subcommands get them
+
+
+def list_(
+    lab: LabOption = DEFAULT_LAB,
+    as_json: JsonOption = False,
+    lang: LangOption = None,
+    course: CourseOption = None,
+) -> int:
+    """List the exercises and your progress."""
+    session = open_course(lab, course, lang)
+    result = session.exercises()
+    if as_json:
+        course_output.document(result)
+        return OK
+    _print_days(result)
+    _print_path(result.beginners_path)
+    flag = lab_flag(lab)
+    if not session.lab.exists:
+        console.line(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))
+        return OK
+    console.prose(
+        Text(
+            "`{path}` starts the next exercise of this path, `{day}` the next one of a day, and `{one}` a"
+            " specific one. Starting an exercise resets the lab.",
+            path=f"labctl exercise path{flag}",
+            day=f"labctl exercise day1{flag}",
+            one=f"labctl exercise day1/ssh{flag}",
+        )
+    )
+    return OK
+
+
+def _count_done(exercises: list[ExerciseInfo]) -> str:
+    return f"{sum(each.state == 'done' for each in exercises)}/{len(exercises)}"
+
+
+def _print_days(result: ExerciseList) -> None:
+    for day in result.days:
+        console.heading(Joined("  ", [day.id, day.title, _count_done(day.exercises)]))
+        for each in day.exercises:
+            remarks = [Text("  (needs {what})", what=each.needs)] if each.needs else []
+            if each.solved and each.state == "done":
+                remarks.append(Text("  (used the solution)"))
+            console.line(Joined("", [f"  {MARKS[each.state]} {each.id:24} ", each.title, *remarks]))
+
+
+def _print_path(exercises: list[ExerciseInfo]) -> None:
+    """Printed last, so that it stays on the screen below the long list."""
+    hours = round(sum(each.minutes or 0 for each in exercises) / 60)
+    console.line("")
+    console.heading(
+        Text(
+            "New to clusters? Follow this path (about {hours} hours)  {done}",
+            hours=hours,
+            done=_count_done(exercises),
+        )
+    )
+    width = max((len(each.id) for each in exercises), default=0)
+    for number, each in enumerate(exercises, start=1):
+        minutes = Text("{minutes:3} min", minutes=each.minutes) if each.minutes else " " * 7
+        prefix = f"{number:4} {MARKS[each.state]} {each.id:{width}} "
+        console.line(Joined("", [prefix, minutes, "  ", each.title]))
+
+
+def start(
+    name: Annotated[
+        str | None,
+        typer.Argument(
+            metavar="[NAME]",
+            help="An exercise such as day1/names; or a day, or `path` for the beginners' path, to start its"
+            " next exercise (default: the active exercise).",
+        ),
+    ] = None,
+    lab: LabOption = DEFAULT_LAB,
+    reset: ResetOption = False,
+    as_json: JsonOption = False,
+    lang: LangOption = None,
+    course: CourseOption = None,
+    wait: WaitOption = 0,
+) -> int:
+    """Reset the lab to the start of an exercise and print its tasks.
+
+    If the exercise is already active, the tasks are printed and the lab is not changed.
+    """
+    with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
+        result = open_course(lab, course, lang, context).start(name, reset=reset, lock_timeout=wait)
+    if as_json:
+        course_output.document(result)
+        return OK
+    if result.exercise is None:
+        course_output.day_complete(name or "", lab, result.skipped)
+        return OK
+    course_output.unavailable(result.skipped)
+    if result.cleared:
+        console.note(Text("The progress of {day} was cleared.", day=result.cleared))
+    if result.backup:
+        restore = f"labctl snapshot restore {result.backup}{lab_flag(lab)}"
+        console.note(
+            Text("The previous state of the lab was saved. To return to it: `{restore}`", restore=restore)
+        )
+    course_output.assignment(result.exercise, lab)
+    if result.resumed:
+        console.prose(
+            Text(
+                "This exercise is already active, so the lab was not changed. To restart it: `{reset}`",
+                reset=f"labctl exercise {result.exercise.id} --reset{lab_flag(lab)}",
+            )
+        )
+    return OK
+
+
+def lint(
+    paths: Annotated[
+        list[Path] | None,
+        typer.Argument(
+            metavar="[PATH]…",
+            help="Exercise files or directories (default: --course, or the built-in course).",
+        ),
+    ] = None,
+    as_json: JsonOption = False,
+    lang: LangOption = None,  # noqa: ARG001 - add() reads it
+    course: CourseOption = None,
+) -> int:
+    """Check exercise files for errors, including the syntax of their shell commands.
+
+    If ShellCheck is installed, its warnings are shown, too. Exits with 65 if there are errors.
+    """
+    from labctl.api.course import offline
+
+    result = offline.lint(paths or course or ())
+    if not result.shellcheck:
+        console.note(Text("ShellCheck is not installed, so commands were only checked for syntax errors."))
+    if as_json:
+        console.document(result.document())
+        return BAD_FILE if result.mistakes else OK
+    for warning in result.warnings:
+        console.warning(warning.message)
+    if result.mistakes:
+        raise BadFile(
+            Text("Errors in the exercise files: {count}", count=len(result.mistakes)),
+            details=Joined("\n", [mistake.message for mistake in result.mistakes]),
+            fix=Text("Correct the lines above, then run `labctl exercise lint` on the files again."),
+            code="exercise.invalid_file",
+        )
+    for name, title in result.titles.items():
+        console.line(Joined("", [f"✔ {name:24} ", title]))
+    return OK

@@ -10,6 +10,7 @@ import json
 import time
 from collections.abc import Mapping
 
+from labctl.cluster import pcs
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.secrets import Secrets
@@ -41,6 +42,7 @@ def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, s
         _text("/var/lib/pcsd/pcsd.crt", secrets.pcsd_certificate, mode=0o600),
         _text("/var/lib/pcsd/pcsd.key", secrets.pcsd_key, mode=0o600),
         _text("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={node.initiator}\n", mode=0o600),
+        *pcs.unit_files(),
         *_settings(node),
         *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if _has_arbitrator(lab) else []),
     ]
@@ -93,7 +95,10 @@ def chrony_conf(lab: Lab, node: NodeSpec) -> str:
 def pcs_token_files(lab: Lab, secrets: Secrets) -> list[File]:
     """What `pcs host auth` writes: the token for each host, and the token that this node accepts."""
     hosts = {
-        node.hostname: {"dest_list": [{"addr": node.hostname, "port": 2224}], "token": secrets.pcs_token}
+        node.hostname: {
+            "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
+            "token": secrets.pcs_token,
+        }
         for node in lab.nodes
     }
     known = {"format_version": 1, "data_version": 1, "known_hosts": hosts}

@@ -1,16 +1,23 @@
-"""pcsd, the daemon that pcs calls on every node: its port, and waiting for it to start."""
+"""pcsd, the daemon that pcs calls on every node: its settings, and waiting for it to start."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from labctl.engine.base import RELEASE_PCSD, WANTS
+from labctl.engine.base import RELEASE_PCSD, UNITS, WANTS, File
 
 if TYPE_CHECKING:
     from labctl.engine.base import Node
 
 PCSD_PORT: Final = 2224
 START_SECONDS = 120.0
+
+# pcsd.service starts after pcsd-ruby.service. Both then use the seconds in which Pacemaker only waits,
+# instead of competing with corosync.
+AFTER_CLUSTER = "[Unit]\nAfter=corosync.service pacemaker.service\n"
+# By default pcsd starts ten workers and polls them ten times a second, a quarter of an idle lab's CPU time
+# (pcs, pcs/daemon/env.py). Only its REST API uses them. pcsd's own configuration file overrides these.
+FEWER_WORKERS = "[Service]\nEnvironment=PCSD_WORKER_COUNT=2 PCSD_CHECK_INTERVAL_MS=400\n"
 
 # systemd knows whether pcsd is due: it has a start job, or on a slow node its timer is waiting
 # (labctl.engine.guest_files). `systemctl start` joins that job. The unit is Type=notify, so the job ends when
@@ -26,6 +33,14 @@ esac
 echo waited
 exec systemctl start pcsd.service
 """
+
+
+def unit_files() -> list[File]:
+    """Drop-ins that make pcsd cheap enough for all nodes to share one host."""
+    return [
+        File(f"{UNITS}/pcsd-ruby.service.d/labctl-order.conf", AFTER_CLUSTER.encode()),
+        File(f"{UNITS}/pcsd.service.d/labctl-workers.conf", FEWER_WORKERS.encode()),
+    ]
 
 
 def await_pcsd(node: Node, timeout: float = START_SECONDS) -> bool:

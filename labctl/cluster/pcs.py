@@ -15,9 +15,10 @@ START_SECONDS = 120.0
 # pcsd.service starts after pcsd-ruby.service. Both then use the seconds in which Pacemaker only waits,
 # instead of competing with corosync.
 AFTER_CLUSTER = "[Unit]\nAfter=corosync.service pacemaker.service\n"
-# By default pcsd starts ten workers and polls them ten times a second, a quarter of an idle lab's CPU time
-# (pcs, pcs/daemon/env.py). Only its REST API uses them. pcsd's own configuration file overrides these.
-FEWER_WORKERS = "[Service]\nEnvironment=PCSD_WORKER_COUNT=2 PCSD_CHECK_INTERVAL_MS=400\n"
+# By default pcsd starts ten workers, which from pcs 0.12 on each import pcs, and polls them ten times a
+# second. It adds temporary workers when all are blocked (pcs, pcs/daemon/async_tasks/scheduler.py).
+# pcsd's own configuration file overrides these values.
+ONE_WORKER = "[Service]\nEnvironment=PCSD_WORKER_COUNT=1 PCSD_CHECK_INTERVAL_MS=400\n"
 
 # systemd knows whether pcsd is due: it has a start job, or on a slow node its timer is waiting
 # (labctl.engine.guest_files). `systemctl start` joins that job. The unit is Type=notify, so the job ends when
@@ -39,7 +40,7 @@ def unit_files() -> list[File]:
     """Drop-ins that make pcsd cheap enough for all nodes to share one host."""
     return [
         File(f"{UNITS}/pcsd-ruby.service.d/labctl-order.conf", AFTER_CLUSTER.encode()),
-        File(f"{UNITS}/pcsd.service.d/labctl-workers.conf", FEWER_WORKERS.encode()),
+        File(f"{UNITS}/pcsd.service.d/labctl-workers.conf", ONE_WORKER.encode()),
     ]
 
 

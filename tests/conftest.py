@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-pytest_plugins = ["tests.rig.runs", "tests.rig.labs"]
+pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs", "tests.rig.labs"]
 pytest.register_assert_rewrite("tests.rig")
 
 TESTS = Path(__file__).parent
@@ -16,7 +16,7 @@ WITHOUT_A_LAB = (TESTS / "lint", TESTS / "unit")
 SKIP = "LABCTL_SKIP_LAB_TESTS"
 
 
-def pytest_configure():
+def pytest_configure(config):
     """What tests start would inherit the language of who runs them, and tests read English.
 
     A shell that starts us in the background has SIGINT ignored, which would be inherited, too.
@@ -24,6 +24,7 @@ def pytest_configure():
     os.environ["LC_ALL"] = "C.UTF-8"
     os.environ.pop("LABCTL_LANG", None)
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    config.option.lab_family = config.option.lab_family or os.environ.get("LABCTL_FAMILY")
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -18,6 +18,7 @@ WITHOUT_A_LAB = ("lint", "unit")
 QUICK = (*WITHOUT_A_LAB, "quick")
 FOLDERS = (*QUICK, "lab", "machines", "hosts")  # in this order
 PROCESSES = 2
+SHARED_LABS = frozenset({"_main", "_lab_provider"})  # fixtures that keep a lab running across files
 
 
 def pytest_addoption(parser):
@@ -52,7 +53,7 @@ def pytest_collection_modifyitems(config, items):
     The lab that many tests share comes late in its folder: it costs a tenth of two processors.
     """
     side_by_side = hasattr(config, "workerinput")
-    shared = {item.path for item in items if "_main" in getattr(item, "fixturenames", ())}
+    shared = {item.path for item in items if SHARED_LABS.intersection(getattr(item, "fixturenames", ()))}
 
     def place(item):
         folder = item.path.relative_to(TESTS).parts[0]

@@ -22,7 +22,7 @@ from tests.fakes import recorded
 ROOT = Path(__file__).parents[2]
 PAGES = [
     path
-    for where in ("*.md", "docs/**/*.md", "labctl/course/pages/*.md")
+    for where in ("*.md", "docs/**/*.md", "examples/*.md", "labctl/course/pages/*.md")
     for path in sorted(ROOT.glob(where))
 ]
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))

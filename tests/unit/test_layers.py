@@ -86,6 +86,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
          "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
          "agents", *GROUND),
     ),
+    "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
         ("api", "console", "exercises", "agents", "drills", "lab",

@@ -1,0 +1,175 @@
+"""The lab of one pytest process: created or borrowed, restored between tests, and released at the end."""
+
+from __future__ import annotations
+
+import abc
+import logging
+import secrets
+import sys
+from collections.abc import Mapping
+from contextlib import ExitStack
+from typing import Any, Final
+
+import pytest
+
+from labctl import events, run
+from labctl.api.handle import require_root
+from labctl.api.lab import Lab
+from labctl.context import Context
+from labctl.errors import LabError
+from labctl.pytest_plugin.marker import LabRequest, Setup
+
+log = logging.getLogger(__package__)
+
+INITIAL: Final = "before-pytest"
+LOCK_SECONDS: Final = 60
+
+
+def provider_for(config: pytest.Config) -> LabProvider:
+    """Raises NotPermitted, UsageError."""
+    require_root()
+    context = Context(on_event=_log_event)
+    if name := config.getoption("lab_use"):
+        return BorrowedLab(Lab(name, context))
+    # A random name keeps runs and xdist workers apart, and is never that of a user's lab.
+    lab = Lab(f"{config.getini('lab_prefix')}-{secrets.token_hex(4)}", context)
+    return OwnLab(lab, guarded=not config.getoption("lab_keep"))
+
+
+def _log_event(event: events.Event) -> None:
+    log.log(logging.WARNING if isinstance(event, events.Warned) else logging.INFO, "%s", event.message)
+
+
+class LabProvider(abc.ABC):
+    """Gives each test the lab in the state that it asks for.
+
+    The restore happens before the next test instead of after the last, so --lab-keep shows what a test left.
+    """
+
+    def __init__(self, lab: Lab) -> None:
+        self.lab = lab
+        self._snapshots: dict[Setup | None, str] = {}
+        self._unchanged_since: str | None = None
+
+    def acquire(self, request: LabRequest) -> Lab:
+        """Raises LabError, and whatever the request's setup function raises."""
+        self._start(request.options)
+        if not self._snapshots:
+            self._save(None, INITIAL)
+            self._unchanged_since = INITIAL
+        if request.setup and request.setup not in self._snapshots:
+            self._restore(None)
+            self._unchanged_since = None
+            try:
+                request.setup(self.lab)
+            except LabError as error:  # unlike labctl's own errors, this one needs its traceback
+                raise pytest.fail.Exception("The lab's setup function failed.") from error
+            # The first test gets a restore too, so that no test relies on what setup left in memory.
+            self._save(request.setup, f"pytest-setup-{secrets.token_hex(4)}")
+        self._restore(request.setup)
+        if not request.readonly:
+            self._unchanged_since = None
+        return self.lab
+
+    def keep(self) -> list[str]:
+        """Leave the lab as it is. Returns lines for the terminal summary."""
+        if not self.lab.exists or not (cleanup := self._cleanup_command()):
+            return []
+        return [
+            f"Kept lab {self.lab.name}.",
+            f"  inspect:  labctl status{self.lab.flag}",
+            f"  clean up: {cleanup}",
+        ]
+
+    @abc.abstractmethod
+    def release(self) -> None:
+        """Undo the run's changes to the host. A later acquire() starts over."""
+
+    @abc.abstractmethod
+    def _start(self, options: Mapping[str, Any]) -> None:
+        """Make sure that the lab exists."""
+
+    @abc.abstractmethod
+    def _cleanup_command(self) -> str:
+        """The shell equivalent of release(); empty if there is nothing to do."""
+
+    def _save(self, setup: Setup | None, name: str) -> None:
+        self.lab.create_snapshot(name, lock_timeout=LOCK_SECONDS)
+        self._snapshots[setup] = name
+
+    def _restore(self, setup: Setup | None) -> None:
+        name = self._snapshots[setup]
+        if self._unchanged_since != name:
+            self._unchanged_since = None
+            self.lab.restore_snapshot(name, lock_timeout=LOCK_SECONDS)
+            self._unchanged_since = name
+
+
+class OwnLab(LabProvider):
+    """A lab that the run creates. A test with different options replaces it.
+
+    guarded: a helper process removes the lab if pytest is killed or an xdist worker crashes.
+    """
+
+    def __init__(self, lab: Lab, *, guarded: bool) -> None:
+        super().__init__(lab)
+        self._guarded = guarded
+        self._options: Mapping[str, Any] | None = None
+        self._failures: list[tuple[Mapping[str, Any], LabError]] = []
+        self._cleanup = ExitStack()
+
+    def release(self) -> None:
+        self._options = None
+        self._snapshots.clear()
+        self._cleanup.close()
+
+    def _start(self, options: Mapping[str, Any]) -> None:
+        if options == self._options and self.lab.exists:
+            return
+        # A start can take minutes to fail, so each set of options gets one attempt.
+        for failed, earlier in self._failures:
+            if failed == options:
+                raise earlier
+        self.release()
+        if self._guarded:
+            down = ["down", "--lab", self.lab.name, "--wait", str(LOCK_SECONDS)]
+            self._cleanup.enter_context(run.cleanup_on_exit([sys.executable, "-m", "labctl", *down]))
+        self._cleanup.callback(self.lab.down, lock_timeout=LOCK_SECONDS)
+        try:
+            Lab.up(self.lab.name, context=self.lab.context, snapshot=False, keep_on_error=True, **options)
+        except LabError as error:
+            self._failures.append((options, error))
+            raise
+        self._options = options
+
+    def _cleanup_command(self) -> str:
+        return f"labctl down{self.lab.flag}"
+
+
+class BorrowedLab(LabProvider):
+    """The lab of --lab-use. It ends in the state that it had at the start."""
+
+    def release(self) -> None:
+        if self._snapshots:
+            self._restore(None)
+            self.lab.delete_snapshot(*self._snapshots.values(), lock_timeout=LOCK_SECONDS)
+            self._snapshots.clear()
+
+    def _start(self, options: Mapping[str, Any]) -> None:  # noqa: ARG002
+        if self._snapshots:
+            return
+        self.lab.require_running()
+        # That snapshot may be the only copy of the user's state, so it is never overwritten.
+        if INITIAL in self.lab.list_snapshots().names:
+            pytest.fail(
+                f"Lab {self.lab.name} has the snapshot {INITIAL}: another pytest run is using the lab, or"
+                f" did not restore it.\nFix: if that run has ended, {self._undo(INITIAL)}",
+                pytrace=False,
+            )
+
+    def _cleanup_command(self) -> str:
+        return self._undo(*self._snapshots.values()) if self._snapshots else ""
+
+    def _undo(self, *snapshots: str) -> str:
+        flag, names = self.lab.flag, " ".join(snapshots)
+        return f"labctl snapshot restore {INITIAL}{flag} && labctl snapshot delete {names}{flag}"

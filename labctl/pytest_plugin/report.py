@@ -1,0 +1,42 @@
+"""labctl's errors and the nodes' journals in pytest's reports."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from labctl.api.handle import ROOT_REQUIRED
+from labctl.api.lab import Lab
+from labctl.errors import LabError
+
+
+@contextmanager
+def errors_as_failures(config: pytest.Config) -> Iterator[None]:
+    """Report a LabError by its message and fix, without a traceback through labctl."""
+    try:
+        yield
+    except LabError as error:
+        fix = error.fix
+        if error.code == ROOT_REQUIRED:  # the error repeats sys.orig_argv, which is useless in a worker
+            fix = shlex.join(["sudo", sys.executable, "-m", "pytest", *config.invocation_params.args])
+        lines = (f"{error.message} [{error.code}]", error.details, fix and f"Fix: {fix}")
+        raise pytest.fail.Exception("\n".join(filter(None, lines)), pytrace=False) from None
+
+
+def journals(lab: Lab, lines: int) -> list[tuple[str, str]]:
+    """A report section for each node. An unreadable journal must not hide the test's own failure."""
+    if lines <= 0 or not lab.exists:
+        return []
+    try:
+        logs = lab.logs(lines=lines).logs
+    except LabError as error:
+        return [("Captured journals", str(error))]
+    return [
+        (f"Captured journal of {log.name}", "\n".join(filter(None, (log.error, log.text))))
+        for log in logs
+        if log.source != "file"
+    ]

@@ -14,9 +14,10 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
+import pycdlib
+
 from labctl.image.family import Family, families, load_family
 from labctl.image.inputs import below, family_files, put, read_files, stage
-from labctl.image.iso import iso
 from labctl.image.vm import stage_additions
 
 LABEL = "cidata"
@@ -69,8 +70,7 @@ def seed(
     archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
 ) -> bytes:
     """The CD image. archive: from payload().  bundle: from labctl.image.bundle."""
-    return iso(
-        LABEL,
+    return _cd_image(
         {
             "user-data": user_data(nonce, family, environment).encode(),
             "meta-data": f"instance-id: {word(nonce)}\nlocal-hostname: labctl\n".encode(),
@@ -78,6 +78,21 @@ def seed(
             "iscsi.tar": bundle,
         },
     )
+
+
+def _cd_image(files: Mapping[str, bytes]) -> bytes:
+    """An ISO 9660 image with Joliet and Rock Ridge names, as `genisoimage -joliet -rock` writes a seed."""
+    image = pycdlib.PyCdlib()
+    image.new(vol_ident=LABEL, joliet=3, rock_ridge="1.09")
+    for number, (name, content) in enumerate(files.items()):
+        # Plain ISO 9660 names can have neither lowercase letters nor hyphens.
+        image.add_fp(
+            io.BytesIO(content), len(content), f"/FILE{number}.;1", rr_name=name, joliet_path=f"/{name}"
+        )
+    output = io.BytesIO()
+    image.write_fp(output)
+    image.close()
+    return output.getvalue()
 
 
 def payload(source: Path) -> bytes:

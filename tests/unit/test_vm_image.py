@@ -8,6 +8,7 @@ import tarfile
 from contextlib import nullcontext
 from pathlib import Path
 
+import pycdlib
 import pytest
 
 from labctl.errors import BadFile, CommandFailed, HostLacks, LabError, UsageError
@@ -25,7 +26,6 @@ from labctl.image.cloud_file import (
 from labctl.image.cloud_seed import OUT_SERIAL, payload, releases, seed, user_data, word
 from labctl.image.family import families, sources
 from labctl.image.first_boot import Console, Limits, command, plain
-from labctl.image.iso import SECTOR, iso
 from labctl.image.store import ImageStore
 from labctl.image.vm import CMDLINE
 from labctl.run import run
@@ -120,42 +120,24 @@ def test_an_image_without_boot_code_is_for_efi(tmp_path: Path) -> None:
 
 
 def files_of(image: bytes) -> dict[str, bytes]:
-    """A CD image's files, read as ECMA-119 says."""
-    volume = image[16 * SECTOR : 17 * SECTOR]
-    assert volume[:6] == b"\x01CD001"
-    assert struct.unpack_from("<I", volume, 80)[0] * SECTOR == len(image)
-    place, size = struct.unpack_from("<I", volume, 158)[0], struct.unpack_from("<I", volume, 166)[0]
-    folder, at, found = image[place * SECTOR : place * SECTOR + size], 0, {}
-    while folder[at]:
-        record = folder[at : at + folder[at]]
-        where, length = struct.unpack_from("<I", record, 2)[0], struct.unpack_from("<I", record, 10)[0]
-        assert struct.pack(">I", where) == record[6:10]
-        name = record[33 : 33 + record[32]]
-        if not record[25] & 2:
-            found[name.decode()] = image[where * SECTOR : where * SECTOR + length]
-        at += folder[at]
-    return found
-
-
-def test_a_cd_image_holds_its_files() -> None:
-    content = {"user-data": b"u" * 5000, "meta-data": b"m", "labctl.tar": b"t" * SECTOR, "empty": b""}
-    image = iso("cidata", content)
-    assert image[16 * SECTOR + 40 : 16 * SECTOR + 72] == b"cidata".ljust(32)
-    assert image[17 * SECTOR : 17 * SECTOR + 6] == b"\xffCD001"
-    assert len(image) % SECTOR == 0
-    assert files_of(image) == {f"{name.upper()};1": data for name, data in content.items()}
-    for bad in ({"a" * 29: b""}, {f"file{n}": b"" for n in range(60)}):
-        with pytest.raises(ValueError, match=r"too long|do not fit"):
-            iso("cidata", bad)
+    """The files of a seed by their Rock Ridge names, which Linux shows."""
+    cd = pycdlib.PyCdlib()
+    cd.open_fp(io.BytesIO(image))
+    assert cd.pvd.volume_identifier.strip() == b"cidata", "cloud-init finds the seed by its label"
+    files = {}
+    for name in next(cd.walk(rr_path="/"))[2]:
+        with cd.open_file_from_iso(rr_path=f"/{name}") as file:
+            files[name] = file.read()
+    return files
 
 
 def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
     files = files_of(seed(b"archive", b"bundle", "f00", "auto", {}))
-    assert files["LABCTL.TAR;1"] == b"archive"
-    assert files["ISCSI.TAR;1"] == b"bundle"
-    assert files["META-DATA;1"].startswith(b"instance-id: labctl-prepare-f00\n")
+    assert files["labctl.tar"] == b"archive"
+    assert files["iscsi.tar"] == b"bundle"
+    assert files["meta-data"].startswith(b"instance-id: labctl-prepare-f00\n")
     script = tmp_path / "script"
-    script.write_bytes(files["USER-DATA;1"])
+    script.write_bytes(files["user-data"])
     assert script.read_text().startswith("#!/bin/sh\n")
     assert run(["sh", "-n", script], timeout=20).ok
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import Settings
-from labctl.bubble.start import processes
+from labctl.host import processes
 from labctl.paths import LabPaths
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -27,8 +27,8 @@ def renew(paths: LabPaths, settings: Settings) -> None:
             listen(forward.first, forward.last).close()
     before = _since(paths)
     settings.save(path)
-    for pid, words in processes():
-        if MODULE in words and str(path) in words:
+    for pid, argv in processes.owned():
+        if MODULE in argv and str(path) in argv:
             os.kill(pid, signal.SIGHUP)
     wait_until(
         Text("the lab daemon to reload its settings"),

@@ -12,13 +12,14 @@ import os
 import signal
 import socket
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import Settings
 from labctl.errors import ActionFailed, HostLacks, TimedOut
+from labctl.host import processes
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.paths import LabPaths
 from labctl.run import spawn
@@ -51,18 +52,15 @@ def find(paths: LabPaths) -> Bubble | None:
     """The lab's running bubble, or None."""
     mine = str(_settings_file(paths))
     outer = None
-    for pid, argv in processes():
+    for pid, argv in processes.owned():
         if len(argv) >= 3 and argv[-1] == mine and argv[-2] == MODULE:
             if "--" in argv:  # the starter's own options end there (labctl.host.namespaces)
                 outer = pid
-            elif outer_of(pid):
-                return Bubble(paths.lab, outer_of(pid), pid)
-    if outer is not None:
-        # No child: it begins, or ends, at this moment.
-        with contextlib.suppress(OSError, IndexError):
-            child = int(Path(f"/proc/{outer}/task/{outer}/children").read_text().split()[0])
-            if _is_ours(Path(f"/proc/{child}").stat()):
-                return Bubble(paths.lab, outer, child)
+            elif parent := processes.parent_of_init(pid):
+                return Bubble(paths.lab, parent, pid)
+    # The child has no argv of its own while it starts or exits.
+    if outer is not None and (child := processes.first_owned_child(outer)):
+        return Bubble(paths.lab, outer, child)
     return None
 
 
@@ -73,23 +71,12 @@ def _settings_file(paths: LabPaths) -> Path:
 def running(labs: Path) -> list[str]:
     """Names of the labs below this folder whose bubbles are running, even if their folder is gone."""
     names = set()
-    for _, argv in processes():
+    for _, argv in processes.owned():
         if len(argv) >= 3 and argv[-2] == MODULE:
             root = Path(argv[-1]).parent.parent
             if root.parent == labs:
                 names.add(root.name)
     return sorted(names)
-
-
-def outer_of(pid: int) -> int:
-    """The parent of a bubble's PID 1 as the host sees it; 0 when pid is no PID 1."""
-    try:
-        status = Path(f"/proc/{pid}/status").read_text()
-    except OSError:
-        return 0
-    fields = dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
-    levels = fields.get("NSpid", "").split()
-    return int(fields["PPid"]) if len(levels) == 2 and levels[1] == "1" else 0
 
 
 def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting: bool = True) -> Bubble:
@@ -242,21 +229,18 @@ def stop(paths: LabPaths) -> bool:
         for pid in (bubble.init, bubble.outer):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        wait_until(Text("the lab's processes to exit"), lambda: _ended(bubble.init), timeout=20, every=0.01)
+        wait_until(
+            Text("the lab's processes to exit"),
+            lambda: processes.has_exited(bubble.init),
+            timeout=20,
+            every=0.01,
+        )
         with contextlib.suppress(ChildProcessError):
             os.waitpid(bubble.outer, 0)
     remove_cgroups(paths)
     loops.unhide(paths)
     apparmor.remove_namespace(paths)
     return bubble is not None
-
-
-def _ended(pid: int) -> bool:
-    """Gone, or dead and not yet collected by the host's PID 1: the kernel has ended all that was below."""
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] in ("Z", "X")
-    except (FileNotFoundError, ProcessLookupError):
-        return True
 
 
 def remove_cgroups(paths: LabPaths) -> None:
@@ -289,19 +273,3 @@ def cgroup2_mounts() -> list[Path]:
         if right.split()[0] == "cgroup2":
             found.append(Path(left.split()[4]))
     return found
-
-
-def processes() -> Iterator[tuple[int, Sequence[str]]]:
-    """Our own user's processes and their words. Other users' may imitate a bubble's."""
-    with os.scandir("/proc") as entries:
-        for entry in entries:
-            if entry.name.isdigit():
-                with contextlib.suppress(OSError):
-                    if _is_ours(entry.stat()):
-                        raw = Path(entry.path, "cmdline").read_bytes()
-                        yield int(entry.name), raw.decode(errors="replace").rstrip("\0").split("\0")
-
-
-def _is_ours(process: os.stat_result) -> bool:
-    """Whether a process is root's, as labctl is: commands enter a bubble's namespaces with all rights."""
-    return process.st_uid == os.geteuid()

@@ -172,8 +172,7 @@ def read_host(folder: Path, *, meminfo: str | None = None, processors: int = 0) 
 
     meminfo, processors: another host's, which is to run the machines.
     """
-    text = Path("/proc/meminfo").read_text() if meminfo is None else meminfo
-    kib = {line.split(":")[0]: int(line.split()[1]) for line in text.splitlines() if line.endswith(" kB")}
+    kib = _meminfo(meminfo)
     there = next(path for path in (folder, *folder.parents) if path.is_dir())
     return Host(
         memory_mib=kib["MemTotal"] // 1024,
@@ -181,6 +180,17 @@ def read_host(folder: Path, *, meminfo: str | None = None, processors: int = 0) 
         disk_mib=shutil.disk_usage(there).free // 1024**2,
         processors=processors or len(os.sched_getaffinity(0)),
     )
+
+
+def available_memory() -> int:
+    """The memory available to new programs, in bytes."""
+    return _meminfo()["MemAvailable"] * 1024
+
+
+def _meminfo(text: str | None = None) -> dict[str, int]:
+    """The values of proc_meminfo(5) in KiB. text: the file of a remote host, which psutil cannot read."""
+    lines = (Path("/proc/meminfo").read_text() if text is None else text).splitlines()
+    return {line.split(":")[0]: int(line.split()[1]) for line in lines if line.endswith(" kB")}
 
 
 def _most_cpus(guests: int, host: Host, kind: str) -> int:

@@ -19,6 +19,7 @@ from pathlib import Path
 
 from labctl.errors import HostLacks, LabError
 from labctl.host import needs, packages, processes
+from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
 from labctl.host.namespaces import PRIVATE, unshare
@@ -217,7 +218,7 @@ def _kernel(state: Path) -> Iterator[Finding]:
 
 def _room(state: Path, nodes: int) -> Iterator[Finding]:
     yield needs.judge_disk(shutil.disk_usage(existing(state)).free, str(state))
-    yield needs.judge_memory(needs.available_memory(), nodes)
+    yield needs.judge_memory(available_memory(), nodes)
     yield needs.judge_nofile(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
     for name in needs.INOTIFY_GOOD:
         value = _read(Path("/proc/sys/fs/inotify") / name)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from enum import StrEnum
-from pathlib import Path
 
 from labctl.errors import HostLacks
 from labctl.run import run
@@ -134,12 +133,6 @@ def judge_memory(available: int, nodes: int) -> Finding:
     return Finding(
         "memory", ok, shown, "" if ok else Text("close other programs, or use --nodes 2"), required=False
     )
-
-
-def available_memory() -> int:
-    """Bytes that programs can still get (proc_meminfo(5), MemAvailable)."""
-    lines = Path("/proc/meminfo").read_text().splitlines()
-    return next(int(line.split()[1]) for line in lines if line.startswith("MemAvailable:")) * 1024
 
 
 def judge_nofile(hard: int) -> Finding:

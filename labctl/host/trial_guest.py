@@ -8,7 +8,6 @@ killed then, as in every other case.
 from __future__ import annotations
 
 import contextlib
-import os
 import tempfile
 import time
 from dataclasses import dataclass
@@ -16,7 +15,7 @@ from pathlib import Path
 from typing import Literal, Protocol
 
 from labctl.errors import HostLacks, TimedOut
-from labctl.host import packages
+from labctl.host import packages, processes
 from labctl.run import Result, kill_group, run, spawn
 from labctl.text import Joined, Text
 from labctl.wait import wait_until
@@ -101,7 +100,7 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
 
         try:
             if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
-                return Trial(min(time.monotonic() - start, _processor_seconds(process.pid)))
+                return Trial(min(time.monotonic() - start, processes.cpu_seconds(process.pid)))
         except TimedOut:
             return Trial(None, _hung(_text(serial), limit))
         finally:
@@ -109,13 +108,6 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
             with contextlib.suppress(TimedOut):  # the kernel ends it, or nobody can
                 wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=KILL_SECONDS)
         return Trial(None, _ended(Result(tuple(words), process.returncode, _text(serial), _text(said))))
-
-
-def _processor_seconds(pid: int) -> float:
-    """What all threads of a process that lives have used so far (proc_pid_stat(5): utime, stime)."""
-    # The program's name, in brackets, may hold blanks: fields are counted from behind it.
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def _hung(serial: str, limit: float) -> str:

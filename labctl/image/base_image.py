@@ -17,7 +17,7 @@ from pathlib import Path
 from labctl import run
 from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.host import packages
-from labctl.host.needs import available_memory
+from labctl.host.capacity import available_memory
 from labctl.image.build_log import BuildLog
 from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import input_files, packages_hash, stage

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 from pathlib import Path
 
 from labctl.bubble import loops
@@ -11,6 +10,7 @@ from labctl.bubble import start as bubble
 from labctl.bubble.settings import made_for_libvirt
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.errors import ActionFailed, LabError
+from labctl.host import processes
 from labctl.image.own import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
@@ -85,25 +85,14 @@ def _forget_libvirt(labs: Path) -> None:
     if not made.exists() or bubble.running(labs):
         return
     names = made.read_text().splitlines()
-    if not _mount_points().isdisjoint(names):  # by a lab of another state folder; a later `down` tries again
+    # Removing a directory unmounts what other namespaces have mounted on it (mount_namespaces(7)), such as
+    # a lab of another state directory. A later `down` tries again.
+    if not processes.mount_points().isdisjoint(names):
         return
     for name in names:
         with contextlib.suppress(OSError):
             Path(name).rmdir()
     made.unlink()
-
-
-def _mount_points() -> set[str]:
-    """Those of all processes: field 5 of proc_pid_mountinfo(5).
-
-    Removing a folder unmounts what other namespaces have mounted on it (mount_namespaces(7)).
-    """
-    found: set[str] = set()
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # the process has ended
-            lines = (process / "mountinfo").read_bytes().splitlines()
-            found.update(os.fsdecode(line.split()[4]) for line in lines)
-    return found
 
 
 def _remove_images() -> None:

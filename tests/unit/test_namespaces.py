@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from labctl.bubble import start
-from labctl.host import namespaces
+from labctl.host import namespaces, processes
 from labctl.run import run, spawn
 from labctl.wait import wait_until
 
@@ -79,6 +79,6 @@ def test_a_bubble_is_found_whoever_started_it(
 
     settings = tmp_path / "lab/conf/bubble.json"
     inner = [sys.executable, "-m", start.MODULE, str(settings)]
-    monkeypatch.setattr(start, "processes", lambda: iter([(41, [*way, *ALL, "--", *inner]), (42, inner)]))
-    monkeypatch.setattr(start, "outer_of", lambda pid: {42: 41}.get(pid, 0))
+    monkeypatch.setattr(processes, "owned", lambda: iter([(41, [*way, *ALL, "--", *inner]), (42, inner)]))
+    monkeypatch.setattr(processes, "parent_of_init", lambda pid: {42: 41}.get(pid, 0))
     assert start.find(LabPaths("lab", tmp_path / "lab")) == start.Bubble("lab", 41, 42)

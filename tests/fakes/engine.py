@@ -29,14 +29,15 @@ class FakeEngine:
 
     calls: all calls that ask or change something, in order.
     failures: method name → exception that the method raises instead of working.
-    script(): what commands inside nodes answer; an unscripted command ends well and silent.
+    script(): what commands inside nodes answer; an unscripted command fails the test.
     Safe to use from several threads.
     """
 
     pace = 1.0
 
-    def __init__(self, on: Sequence[str] = ()) -> None:
-        """on: nodes that are there and on from the beginning."""
+    def __init__(self, on: Sequence[str] = (), *, strict: bool = True) -> None:
+        """on: nodes that exist and are running. strict=False: unscripted commands succeed without output."""
+        self.strict = strict
         self.calls: list[Call] = []
         self.failures: dict[str, Exception] = {}
         self.closed = False
@@ -141,7 +142,7 @@ class FakeEngine:
 
     def _machine(self, name: str) -> Machine:
         if name not in self._machines:
-            raise ActionFailed(f"There is no machine {name}.", fix="labctl up")
+            raise ActionFailed(f"{name} does not exist.", fix="labctl up", code="node.missing")
         return self._machines[name]
 
     def _need_on(self, name: str) -> None:
@@ -191,4 +192,6 @@ class FakeNode:
         for node, beginning, answer in self._engine._answers:
             if node in {"", self._name} and words[: len(beginning)] == beginning:
                 return answer if isinstance(answer, Result) else answer(words, stdin)
+        if self._engine.strict:
+            raise AssertionError(f"unscripted command on {self._name}: {words}")
         return Result(words, 0, "", "")

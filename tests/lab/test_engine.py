@@ -21,7 +21,7 @@ from tests.rig.engine_contract import NAME, TARGET, TROUBLE, Bench, State
 
 
 def _fake(lab: Lab) -> Iterator[Bench]:
-    engine = FakeEngine()
+    engine = FakeEngine(strict=False)
     engine.script(TROUBLE, Result(tuple(TROUBLE), 3, "out\n", "err\n"))
     engine.script(["cat"], lambda words, stdin: Result(words, 0, stdin or "", ""))
     yield Bench(engine, lab, "an-image")

@@ -6,7 +6,6 @@ import os
 import socket
 import tempfile
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -48,17 +47,33 @@ def test_a_podman_that_still_starts_is_waited_for(paths: Any) -> None:
     service.close()
 
 
-def test_one_that_never_comes_is_left_to_the_first_call(paths: Any) -> None:
+@pytest.fixture
+def attempts(monkeypatch):
+    """The result of each check that a wait in labctl.bubble.start makes."""
+    results = []
+
+    def counting(what, condition, **options):
+        def check():
+            results.append(condition())
+            return results[-1]
+
+        return wait_until(what, check, **options)
+
+    monkeypatch.setattr(start, "wait_until", counting)
+    return results
+
+
+def test_a_podman_that_never_listens_is_no_error(paths, attempts):
     start.await_podman(paths, timeout=0.05)
+    assert set(attempts) == {False}
 
 
-def test_one_that_runs_costs_no_wait(paths: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    service = socket.socket(socket.AF_UNIX)
-    service.bind(str(paths.socket))
-    service.listen()
-    monkeypatch.setattr(time, "sleep", lambda _: pytest.fail("it slept"))
-    start.await_podman(paths)
-    service.close()
+def test_a_listening_podman_is_checked_once(paths, attempts):
+    with socket.socket(socket.AF_UNIX) as service:
+        service.bind(str(paths.socket))
+        service.listen()
+        start.await_podman(paths)
+    assert attempts == [True]
 
 
 @pytest.mark.parametrize(

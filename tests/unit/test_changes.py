@@ -125,7 +125,7 @@ def test_a_kept_description_is_whole(change) -> None:
 
 def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, monkeypatch) -> None:
     before, now = change(BASE, nodes=2).lab, change(ALL, nodes=2)
-    engine = FakeEngine(on=["node1", "node2"])
+    engine = FakeEngine(on=["node1", "node2"], strict=False)
     seen = "xml\n<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
     engine.script(["sh"], Result((), 0, f"boot running\n{seen}", ""), node="node2")
     made = secrets.load_or_make(paths.secrets, "x")

@@ -73,7 +73,7 @@ def check(name: str, kind: str, **words: object) -> dict[str, object]:
 @pytest.fixture
 def engine() -> FakeEngine:
     """Four nodes whose probes print what was recorded of a healthy lab."""
-    fake = FakeEngine(on=ALL)
+    fake = FakeEngine(on=ALL, strict=False)
     for node in ALL:
         probed(fake, node)
     fake.script(["bash", "-c", "say it"], Result((), 0, "yes\n", ""))

@@ -58,7 +58,7 @@ def answer(where: dict[str, str], *, steps: tuple[str, ...] = (), scores: str = 
 
 @pytest.fixture
 def engine() -> FakeEngine:
-    made = FakeEngine(on=ALL)
+    made = FakeEngine(on=ALL, strict=False)
     made.script(["cibadmin"], Result((), 0, CIB, ""))
     return made
 

@@ -33,7 +33,7 @@ NODES = ("node1", "node2")
 
 @pytest.fixture
 def engine() -> FakeEngine:
-    return FakeEngine(on=NODES)
+    return FakeEngine(on=NODES, strict=False)
 
 
 @pytest.fixture

@@ -34,7 +34,7 @@ def said(text: str) -> Result:
 
 @pytest.fixture
 def engine() -> FakeEngine:
-    found = FakeEngine(on=NODES)
+    found = FakeEngine(on=NODES, strict=False)
     found.script(["sh", "-c"], said("units active active active\nxml\n" + CLUSTER.format("")))
     found.script(["cibadmin", "--query"], said("<resources/>"))
     return found

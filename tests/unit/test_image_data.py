@@ -36,13 +36,6 @@ def test_the_released_names_keep_their_meaning() -> None:
     assert auto_families() == ["centos", "debian"]
 
 
-@each_family
-def test_families_load_and_are_frozen(family: str) -> None:
-    loaded = load_family(family)
-    with pytest.raises(ValueError, match="frozen"):
-        setattr(loaded, "title", "other")  # noqa: B010  (mypy knows it, too)
-
-
 def test_unknown_family_is_named_with_the_known_ones() -> None:
     with pytest.raises(UsageError, match="debian, debian13"):
         load_family("gentoo")

@@ -425,10 +425,13 @@ def test_the_daemon_tries_again_until_a_node_has_its_disks(
     assert len(Flaky.tries) == 3
 
 
-def test_a_lab_without_a_plan_is_left_alone(tmp_path: Path) -> None:
-    keeper = LioKeeper(tmp_path, FakeEngine(on=["node1"]), network=0)
+def test_without_an_access_plan_the_keeper_touches_no_node_and_no_file(tmp_path: Path) -> None:
+    engine = FakeEngine(on=["node1"])
+    keeper = LioKeeper(tmp_path, engine, network=0)
     keeper.cut("node1")
     keeper.attach("node1")
+    assert engine.calls == []
+    assert list(tmp_path.iterdir()) == []
 
 
 # -- in the node -----------------------------------------------------------------------------

@@ -39,7 +39,7 @@ def target() -> Target:
 
 @pytest.fixture
 def engine() -> FakeEngine:
-    return FakeEngine(on=["node1", "node2"])
+    return FakeEngine(on=["node1", "node2"], strict=False)
 
 
 @pytest.fixture

@@ -232,7 +232,7 @@ def change_disks(engine: FakeEngine, lab: Lab, paths: LabPaths) -> None:
 def test_a_configuration_that_the_target_did_not_take_is_not_current(lab: Lab, paths: LabPaths) -> None:
     """Or the next `up` would find nothing to do, and the target would keep the old disks for good."""
     disks.prepare(lab, paths, on_host=True)
-    fewer, engine = without_sdd(lab), FakeEngine(["target", *(node.name for node in lab.nodes)])
+    fewer, engine = without_sdd(lab), FakeEngine(["target", *(node.name for node in lab.nodes)], strict=False)
     engine.script(["labctl-target", "apply"], Result(("labctl-target",), 1, "", "lun3 stays, it is in use"))
     with pytest.raises(ActionFailed, match="labctl-target"):
         change_disks(engine, fewer, paths)
@@ -250,7 +250,7 @@ def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: Lab, paths: LabPa
         return Result(words, code if words[-1] == "--logout" else 0, "", "No matching sessions found")
 
     disks.prepare(lab, paths, on_host=True)
-    engine = FakeEngine(["target", *(node.name for node in lab.nodes)])
+    engine = FakeEngine(["target", *(node.name for node in lab.nodes)], strict=False)
     engine.script(["iscsiadm"], answer, node="node1")
     code = 10
     with pytest.raises(ActionFailed):
@@ -352,8 +352,17 @@ def test_only_a_tgtd_counts_as_target(tmp_path: Path) -> None:
     assert cut.targets(tmp_path) == [11, 13]
 
 
-def test_nobody_is_asked_where_there_is_no_target(tmp_path: Path) -> None:
+def test_a_cut_runs_one_command_for_each_target(tmp_path, monkeypatch):
+    commands = []
+    monkeypatch.setattr(cut, "run", lambda argv, **_: commands.append(argv) or Result(tuple(argv), 0, "", ""))
     cut.cut(["192.168.100.110"], proc=tmp_path)
+    assert commands == []
+    (tmp_path / "11").mkdir()
+    (tmp_path / "11/comm").write_text("tgtd\n")
+    (tmp_path / "11/cgroup").write_text("0::/no-such-group\n")
+    cut.cut(["192.168.100.110"], proc=tmp_path)
+    [argv] = commands
+    assert (argv[:3], argv[-2:]) == (["nsenter", "--target", "11"], ["cut", "192.168.100.110"])
 
 
 # -- loop devices ----------------------------------------------------------------------------

@@ -70,30 +70,30 @@ def _host() -> dict[str, Any]:
 def _lab(paths: LabPaths) -> dict[str, Any]:
     """A lab whose secrets cannot be read contributes no logs, because they could not be redacted."""
     try:
-        known = resolved.load(paths)
+        record = resolved.load(paths)
         keys = json.loads((paths.secrets / "secrets.json").read_text())
     except (LabError, OSError, ValueError) as error:
         return {"unreadable": type(error).__name__}
-    if known is None:
+    if record is None:
         return {"unreadable": "no record"}
     return {
-        "version": known.version,
+        "version": record.version,
         "running": bubble.find(paths) is not None,
-        "family": known.lab.family,
-        "image": known.image,
-        "driver": known.lab.storage.driver,
-        "mode": mode_of(known.lab),
-        "nodes": len(known.lab.nodes),
-        "until": known.until.value,
-        "pace": known.pace,
-        "logs": _redacted(_logs(paths.logs, "*.log"), set(_secrets(known, keys))),
+        "family": record.lab.family,
+        "image": record.image,
+        "driver": record.lab.storage.driver,
+        "mode": mode_of(record.lab),
+        "nodes": len(record.lab.nodes),
+        "until": record.until.value,
+        "pace": record.pace,
+        "logs": _redacted(_logs(paths.logs, "*.log"), set(_secrets(record, keys))),
     }
 
 
-def _secrets(known: resolved.ResolvedLab, keys: Mapping[str, str]) -> Iterator[str]:
+def _secrets(record: resolved.ResolvedLab, keys: Mapping[str, str]) -> Iterator[str]:
     """Each line of each secret of a lab, in the forms that a log may hold."""
-    lab = known.lab
-    variables = [*known.options.variables.values()]
+    lab = record.lab
+    variables = [*record.options.variables.values()]
     variables += [value for node in lab.nodes for value in node.extras.environment.values()]
     values = {
         *keys.values(),

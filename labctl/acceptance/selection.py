@@ -44,12 +44,12 @@ class Rejection:
 
     @property
     def line(self) -> str:
-        words = {"family": self.family, "driver": self.driver, "reason": self.error.message}
+        values = {"family": self.family, "driver": self.driver, "reason": self.error.message}
         if self.check == IMAGE:
-            return Text("No image of {family}: {reason}", **words)
+            return Text("No image of {family}: {reason}", **values)
         return Text(
             "{family} with storage {driver} failed the acceptance test at {check}: {reason} (logs: {logs})",
-            **words,
+            **values,
             check=self.check,
             logs=self.logs,
         )
@@ -160,8 +160,8 @@ class Selection:
     def _test(self, candidate: Combination) -> Combination | Rejection:
         from labctl.acceptance.steps import AcceptanceTest  # imports the course, which is slow
 
-        words = {"family": candidate.family, "driver": candidate.driver}
-        self._progress.say(Text("testing {family} with storage {driver} once on this host", **words))
+        values = {"family": candidate.family, "driver": candidate.driver}
+        self._progress.say(Text("testing {family} with storage {driver} once on this host", **values))
         failure = AcceptanceTest(candidate, self._request, self._progress.say).run()
         if failure is None:
             verdicts.save(Verdict(combination=candidate, passed=True))
@@ -219,4 +219,10 @@ def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
         "labctl doctor --report report.json writes a bug report; {variable}=skip starts the lab untested",
         variable=VARIABLE,
     )
-    return ActionFailed(main.line, details=error.details, fix=fix, code="acceptance.failed")
+    return ActionFailed(
+        main.line,
+        details=error.details,
+        fix=fix,
+        commands=[["labctl", "doctor", "--report", "report.json"]],
+        code="acceptance.failed",
+    )

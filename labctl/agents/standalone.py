@@ -79,23 +79,23 @@ class Agent:
         runner = scripts.source("run_agent.sh").encode()
         return [File(self.file, self.path.read_bytes(), 0o755), File(RUNNER, runner, 0o755)]
 
-    def command(self, *words: str) -> list[str]:
+    def command(self, *argv: str) -> list[str]:
         """Wrap a command in the environment that Pacemaker gives to agents."""
         limits = " ".join(f"{action}={seconds:.0f}" for action, seconds in self.metadata.actions.items())
         given = {"OCF_ROOT": ROOT, "OCF_RESOURCE_INSTANCE": ID, "OCF_RESOURCE_TYPE": self.name}
         given |= {"OCF_RESOURCE_PROVIDER": "labctl", "OCF_RA_VERSION_MAJOR": "1", "OCF_RA_VERSION_MINOR": "0"}
         given |= {f"OCF_RESKEY_{name}": value for name, value in self.options.items()}
         given |= {"AGENT_FILE": self.file, "AGENT_LIMITS": limits}
-        return ["env", *(f"{name}={value}" for name, value in given.items()), *words]
+        return ["env", *(f"{name}={value}" for name, value in given.items()), *argv]
 
     def call(self, node: Node, action: str) -> Result:
         """Run an action of the agent. Raises ActionFailed if it times out."""
         limit = self.metadata.actions.get(action, DEFAULT_TIMEOUT)
         result = node.run(self.command(RUNNER, action), timeout=limit + GRACE, check=False)
         if result.rc in TIMEOUT_CODES:
-            words = {"action": action, "node": node.name, "seconds": limit}
+            values = {"action": action, "node": node.name, "seconds": limit}
             raise ActionFailed(
-                Text("{action} on {node} timed out after {seconds:.0f} s", **words),
+                Text("{action} on {node} timed out after {seconds:.0f} s", **values),
                 details=_output(result),
             )
         return result

@@ -283,8 +283,8 @@ class AgentTest:
                 return False
             for one in view.failures:
                 if one.resource == ID and tolerates not in (one.task, ANY):
-                    words = {"task": one.task, "node": one.node, "status": one.status}
-                    raise ActionFailed(Text("{task} on {node}: {status}", **words), details=one.reason)
+                    values = {"task": one.task, "node": one.node, "status": one.status}
+                    raise ActionFailed(Text("{task} on {node}: {status}", **values), details=one.reason)
             return condition(view, self._resource(view))
 
         wait_until(what, there, timeout=timeout * self.engine.pace, every=0.5)
@@ -310,6 +310,6 @@ class AgentTest:
             wanted = codes[node.name != running]
             result = self.agent.call(self.engine.node(node.name), "monitor")
             if result.rc != wanted:
-                words = {"node": node.name, "code": result.rc, "wanted": wanted}
-                text = Text("monitor on {node} exited with {code}; expected {wanted}", **words)
+                values = {"node": node.name, "code": result.rc, "wanted": wanted}
+                text = Text("monitor on {node} exited with {code}; expected {wanted}", **values)
                 raise ActionFailed(text, details=result.stdout)

@@ -56,25 +56,25 @@ def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
 
     for number, due in ticks(PROBE_SECONDS * pace):
         try:
-            said = run(
+            output = run(
                 ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=PROBE_LIMIT * pace, check=False
             ).stdout
         except TimedOut:
-            said = f"timed out after {PROBE_LIMIT * pace:.0f} s"
-        if said.endswith("exit code 0\n"):
+            output = f"timed out after {PROBE_LIMIT * pace:.0f} s"
+        if output.endswith("exit code 0\n"):
             ledger.write(f"{number} {time.time():.3f}\n")
         elif number == 0:
-            sys.stdout.write(f"$ {shlex.join(command)}\n{said}\n")
+            sys.stdout.write(f"$ {shlex.join(command)}\n{output}\n")
             sys.stdout.flush()
         time.sleep(max(0.0, due - time.monotonic()))
 
 
-def main(action: str, path: str, pace: str, *words: str) -> None:
+def main(action: str, path: str, pace: str, *arguments: str) -> None:
     with Path(path).open("a", buffering=1, encoding="utf-8") as ledger:
         if action == "ask":
-            ask(ledger, float(pace), words[0], int(words[1]))
+            ask(ledger, float(pace), arguments[0], int(arguments[1]))
         else:
-            probe(ledger, float(pace), words)
+            probe(ledger, float(pace), arguments)
 
 
 if __name__ == "__main__":

@@ -77,12 +77,12 @@ class Drill:
         try:
             for step in steps(testbed.actions):
                 try:
-                    made = self._round(testbed, step, outcome)
+                    measured = self._round(testbed, step, outcome)
                 except LabError as error:  # a node failed between faults; keep the earlier results
-                    made = Round(step, time.time(), error=error.message)
-                outcome = replace(outcome, rounds=(*outcome.rounds, made))
-                self.say(_summary(made))
-                if made.healthy_after is None or made.unresponsive:
+                    measured = Round(step, time.time(), error=error.message)
+                outcome = replace(outcome, rounds=(*outcome.rounds, measured))
+                self.say(_summary(measured))
+                if measured.healthy_after is None or measured.unresponsive:
                     break  # further faults would hit a cluster that is already broken
         except Interrupted:  # a cancelled operation has no result; run() cleans up
             raise
@@ -92,7 +92,7 @@ class Drill:
             outcome = replace(outcome, interrupted=True)
         return testbed.compare(outcome)
 
-    def _round(self, testbed: Testbed, step: Step, so_far: DrillOutcome) -> Round:
+    def _round(self, testbed: Testbed, step: Step, earlier: DrillOutcome) -> Round:
         actions, reader, error = testbed.actions, testbed.actions.reader, ""
         reader.begin(timeout=REJOIN_SECONDS)
         actions.service_node = actions.find_service_node()
@@ -111,21 +111,21 @@ class Drill:
         began = actions.began
         traces, now = reader.look(from_disk=True), time.time()
         clock_skew = VM_CLOCK_SKEW if self.members.lab.has_machines else 0.0
-        known = {number for each in so_far.rounds for number in each.lost}
-        made = replace(
+        known = {number for each in earlier.rounds for number in each.lost}
+        measured = replace(
             rounds.figures(step, began, traces, testbed.outage(began, now), clock_skew=clock_skew),
-            lost=tuple(number for number in testbed.compare(so_far).lost if number not in known),
+            lost=tuple(number for number in testbed.compare(earlier).lost if number not in known),
             switched_on=tuple(actions.switched_on),
             unresponsive=unresponsive,
             error=error,
         )
         if healthy_after is None:
             stopped = rounds.stopped(traces, testbed.running)
-            return replace(made, missing=rounds.missing(traces), stopped=stopped)
+            return replace(measured, missing=rounds.missing(traces), stopped=stopped)
         if any(view.failed for each in traces for view in each.views[-1:]):
             with contextlib.suppress(LabError):  # the next round waits for every node anyway
                 self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
-        return replace(made, healthy_after=max(0.0, healthy_after - began))
+        return replace(measured, healthy_after=max(0.0, healthy_after - began))
 
 
 def _summary(measured: Round) -> Text:

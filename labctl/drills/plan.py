@@ -94,9 +94,9 @@ def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[Step]:
     first: the step number to resume the sequence at.
     """
     for number in count(first):
-        turn, place = divmod(number - 1, len(CTS))
-        order = random.Random(f"{seed}/{turn}").sample(list(CTS), len(CTS))  # noqa: S311
-        yield step(number, order[place], CTS[order[place]], nodes, seed)
+        cycle, index = divmod(number - 1, len(CTS))
+        order = random.Random(f"{seed}/{cycle}").sample(list(CTS), len(CTS))  # noqa: S311
+        yield step(number, order[index], CTS[order[index]], nodes, seed)
 
 
 def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int) -> Step:

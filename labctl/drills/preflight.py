@@ -17,20 +17,20 @@ from labctl.text import Joined, ProgressCallback, Text
 TOLERATED_FAILURES = frozenset({"fencing.enabled"})
 
 
-def claim(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
+def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
     """Reserve the lab for a drill. Raises ActionFailed if it is not healthy.
 
     `labctl fault inject` waits during the check, and is refused once the drill's record exists.
     """
     with fault_lock(paths, members.engine.pace):
-        _require_healthy(members, paths, known, say)
+        _require_healthy(members, paths, record, say)
         cleanup.CleanupRecord().save(paths)
 
 
-def _require_healthy(members: Members, paths: LabPaths, known: ResolvedLab, say: ProgressCallback) -> None:
+def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
     """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
-    if known.until is Until.NODES:
+    if record.until is Until.NODES:
         raise ActionFailed(
             Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),
             fix=f"labctl up{flag}",
@@ -38,25 +38,26 @@ def _require_healthy(members: Members, paths: LabPaths, known: ResolvedLab, say:
         )
     if cleanup.clean_up_interrupted_locked(members, paths):
         say(Text("Cleaned up after an interrupted drill."))
-    if there := active(paths):
+    if faults := active(paths):
         raise ActionFailed(
             Text(
                 "Lab {lab} already has active faults: {faults}.",
                 lab=paths.lab,
-                faults=", ".join(one.id for one in there),
+                faults=", ".join(one.id for one in faults),
             ),
             fix=f"labctl fault heal{flag}",
             code="drill.faults_active",
         )
     say(Text("checking lab health"))
-    wrong = [
-        one for one in examine(members.engine, known, try_it=False).wrong if one.id not in TOLERATED_FAILURES
+    failures = [
+        one for one in examine(members.engine, record, try_it=False).wrong if one.id not in TOLERATED_FAILURES
     ]
-    if wrong:
+    if failures:
         raise ActionFailed(
             Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
             details=Joined(
-                "\n", [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in wrong]
+                "\n",
+                [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in failures],
             ),
             fix=f"labctl validate{flag}",
             code="drill.lab_unhealthy",

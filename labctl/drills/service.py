@@ -47,12 +47,12 @@ Nice=-5
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     """Copy the programs to all nodes and start the tracers, which also start at boot."""
     pace = members.engine.pace
-    told = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
+    data = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
     files = [
         File(f"{DIRECTORY}/log", scripts.source("drill_agent.sh").encode(), 0o755),
         File(f"{DIRECTORY}/drill_log.py", scripts.source("drill_log.py").encode()),
         File(f"{DIRECTORY}/drill_watch.py", scripts.source("drill_watch.py").encode()),
-        File(f"{DIRECTORY}/watch.json", told.encode()),
+        File(f"{DIRECTORY}/watch.json", data.encode()),
         File(f"{UNITS}/{UNIT}", TRACER_UNIT.encode()),
         at_boot(UNIT, UNITS),
     ]
@@ -132,21 +132,21 @@ def create(members: Members, service: Service) -> None:
     subnet = members.lab.network(members.lab.cluster.links[0]).subnet
     group = ET.Element("group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
-    speed = Pace(members.engine.pace)
-    _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, speed=speed)
+    timeouts = Pace(members.engine.pace)
+    _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, timeouts=timeouts)
     meta = ET.SubElement(group, "meta_attributes", id=f"{GROUP}-meta")
     period = {"id": f"{GROUP}-stay", "name": "resource-stickiness", "value": "100"}
     ET.SubElement(meta, "nvpair", period)  # no failback, which would cause a second outage
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
-    _primitive(group, LOG, GROUP, "log", options, speed=speed)
+    _primitive(group, LOG, GROUP, "log", options, timeouts=timeouts)
     xml = ET.tostring(group, encoding="unicode")
     members.run("cibadmin", "--create", "--scope=resources", "--xml-pipe", stdin=xml)
 
 
 def _primitive(
-    group: ET.Element, name: str, provider: str, agent: str, options: Mapping[str, str], *, speed: Pace
+    group: ET.Element, name: str, provider: str, agent: str, options: Mapping[str, str], *, timeouts: Pace
 ) -> None:
     kind = {"id": name, "class": "ocf", "provider": provider, "type": agent}
     primitive = ET.SubElement(group, "primitive", kind)
@@ -155,13 +155,13 @@ def _primitive(
         ET.SubElement(attributes, "nvpair", id=f"{name}-{key}", name=key, value=value)
     operations = ET.SubElement(primitive, "operations")
     for operation, interval, seconds in (
-        ("monitor", speed.operation_seconds(5), 20),
+        ("monitor", timeouts.operation_seconds(5), 20),
         ("start", 0, 60),
         ("stop", 0, 60),
     ):
-        words = {"id": f"{name}-{operation}", "name": operation, "interval": f"{interval}s"}
-        words["timeout"] = f"{speed.operation_seconds(seconds)}s"
-        ET.SubElement(operations, "op", words)
+        values = {"id": f"{name}-{operation}", "name": operation, "interval": f"{interval}s"}
+        values["timeout"] = f"{timeouts.operation_seconds(seconds)}s"
+        ET.SubElement(operations, "op", values)
 
 
 def remove(members: Members) -> None:
@@ -197,10 +197,10 @@ def written(members: Members, service: Service) -> list[Run]:
     argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "read", service.drill, service.disk]
     for node in members.running():
         try:
-            told = json.loads(members.on(node, *argv, timeout=READ_SECONDS).stdout)
+            data = json.loads(members.on(node, *argv, timeout=READ_SECONDS).stdout)
         except LabError:  # this node's disk access may be broken
             continue
-        return [Run(*run) for run in told]
+        return [Run(*run) for run in data]
     raise ActionFailed(Text("No node can read {disk}.", disk=service.disk), code="drill.disk_unreadable")
 
 

@@ -6,9 +6,9 @@ https://github.com/ClusterLabs/pacemaker/tree/main/python/pacemaker/_cts/tests
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Mapping
 
+from labctl.context import cancellation
 from labctl.drills.actions import ClusterActions
 from labctl.drills.plan import FAULTS, Step
 from labctl.faults import Fault
@@ -104,7 +104,7 @@ def maintenance(actions: ClusterActions, _: Step) -> None:
     """Fail the service in maintenance mode. It must be recovered afterwards."""
     with actions.maintenance():
         actions.fail(actions.service, actions.service_node)
-        time.sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
+        cancellation().sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
 
 
 def fail(actions: ClusterActions, _: Step) -> None:

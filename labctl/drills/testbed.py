@@ -110,9 +110,9 @@ def prepared(
         healthy_after = reader.await_healthy([watched], timeout=FORM_SECONDS)
         fix = f"labctl why {watched}{lab_flag(paths.lab)}"
         if healthy_after is None:
-            words = {"resource": watched, "lab": paths.lab}
+            values = {"resource": watched, "lab": paths.lab}
             raise ActionFailed(
-                Text("Resource {resource} is not running in lab {lab}.", **words),
+                Text("Resource {resource} is not running in lab {lab}.", **values),
                 fix=fix,
                 code="drill.resource_not_running",
             )

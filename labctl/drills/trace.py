@@ -82,30 +82,30 @@ def parse(
     periods: list[ActivePeriod] = []
     views: list[View] = []
     for line in lines[:-1]:
-        told = json.loads(line)
-        if "runs" not in told:
-            views.append(_view(node, told, names))
+        data = json.loads(line)
+        if "runs" not in data:
+            views.append(_view(node, data, names))
             continue
-        ended = set(since) - set(told["runs"])
+        ended = set(since) - set(data["runs"])
         periods += [
-            ActivePeriod(resource, node, since.pop(resource), told["before"]) for resource in sorted(ended)
+            ActivePeriod(resource, node, since.pop(resource), data["before"]) for resource in sorted(ended)
         ]
-        for resource in told["runs"]:
-            since.setdefault(resource, told["at"])
+        for resource in data["runs"]:
+            since.setdefault(resource, data["at"])
     periods += [ActivePeriod(resource, node, begin, updated) for resource, begin in since.items()]
     return NodeTrace(node, updated, asked, tuple(periods), tuple(views), pace)
 
 
-def _view(node: str, told: Mapping[str, Any], names: Mapping[str, str]) -> View:
-    seen = told["view"]
+def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> View:
+    seen = data["view"]
     if seen is None:
-        return View(told["at"], node)
+        return View(data["at"], node)
 
     def short(name: str) -> str:
         return names.get(name, name)
 
     return View(
-        at=told["at"],
+        at=data["at"],
         node=node,
         answers=True,
         dc=short(seen["dc"]),

@@ -59,7 +59,7 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
 def _faults(outcome: DrillOutcome) -> CheckResult:
     """Check that every fault was injected and healed."""
     errors = [
-        Text("{number} {test}: {error}", **_which(each), error=each.error)
+        Text("{number} {test}: {error}", **_round_values(each), error=each.error)
         for each in outcome.rounds
         if each.error
     ]
@@ -77,7 +77,7 @@ def _writes(outcome: DrillOutcome) -> CheckResult:
             "{count} of {answered} acknowledged writes are not on the disk: {numbers}",
             count=len(outcome.lost),
             answered=outcome.answered,
-            numbers=_some([str(number) for number in outcome.lost]),
+            numbers=_abbreviated([str(number) for number in outcome.lost]),
         )
         return failed("drill.writes", None, message, f"labctl logs target{lab_flag(outcome.lab)}")
     if not outcome.answered:
@@ -94,9 +94,9 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
         Text(
             "{resource} ran on {nodes} at the same time for {seconds:.1f} s ({number} {test})",
             resource=overlap.resource,
-            nodes=_some(overlap.nodes),
+            nodes=_abbreviated(overlap.nodes),
             seconds=overlap.seconds,
-            **_which(each),
+            **_round_values(each),
         )
         for each in outcome.rounds
         for overlap in each.overlaps
@@ -107,37 +107,37 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
     ]
     good = Text("no resource was active on two nodes at a time")
     return judged(
-        "drill.twice", None, _first(problems), good=good, hint=f"labctl why NODE{lab_flag(outcome.lab)}"
+        "drill.twice", None, _truncated(problems), good=good, hint=f"labctl why NODE{lab_flag(outcome.lab)}"
     )
 
 
 def _members(outcome: DrillOutcome) -> CheckResult:
-    gone = {node: each for each in outcome.rounds for node in each.missing}
+    absent = {node: each for each in outcome.rounds for node in each.missing}
     problems = [
-        Text("{node} did not rejoin the cluster ({number} {test})", node=node, **_which(each))
-        for node, each in gone.items()
+        Text("{node} did not rejoin the cluster ({number} {test})", node=node, **_round_values(each))
+        for node, each in absent.items()
     ]
     problems += [
-        Text("the cluster did not recover ({number} {test})", **_which(each))
+        Text("the cluster did not recover ({number} {test})", **_round_values(each))
         for each in outcome.rounds
         if each.healthy_after is None and not (each.missing or each.stopped)
     ]
     good = Text("all nodes rejoined the cluster")
-    if helped := sorted({node for each in outcome.rounds for node in each.switched_on}):
+    if powered_on := sorted({node for each in outcome.rounds for node in each.switched_on}):
         good = Text(
             "all nodes rejoined the cluster; the drill powered on {nodes}, which fencing had left off",
-            nodes=_some(helped),
+            nodes=_abbreviated(powered_on),
         )
     return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(outcome.lab)}")
 
 
 def _resources(outcome: DrillOutcome) -> CheckResult:
-    gone = {name: each for each in outcome.rounds for name in each.stopped}
+    absent = {name: each for each in outcome.rounds for name in each.stopped}
     problems = [
-        Text("{resource} did not recover ({number} {test})", resource=name, **_which(each))
-        for name, each in gone.items()
+        Text("{resource} did not recover ({number} {test})", resource=name, **_round_values(each))
+        for name, each in absent.items()
     ]
-    hint = f"labctl why {next(iter(gone), '')}{lab_flag(outcome.lab)}"
+    hint = f"labctl why {next(iter(absent), '')}{lab_flag(outcome.lab)}"
     return judged("drill.resources", None, problems, good=Text("all resources recovered"), hint=hint)
 
 
@@ -148,7 +148,7 @@ def _answers(outcome: DrillOutcome) -> CheckResult:
             "drill.answers", None, Text("the service was not tested because --probe was not given")
         )
     problems = [
-        Text("the service is running but does not respond ({number} {test})", **_which(each))
+        Text("the service is running but does not respond ({number} {test})", **_round_values(each))
         for each in outcome.rounds
         if each.unresponsive
     ]
@@ -164,15 +164,15 @@ def _left(outcome: DrillOutcome) -> CheckResult:
     )
 
 
-def _which(each: Round) -> dict[str, object]:
+def _round_values(each: Round) -> dict[str, object]:
     """Return the template values that identify a round."""
     return {"number": each.step.number, "test": each.step.test}
 
 
-def _some(words: Sequence[str]) -> str:
-    return Joined(", ", _first(words))
+def _abbreviated(items: Sequence[str]) -> str:
+    return Joined(", ", _truncated(items))
 
 
-def _first(words: Sequence[str]) -> list[str]:
-    more = [Text("and {count} more", count=len(words) - SHOWN)] if len(words) > SHOWN else []
-    return [*words[:SHOWN], *more]
+def _truncated(items: Sequence[str]) -> list[str]:
+    more = [Text("and {count} more", count=len(items) - SHOWN)] if len(items) > SHOWN else []
+    return [*items[:SHOWN], *more]

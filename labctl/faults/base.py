@@ -24,9 +24,9 @@ class LabConnection:
     lab: Lab
     engine: Engine
 
-    def command(self, words: str) -> str:
+    def command(self, arguments: str) -> str:
         """Build a `labctl fault` command line for this lab."""
-        return f"labctl fault {words}{lab_flag(self.paths.lab)}"
+        return f"labctl fault {arguments}{lab_flag(self.paths.lab)}"
 
     def needs_vm(self, reason: str) -> Unsupported:
         """Report that the fault requires virtual machines."""

@@ -157,7 +157,7 @@ def test_a_good_agent_passes_every_step(
         ("blind", ("agent.failure", 3)),
     ],
 )
-def test_a_step_that_fails_leaves_out_those_that_need_it(
+def test_a_failed_step_skips_the_dependent_ones(
     cluster: Cluster, file: Path, capsys: pytest.CaptureFixture[str], defect: str, wrong: tuple[str, int]
 ) -> None:
     cluster.defect = defect
@@ -232,12 +232,12 @@ def test_it_moves_to_a_node_that_may_run_it(
     assert "node3.example.com" in moved
 
 
-def test_times_as_agents_write_them() -> None:
+def test_timeout_formats() -> None:
     assert [seconds(text) for text in ("20", "20s", "1500ms", "2m", "", "soon")] == [20, 20, 1.5, 120, 20, 20]
 
 
 @pytest.mark.usefixtures("cluster")
-def test_what_is_no_agent_or_no_parameter(file: Path, capsys) -> None:
+def test_invalid_file_parameter_and_junit_path(file: Path, capsys) -> None:
     refuses(capsys, ["agent", "test", str(file.parent)], USAGE, "agent.file_not_found")
     for option in ("port", "=1", "a b=1"):
         refuses(capsys, ["agent", "test", str(file), "-o", option], USAGE, "agent.invalid_parameter")

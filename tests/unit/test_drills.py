@@ -35,7 +35,7 @@ def test_a_ledger_without_its_unfinished_line() -> None:
     assert ledger.parse("7 100.5\n") == [Answer(7, 100.5)]  # a probe has nobody to name
 
 
-def test_what_was_acknowledged_and_is_not_there_is_lost() -> None:
+def test_acknowledged_writes_missing_from_the_disk_are_lost() -> None:
     answers = [Answer(number, 100 + number) for number in (0, 1, 2, 5, 6)]
     kept = [Run("a", "node1", 0, 2), Run("b", "node2", 5, 9)]  # 7 to 9 were never acknowledged
     assert ledger.lost(answers, kept) == []
@@ -82,7 +82,7 @@ def record(updated: float, *changes: dict[str, object]) -> str:
     return f"{updated:31.3f}\n" + "".join(json.dumps(change) + "\n" for change in changes)
 
 
-def test_a_witness_tells_what_its_node_surely_ran() -> None:
+def test_a_trace_gives_the_periods_in_which_a_resource_ran() -> None:
     text = record(
         110.0,
         {"at": 100.0, "before": 0.0, "runs": ["web", "db"]},
@@ -101,7 +101,7 @@ def test_a_witness_tells_what_its_node_surely_ran() -> None:
     assert replace(found, asked=120.0, pace=10.0).view is found.views[0]  # or is an emulated node
 
 
-def test_one_after_the_other_is_not_twice() -> None:
+def test_consecutive_periods_do_not_overlap() -> None:
     first = ActivePeriod("web", "node1", 100.0, 110.0)
     assert trace.overlaps([first, ActivePeriod("web", "node2", 110.1, 120.0)]) == []
     assert trace.overlaps([first, ActivePeriod("db", "node2", 105.0, 120.0)]) == []
@@ -127,7 +127,7 @@ def traces(view: dict[str, object] | None, *, asked: float = 110.5) -> list[Node
     ],
     ids=["a member is missing", "a resource runs nowhere", "no quorum", "no DC", "no Pacemaker"],
 )
-def test_whole_is_what_every_node_sees(broken: dict[str, object] | None) -> None:
+def test_healthy_requires_all_nodes_to_agree(broken: dict[str, object] | None) -> None:
     good = traces(seen())
     assert trace.is_healthy(good, ["web"])
     assert not trace.is_healthy(traces(seen(), asked=120.0), ["web"]), "nobody looks any more"
@@ -183,14 +183,14 @@ def test_the_figures_of_a_failover() -> None:
     assert rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 100.4), clock_skew=0.0).recovered is None
 
 
-def test_who_did_not_come_back() -> None:
+def test_missing_nodes_and_stopped_resources() -> None:
     found = traces(seen(healthy=("node1", "node3"), service_node=""))
     assert rounds.missing(found) == ("node2",)
     assert rounds.stopped(found, ["web"]) == ("web",)
     assert rounds.missing(traces(seen(quorate=False))) == NODES
 
 
-def test_the_silence_of_a_service_that_nobody_asks() -> None:
+def test_the_outage_of_a_service_without_a_client() -> None:
     periods = {
         "node1": (ActivePeriod("web", "node1", 90.0, 100.0),),
         "node2": (ActivePeriod("web", "node2", 118.0, 130.0),),
@@ -199,7 +199,7 @@ def test_the_silence_of_a_service_that_nobody_asks() -> None:
     assert rounds.outage_of(found, "web", 99.0, 130.0) == Gap(100.0, 118.0)
 
 
-def test_the_silence_of_a_resource_without_a_trace() -> None:
+def test_the_outage_of_an_undetectable_resource() -> None:
     """LVM-activate has no process: what the nodes' own Pacemakers say counts, until they die."""
     before, after = {"at": 95.0, "view": seen()}, {"at": 118.0, "view": seen(service_node="node2")}
     found = [
@@ -249,7 +249,7 @@ def test_a_good_drill() -> None:
         (replace(END, left="podman was gone"), "drill.clear"),
     ],
 )
-def test_each_question_can_fail(end: DrillOutcome, check: str) -> None:
+def test_each_check_can_fail(end: DrillOutcome, check: str) -> None:
     assert failures(end) == [check]
 
 
@@ -265,7 +265,7 @@ def test_a_node_that_the_drill_switched_on_is_named() -> None:
     assert "node2" in members.message
 
 
-def test_a_lab_without_disks_is_not_praised_for_its_writes() -> None:
+def test_the_write_check_is_skipped_without_a_disk() -> None:
     statuses = {result.id: result.status for result in verdict(replace(END, kept=False))}
     assert statuses["drill.writes"] == "skipped"
 
@@ -326,7 +326,7 @@ RESOURCES = """\
 """
 
 
-def test_by_what_a_node_tells_that_it_runs_a_resource() -> None:
+def test_evidence_by_resource_type() -> None:
     assert evidence(RESOURCES) == {
         "ip": ("address", "192.168.90.210"),
         "data": ("mount", "/srv"),
@@ -342,7 +342,7 @@ def test_by_what_a_node_tells_that_it_runs_a_resource() -> None:
 # -- reports ---------------------------------------------------------------------------
 
 
-def test_the_report_for_programs(tmp_path) -> None:
+def test_the_json_and_junit_reports(tmp_path) -> None:
     results = verdict(END)
     told = DrillResult.of_outcome(END, drill="failover", seed=None).document()
     assert json.loads(json.dumps(told)) == told

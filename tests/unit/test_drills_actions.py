@@ -51,7 +51,7 @@ def daemon(made: ClusterActions, engine: FakeEngine) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("name", ["crash", "freeze", "power-off", "hang-daemon"])
-def test_a_drill_can_bring_every_fault(name: str, made: ClusterActions, daemon: None) -> None:
+def test_a_drill_injects_and_heals_each_kind(name: str, made: ClusterActions, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
     steps.any_fault(made, Step(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
     assert faults.active(made.paths) == ()
@@ -128,7 +128,7 @@ def test_waits_for_the_daemon_follow_the_pace(
     assert engine.observe()["node1"].state == "on"
 
 
-def test_commands_that_have_a_time_out_of_their_own_follow_it_too(
+def test_the_fencing_timeout_follows_the_timeout_factor(
     made: ClusterActions, engine: FakeEngine, monkeypatch
 ) -> None:
     engine.pace = 10.0
@@ -201,7 +201,7 @@ def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: ClusterActio
     assert "drill.faults" in failures(end)
 
 
-def test_a_service_that_runs_and_serves_nobody_has_not_survived(made: ClusterActions, monkeypatch) -> None:
+def test_an_unresponsive_service_fails_the_drill(made: ClusterActions, monkeypatch) -> None:
     assert failures(drilled(made, monkeypatch, faults_brought=2)) == set()
     unresponsive = drilled(made, monkeypatch, faults_brought=2, answers=False)
     assert len(unresponsive.rounds) == 1

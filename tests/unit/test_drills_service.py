@@ -79,7 +79,9 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     assert cleanup.load(paths) == CleanupRecord()
 
 
-def test_a_clone_is_no_unknown_name(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
+def test_a_clone_is_unsuitable_rather_than_unknown(
+    engine: FakeEngine, members: Members, paths: LabPaths
+) -> None:
     engine.script(["cibadmin", "--query"], said(CLONE))
     for name, code in (
         ("locks", "drill.resource_unsuitable"),
@@ -111,7 +113,7 @@ def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Memb
     assert not engine.called("put")
 
 
-def test_witnesses_follow_the_pace_of_their_nodes(engine: FakeEngine, members: Members, monkeypatch) -> None:
+def test_tracers_follow_the_timeout_factor(engine: FakeEngine, members: Members, monkeypatch) -> None:
     engine.pace = 10.0
     service.install(members, {})
     told = json.loads(engine.node("node1").get(f"{service.DIRECTORY}/watch.json"))
@@ -129,14 +131,14 @@ def test_witnesses_follow_the_pace_of_their_nodes(engine: FakeEngine, members: M
     seen.close()
 
 
-def test_what_the_agent_wrote_goes_with_it(engine: FakeEngine, members: Members) -> None:
+def test_uninstall_removes_the_agents_log(engine: FakeEngine, members: Members) -> None:
     service.uninstall(members)
     agent = scripts.source("drill_agent.sh")
     assert f">>/run/{service.GROUP}.log" in agent
     assert all(f"/run/{service.GROUP}*" in command for command in commands(engine))
 
 
-def test_the_last_words_of_a_node_that_hangs_are_on_its_disk(
+def test_the_trace_of_a_frozen_node_is_read_from_its_disk(
     engine: FakeEngine, members: Members, monkeypatch
 ) -> None:
     def hangs(*_: object) -> Result:

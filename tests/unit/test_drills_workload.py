@@ -61,7 +61,7 @@ def test_a_service_acknowledges_what_the_client_sends(paths: LabPaths, tmp_path:
     assert len({answer.life for answer in load.answers()}) == 1
 
 
-def test_why_a_probe_fails_is_told(paths: LabPaths) -> None:
+def test_the_output_of_a_failing_probe_is_kept(paths: LabPaths) -> None:
     """And not why that of the drill before did."""
     for words, said in (
         (("sh", "-c", "echo refused >&2; exit 7"), "refused\nexit code 7"),
@@ -73,7 +73,7 @@ def test_why_a_probe_fails_is_told(paths: LabPaths) -> None:
     assert "refused" not in load.output()
 
 
-def test_a_probe_may_say_more_than_memory_holds(paths: LabPaths) -> None:
+def test_large_probe_output_is_not_buffered(paths: LabPaths) -> None:
     with asked(paths, "sh", "-c", "head -c 300000000 /dev/zero") as load:
         assert load.is_answered(timeout=TIMEOUT), load.output()
         [peak] = [

@@ -88,7 +88,9 @@ def refused(connection: LabConnection, fault: Fault, code: int = USAGE) -> LabEr
     ],
     ids=str,
 )  # fmt: skip
-def test_what_makes_no_sense(connection: LabConnection, engine: FakeEngine, fault: Fault, code: str) -> None:
+def test_invalid_faults_are_refused_with_a_code(
+    connection: LabConnection, engine: FakeEngine, fault: Fault, code: str
+) -> None:
     assert refused(connection, fault).code == code
     assert not engine.called("freeze", "power_off", "put")
 
@@ -104,7 +106,7 @@ def test_a_node_that_is_off_has_no_faults(connection: LabConnection, engine: Fak
     refused(connection, Fault("cut", between="node1/node2"))
 
 
-def test_containers_refer_to_machines(connection: LabConnection, engine: FakeEngine) -> None:
+def test_unsupported_faults_name_their_fix(connection: LabConnection, engine: FakeEngine) -> None:
     assert "--mode vm" in refused(connection, Fault("clock", ("node1",)), HOST_LACKS).fix
     engine.script(["sh"], Result(("tc",), 2, "", "Error: Specified qdisc kind is unknown."))
     assert "--mode vm" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
@@ -140,7 +142,7 @@ def test_a_lab_whose_daemon_is_older(connection: LabConnection) -> None:
         (amount.bytes_per_second, ["", "0mbit", "1", "mbit", "1mb"]),
     ],
 )
-def test_amounts_that_are_none(read, words) -> None:
+def test_invalid_amounts(read, words) -> None:
     for word in words:
         with pytest.raises(LabError):
             read(word)
@@ -156,9 +158,7 @@ def test_amounts() -> None:
 # -- the daemon's part ---------------------------------------------------------------------------
 
 
-def test_a_fault_begins_is_there_and_ends(
-    connection: LabConnection, engine: FakeEngine, server: FaultServer
-) -> None:
+def test_inject_list_and_heal(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     begun = client.inject(connection, Fault("freeze", ("node2.example.com",)))
     assert (begun.fault.nodes, begun.left) == (("node2",), None)
     assert [one.id for one in faults.active(connection.paths)] == [begun.id]
@@ -171,14 +171,14 @@ def test_a_fault_begins_is_there_and_ends(
     assert faults.active(connection.paths) == faults.heal(connection.paths) == ()
 
 
-def test_it_ends_by_itself(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
+def test_a_timed_fault_expires(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     client.inject(connection, Fault("freeze", ("node2",), seconds=0.4))
     assert engine.observe()["node2"].state == "frozen"
     wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
     assert engine.observe()["node2"].state == "on"
 
 
-def test_the_same_again_is_refused(connection: LabConnection, server: FaultServer) -> None:
+def test_a_duplicate_fault_is_refused(connection: LabConnection, server: FaultServer) -> None:
     save(
         connection.paths,
         ActiveFault("cut-7", Fault("cut", ("node1",)), time.time(), None, {}, "", stage="active"),
@@ -192,7 +192,7 @@ def test_the_same_again_is_refused(connection: LabConnection, server: FaultServe
         assert f"labctl fault heal {other} --lab x" in caught.value.fix
 
 
-def test_what_fails_on_its_way_is_undone(
+def test_a_failed_injection_is_rolled_back(
     connection: LabConnection, engine: FakeEngine, server: FaultServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     freeze = engine.freeze
@@ -210,7 +210,7 @@ def test_what_fails_on_its_way_is_undone(
     assert {machine.state for machine in engine.observe().values()} == {"on"}
 
 
-def test_what_cannot_be_ended_is_told_once(
+def test_a_failed_heal_is_retried_and_logged_once(
     connection: LabConnection,
     engine: FakeEngine,
     server: FaultServer,
@@ -261,7 +261,7 @@ def test_a_daemon_that_starts_again_carries_on(
     assert power.asked == ["hold node1"]
 
 
-def test_a_daemon_undoes_what_was_half_done(
+def test_a_restarted_daemon_rolls_back_a_partial_injection(
     connection: LabConnection, engine: FakeEngine, power: Power
 ) -> None:
     left_by_a_former_daemon(connection, engine, power, stage="beginning")
@@ -279,7 +279,7 @@ def test_faults_are_over_when_the_lab_was_off(
 # -- rules and documents -------------------------------------------------------------------------
 
 
-def test_every_kind_says_what_it_is() -> None:
+def test_every_kind_has_a_description_and_an_example() -> None:
     assert len({kind.name for kind in ALL}) == len(ALL)
     for kind in ALL:
         assert kind.example.split()[0] == kind.name
@@ -294,7 +294,7 @@ def test_a_link_between_groups(connection: LabConnection) -> None:
     assert current.senders == one
 
 
-def test_rules_are_a_table_of_the_faults_own() -> None:
+def test_each_fault_has_its_own_nft_table() -> None:
     text = nft.links("cut-3", [nft.Flow(("52:54:00:00:00:01",), ("52:54:00:00:00:02",))])
     assert text.startswith("table bridge labctl-cut-3 {")
     assert "ether saddr { 52:54:00:00:00:01 } ether daddr { 52:54:00:00:00:02 } jump flow0" in text

@@ -82,7 +82,7 @@ def state_of(paths: LabPaths) -> dict[str, bytes]:
 # -- taking ---------------------------------------------------------------------------------
 
 
-def test_a_snapshot_holds_the_lab_and_not_its_noise(lab: Lab, paths: LabPaths) -> None:
+def test_a_snapshot_excludes_logs_and_runtime_state(lab: Lab, paths: LabPaths) -> None:
     made = take(paths)
     assert made.names == ("disks", "lab.json", "storage")
     assert snapshot.load(paths, "one") == made
@@ -130,7 +130,7 @@ def test_a_disk_that_fills_up_meanwhile(lab: Lab, paths: LabPaths, monkeypatch: 
     assert state_of(paths) == before
 
 
-def test_half_made_ones_are_not_listed_and_go(lab: Lab, paths: LabPaths) -> None:
+def test_incomplete_snapshots_are_hidden_and_removed(lab: Lab, paths: LabPaths) -> None:
     (paths.snapshots / ".two.partial" / TREE).mkdir(parents=True)
     (paths.snapshots / ".three.deleted").mkdir()
     assert snapshot.names(paths) == []
@@ -143,7 +143,7 @@ def test_two_at_once(lab: Lab, paths: LabPaths) -> None:
         take(paths)
 
 
-def test_an_end_state_is_labelled_once_and_never_fails_up(
+def test_the_initial_snapshot_is_taken_once_and_never_fails_up(
     lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     known = resolved.known(paths)
@@ -201,7 +201,7 @@ def edit(paths: LabPaths, **changes: object) -> Snapshot:
 
 
 @pytest.mark.usefixtures("stored")
-def test_a_sound_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
+def test_a_valid_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
     made = take(paths)
     assert restore.verify(paths, made).image == IMAGE
     hashes = {node.name: node.spec_hash(lab) for node in lab.nodes}
@@ -344,7 +344,7 @@ def test_without_room_for_both_a_restore_is_refused(
 
 
 @pytest.mark.usefixtures("stored")
-def test_without_room_for_both_the_old_content_gives_way(
+def test_discard_first_restores_without_space_for_both(
     paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room(monkeypatch, copying.MARGIN)
@@ -357,7 +357,7 @@ def test_without_room_for_both_the_old_content_gives_way(
 
 
 @pytest.mark.usefixtures("stored")
-def test_what_the_lab_holds_is_not_lost_for_nothing(
+def test_discard_first_keeps_the_lab_if_space_would_still_be_short(
     paths: LabPaths, spoilt: dict[str, bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Another's file fills the disk: even without the old content there would be no room."""
@@ -490,7 +490,7 @@ def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[Request]
     return asked
 
 
-def test_a_start_without_a_snapshot_is_made_of_nothing(paths: LabPaths, made_anew: list[Request]) -> None:
+def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew: list[Request]) -> None:
     assert starts.go_to(paths, "nodes", Progress(say=quiet))
     assert [(request.until, request.options) for request in made_anew] == [(Until.NODES, None)]
     assert swap.last(paths)[0] == ""
@@ -499,7 +499,7 @@ def test_a_start_without_a_snapshot_is_made_of_nothing(paths: LabPaths, made_ane
 
 @root_only
 @pytest.mark.parametrize("fill", ["data", "entries"])
-def test_a_start_is_made_of_nothing_on_a_full_disk(
+def test_a_start_recreates_the_lab_on_a_full_disk(
     paths: LabPaths, made_anew: list[Request], fill: str
 ) -> None:
     """The lab lies on a small file system that a learner has filled; its snapshot is damaged."""
@@ -555,7 +555,7 @@ def test_a_lab_that_is_killed_while_it_is_cleared_is_cleared_by_the_next_call(
 
 
 @pytest.mark.usefixtures("made_anew")
-def test_no_room_even_for_a_new_lab_is_told(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_full_disk_during_recreation_is_reported(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
@@ -603,7 +603,7 @@ def test_a_copy_has_nothing_to_change(trees: tuple[Path, Path]) -> None:
     assert (copy / "a" / "file").samefile(copy / "a" / "other")
 
 
-def test_a_change_that_leaves_no_look_is_told_by_its_time(trees: tuple[Path, Path]) -> None:
+def test_a_change_with_equal_attributes_is_detected_by_ctime(trees: tuple[Path, Path]) -> None:
     top, copy = trees
     copying.copy_all(top, ["a"], copy)
     about = (top / "a" / "file").stat()
@@ -627,7 +627,7 @@ def changed(top: Path) -> None:
     os.utime(top / "a", ns=(1, 1))
 
 
-def test_bringing_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> None:
+def test_applying_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> None:
     top, copy = trees
     copying.copy_all(top, ["a", "b"], copy)
     changed(top)
@@ -642,7 +642,7 @@ def test_bringing_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> 
 
 
 @root_only
-def test_what_an_overlay_is_made_of_survives(trees: tuple[Path, Path]) -> None:
+def test_overlay_metadata_is_preserved(trees: tuple[Path, Path]) -> None:
     """Whiteouts, opaque folders and their attributes, in both passes (overlayfs.rst of the kernel)."""
     top, copy = trees
     os.mknod(top / "a" / "whiteout", stat.S_IFCHR, os.makedev(0, 0))
@@ -670,7 +670,7 @@ def test_what_an_overlay_is_made_of_survives(trees: tuple[Path, Path]) -> None:
     assert "trusted.overlay.opaque" not in os.listxattr(copy / "a" / "deep")
 
 
-def test_a_name_of_many_stays_with_the_others(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hard_links_are_preserved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Hard links over the border of a portion."""
     monkeypatch.setattr(copying, "BATCH", 2)
     top, copy = tmp_path / "top", tmp_path / "copy"
@@ -699,7 +699,7 @@ def test_a_copy_whose_labctl_is_dead_already_does_not_begin(
     assert (copy / "a").is_dir()
 
 
-def test_removing_waits_for_who_still_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_removal_waits_for_a_remaining_writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "tree").mkdir()
     calls = 0
     real = shutil.rmtree
@@ -717,7 +717,7 @@ def test_removing_waits_for_who_still_writes(tmp_path: Path, monkeypatch: pytest
     copying.remove_tree(tmp_path / "tree")
 
 
-def test_what_a_node_made_immutable_goes_with_its_lab(tmp_path: Path) -> None:
+def test_immutable_files_are_removed(tmp_path: Path) -> None:
     (tmp_path / "tree" / "node1").mkdir(parents=True)
     fixed = tmp_path / "tree" / "node1" / "resolv.conf"
     fixed.touch()

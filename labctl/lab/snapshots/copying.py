@@ -200,7 +200,7 @@ def remove_tree(top: Path) -> None:
             return False
         return True
 
-    wait_until(f"{top} to be removed", removed, timeout=REMOVE_SECONDS, every=0.05)
+    wait_until(Text("{path} to be removed", path=top), removed, timeout=REMOVE_SECONDS, every=0.05)
 
 
 def force_remove(top: Path) -> None:
@@ -302,10 +302,10 @@ def _copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
     os.utime(copy, ns=(info.st_atime_ns, info.st_mtime_ns))
 
 
-def _cp(words: Sequence[str | Path], folder: Path, copy: Path, *, moving: bool) -> None:
+def _cp(arguments: Sequence[str | Path], folder: Path, copy: Path, *, moving: bool) -> None:
     """Run cp. The kernel kills it if the calling thread exits (prctl(2))."""
-    whole = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *words]
-    result = run(whole, timeout=COPY_SECONDS, cwd=folder, check=False)
+    argv = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *arguments]
+    result = run(argv, timeout=COPY_SECONDS, cwd=folder, check=False)
     if FULL in result.stderr:
         raise OSError(errno.ENOSPC, FULL, str(copy))
     if not (result.ok or moving):

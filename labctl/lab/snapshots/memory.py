@@ -41,13 +41,13 @@ def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) 
         return
     states = {**engine.observe(), **engine.appliances()}
     on = [name for name, machine in states.items() if machine.state is State.ON]
-    there = [name for name, machine in states.items() if machine.state is not State.OFF]
+    active_vms = [name for name, machine in states.items() if machine.state is not State.OFF]
     _marker(paths).write_text(json.dumps(on))
     try:
-        together(engine.freeze, on)
+        in_parallel(engine.freeze, on)
         folder.mkdir(mode=0o700)
         try:
-            needed = sum(engine.held_in_memory(name) for name in there)
+            needed = sum(engine.held_in_memory(name) for name in active_vms)
             copying.require_space(folder, needed, Text("the VM memory of lab {lab}", lab=paths.lab), "")
             say(
                 Text(
@@ -55,7 +55,7 @@ def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) 
                     amount=copying.format_size(needed),
                 )
             )
-            together(lambda name: engine.keep_memory(name, folder / name), there)
+            in_parallel(lambda name: engine.keep_memory(name, folder / name), active_vms)
         except LabError as error:
             shutil.rmtree(folder)
             say(
@@ -90,12 +90,12 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
     names = sorted(path.name for path in folder.iterdir())
     say(Text("resuming the VMs from their saved memory"))
     try:
-        together(lambda name: engine.wake(name, folder / name), names)
+        in_parallel(lambda name: engine.wake(name, folder / name), names)
     except LabError as error:
         say(Text("could not resume the VMs; booting them instead: {refused}", refused=error.text))
-        together(engine.power_off, names)
+        in_parallel(engine.power_off, names)
         return
-    together(engine.thaw, names)
+    in_parallel(engine.thaw, names)
 
     def set_clock(name: str) -> None:
         try:
@@ -103,7 +103,7 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
         except LabError as error:
             say(Text("{node}: could not set the clock: {refused}", node=name, refused=error.message))
 
-    together(set_clock, names)
+    in_parallel(set_clock, names)
 
 
 def size(folder: Path) -> int:
@@ -111,16 +111,16 @@ def size(folder: Path) -> int:
     return sum(path.stat().st_size for path in folder.iterdir()) if folder.is_dir() else 0
 
 
-def together(act: Callable[[str], T], names: Sequence[str]) -> list[T]:
+def in_parallel(function: Callable[[str], T], names: Sequence[str]) -> list[T]:
     """Call a function for each name in parallel. Raises the first error after all calls have ended."""
     with ThreadPool(max_workers=max(1, min(len(names), 16))) as pool:
-        return list(pool.map(act, names))
+        return list(pool.map(function, names))
 
 
 def _resume(engine: Engine, paths: LabPaths) -> None:
     states = {**engine.observe(), **engine.appliances()}
     names = [name for name in json.loads(_marker(paths).read_text() or "[]") if name in states]
-    together(engine.thaw, [name for name in names if states[name].state is State.FROZEN])
+    in_parallel(engine.thaw, [name for name in names if states[name].state is State.FROZEN])
     _marker(paths).unlink()
 
 

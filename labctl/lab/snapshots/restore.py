@@ -68,24 +68,24 @@ def restore(
             chosen = snapshot.load(paths, name)
             snapshot.remove_incomplete(paths)
             swap.finish_interrupted(paths)
-            known = verify(paths, chosen)
+            record = verify(paths, chosen)
             if for_start and (now := resolved.load(paths)):
                 require_same_machines(paths, chosen, now.lab)
                 today = {"options": now.options, "described": now.described, "lab": now.lab}
-                known = known.model_copy(update=today)
-            put = _copied(paths, chosen, progress, discard_first=discard_first)
+                record = record.model_copy(update=today)
+            commit = _stage_copy(paths, chosen, progress, discard_first=discard_first)
             progress.say(Text("stopping the lab and replacing its files with the snapshot"))
             freeze.thaw_if_left(paths)
-            ran = bubble.find(paths) is not None
-            put(paths, chosen.names, name)
-            resolved.save(paths, known)
-        woken = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
-        request = Request(paths.lab, options=None, until=known.until, fencing=fencing, replaces=ran)
-        bring_up_locked(request, progress, memory_in=woken)
+            was_running = bubble.find(paths) is not None
+            commit(paths, chosen.names, name)
+            resolved.save(paths, record)
+        memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
+        request = Request(paths.lab, options=None, until=record.until, fencing=fencing, replaces=was_running)
+        bring_up_locked(request, progress, memory_in=memory_directory)
         quorate = chosen.quorate  # `up` has waited for it, unless until is "nodes"
-        if quorate and known.until == Until.NODES:
+        if quorate and record.until == Until.NODES:
             with progress.during(Text("cluster")):
-                quorate = _await_quorum(known.lab, paths, progress)
+                quorate = _await_quorum(record.lab, paths, progress)
     return Restored(chosen, quorate, time.monotonic() - began, progress.times)
 
 
@@ -212,10 +212,10 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
         )
 
 
-Put = Callable[[LabPaths, Sequence[str], str], None]
+Commit = Callable[[LabPaths, Sequence[str], str], None]
 
 
-def _copied(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Put:
+def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Commit:
     """Copy the snapshot next to the lab, and return the function that swaps it in."""
     needed = chosen.size - chosen.memory  # memory is read in place
     what = Text("a working copy of snapshot {name}", name=chosen.name)
@@ -257,7 +257,7 @@ def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
     """Wait for quorum in a manually built cluster. Return False if it is not enabled at boot."""
     last: str = Text("no node responds")
 
-    def settled() -> str:
+    def quorum_state() -> str:
         nonlocal last
         members = []
         for node in lab.nodes:
@@ -266,18 +266,18 @@ def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
                 return "yes"
             last = Joined(": ", [node.name, member.silent or Text("no quorum")])
             members.append(member)
-        asleep = all(member.booted and not member.corosync for member in members)
-        return "asleep" if asleep else ""
+        disabled = all(member.booted and not member.corosync for member in members)
+        return "disabled" if disabled else ""
 
     with closing(engine_of(paths)) as engine:
         found = wait_until(
             Text("the restored cluster to be quorate"),
-            settled,
+            quorum_state,
             timeout=(QUORUM_SECONDS + 15 * len(lab.nodes)) * engine.pace,
             every=0.3 * engine.pace,
             last_seen=lambda: last,
             fix=f"labctl status --lab {paths.lab}",
         )
-    if found == "asleep":
+    if found == "disabled":
         progress.say(Text("the cluster is not enabled at boot; start it with: pcs cluster start --all"))
     return found == "yes"

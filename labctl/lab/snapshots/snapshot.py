@@ -81,7 +81,7 @@ def names(paths: LabPaths) -> list[str]:
 def load(paths: LabPaths, name: str) -> Snapshot:
     """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if it is unreadable."""
     path = require(paths, name) / META
-    away = f"labctl snapshot delete {name} --lab {paths.lab}"
+    delete_command = f"labctl snapshot delete {name} --lab {paths.lab}"
     try:
         raw = json.loads(path.read_text())
         if raw["format"] != FORMAT:
@@ -89,13 +89,13 @@ def load(paths: LabPaths, name: str) -> Snapshot:
                 Text(
                     "Snapshot {name} was created by labctl {version}.",
                     name=name,
-                    version=raw.get("version", "of an unknown version"),
+                    version=raw.get("version", "?"),
                 ),
                 details=Text(
                     "labctl {version} cannot restore snapshots of that version.",
                     version=labctl.__version__,
                 ),
-                fix=away,
+                fix=delete_command,
                 code="snapshot.other_version",
             )
         raw["images"], raw["names"] = tuple(raw["images"]), tuple(raw["names"])
@@ -104,24 +104,24 @@ def load(paths: LabPaths, name: str) -> Snapshot:
         raise BadFile(
             Text("Snapshot {name} is damaged.", name=name),
             details=f"{path}: {error!r}",
-            fix=away,
+            fix=delete_command,
             code="snapshot.damaged",
         ) from None
 
 
 def require(paths: LabPaths, name: str) -> Path:
     """Return the directory of an existing snapshot. Raises UsageError."""
-    known = names(paths)
-    if name not in known:
+    existing = names(paths)
+    if name not in existing:
         raise UsageError(
             Text(
                 "Lab {lab} has no snapshot {name!r}{nearest}.",
                 lab=paths.lab,
                 name=name,
-                nearest=did_you_mean(name, known),
+                nearest=did_you_mean(name, existing),
             ),
-            details=Text("Snapshots: {names}", names=", ".join(known))
-            if known
+            details=Text("Snapshots: {names}", names=", ".join(existing))
+            if existing
             else Text("The lab has no snapshots."),
             fix=f"labctl snapshot list --lab {paths.lab}",
             code="snapshot.not_found",

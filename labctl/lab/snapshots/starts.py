@@ -57,28 +57,28 @@ def go_to(
         progress.say(Text("creating this start state; later resets will restore it from a snapshot"))
     what = f"labctl exercise --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
-        _make(paths, STARTS[start], progress)
+        _recreate(paths, STARTS[start], progress)
     return True
 
 
-def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
+def _recreate(paths: LabPaths, until: Until, progress: Progress) -> None:
     """Delete everything except the lab's secrets and record, and recreate the lab.
 
     This also works if the lab has filled the disk. UsageError and BadFile leave the lab unchanged; HostLacks
     and the errors of bring_up() do not.
     """
-    known = resolved.load(paths)
-    if known is None:
+    record = resolved.load(paths)
+    if record is None:
         raise UsageError(
             Text("Lab {lab} has never been started.", lab=paths.lab),
             fix=f"labctl up --lab {paths.lab}",
             code="lab.never_started",
         )
-    machines.require_disk(paths.lab, known.machines)
+    machines.require_disk(paths.lab, record.machines)
     freeze.thaw_if_left(paths)
     snapshot.remove_incomplete(paths)
     swap.finish_interrupted(paths)
-    ran = bubble.find(paths) is not None
+    was_running = bubble.find(paths) is not None
     swap.clear(paths, [paths.secrets.name, *swap.IDENTITY_FILES])
     with copying.on_disk_full(
         Text("The disk became full while recreating lab {lab}.", lab=paths.lab),
@@ -87,4 +87,4 @@ def _make(paths: LabPaths, until: Until, progress: Progress) -> None:
             "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
         ),
     ):
-        bring_up_locked(Request(paths.lab, options=None, until=until, replaces=ran), progress)
+        bring_up_locked(Request(paths.lab, options=None, until=until, replaces=was_running), progress)

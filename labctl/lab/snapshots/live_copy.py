@@ -1,0 +1,182 @@
+"""Copies a running lab: most of it while it runs, and the rest while its processes are frozen."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from labctl.bubble import freeze
+from labctl.bubble import start as bubble
+from labctl.cluster import state
+from labctl.cluster.state import Member
+from labctl.description.model import Lab
+from labctl.engine.base import Engine, Machine, State
+from labctl.errors import ActionFailed, LabError
+from labctl.lab import machines as machines_of_lab
+from labctl.lab.snapshots import copying, memory, swap
+from labctl.paths import LabPaths
+from labctl.text import ProgressCallback, Text
+
+# This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
+FROZEN_COPY_BYTES = 64 * 1024**2
+ROUNDS = 3
+FLUSH_SECONDS = 20.0
+# File timestamps come from the kernel's coarse clock, which lags by up to one tick.
+TICK = 0.1
+# Flush the file systems on shared disks, then the disks: cached data is not in the image files.
+FLUSH = """
+while read -r device folder rest; do
+  case $device in
+  /dev/sd* | /dev/mapper/* | /dev/dm-* | /dev/drbd* | /dev/loop*) sync -f "$(printf %b "$folder")" ;;
+  esac
+done </proc/mounts
+for disk in /dev/sd?; do [ ! -b "$disk" ] || sync "$disk"; done
+"""
+
+
+@dataclass(frozen=True)
+class Observed:
+    """The lab's state during the copy. frozen: how many seconds it was frozen."""
+
+    machines: Mapping[str, Machine] = field(default_factory=dict)
+    quorate: bool = False
+    frozen: float = 0.0
+
+
+def copy_lab(
+    engine: Engine,
+    lab: Lab,
+    paths: LabPaths,
+    tree: Path,
+    say: ProgressCallback,
+    *,
+    used: copying.Usage,
+    fast: bool,
+) -> Observed:
+    """Copy the lab's files and record its state."""
+    if bubble.find(paths) is None:
+        say(Text("copying {amount}", amount=copying.format_size(used.disk)))
+        copying.copy_all(paths.root, swap.content(paths), tree)
+        return Observed()
+    longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
+    with freeze.Freezer(paths, longest=longest) as freezer:
+        machines, quorate = _observe(engine, paths, say, fast=fast)
+        if vms := machines_of_lab.names(lab):
+            _sync_vms(engine, vms, say)
+            used = copying.usage(paths.root, swap.content(paths))
+        since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
+        say(Text("pausing the lab briefly"))
+        began = time.monotonic()
+        with memory.saved(engine, paths, tree.parent / memory.MEMORY, say):
+            freezer.freeze()
+            try:
+                _copy_rest(paths, tree, since)
+            finally:
+                stayed_frozen = freezer.thaw()
+        frozen = time.monotonic() - began
+    if not stayed_frozen:
+        raise ActionFailed(
+            Text(
+                "The snapshot failed: the lab's files change too fast to be copied within {seconds:.0f} "
+                "s. The lab is still running.",
+                seconds=longest,
+            ),
+            fix=Text("stop the heavy disk writes on the nodes, then retry"),
+            code="snapshot.too_many_writes",
+        )
+    say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen))
+    return Observed(machines, quorate, frozen)
+
+
+def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
+    """Make virtual machines flush their caches, so that their disk images are complete."""
+    say(Text("flushing the disk caches of the VMs"))
+
+    def one(name: str) -> None:
+        try:
+            if engine.is_on(name):
+                engine.node(name).run(["sync"], timeout=FLUSH_SECONDS)
+        except LabError as error:
+            say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
+
+    memory.in_parallel(one, names)
+
+
+def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCallback) -> float | None:
+    """Copy while the lab runs, until little remains. Return the time of the last flush, or None."""
+    left, since = used.disk, None
+    found: copying.Changes | None = None
+    for _ in range(ROUNDS):
+        if left <= FROZEN_COPY_BYTES:
+            break
+        say(Text("copying {amount} while the lab runs", amount=copying.format_size(left)))
+        since = time.time() - TICK
+        copying.flush(paths.root)
+        content = swap.content(paths)
+        if found is None:
+            copying.copy_all(paths.root, content, tree, moving=True)
+        else:
+            copying.apply_changes(paths.root, content, tree, found, moving=True)
+        found = copying.changes(paths.root, content, tree, since=since)
+        left = found.disk
+    return since
+
+
+def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
+    content = swap.content(paths)
+    if since is None:
+        copying.copy_all(paths.root, content, tree)
+    else:
+        left = copying.changes(paths.root, content, tree, since=since)
+        copying.apply_changes(paths.root, content, tree, left, moving=False)
+    # A kernel target may still complete writes that it had received before the freeze.
+    for _ in range(ROUNDS):
+        left = copying.changes(paths.root, content, tree, since=None)
+        if not left:
+            return
+        copying.apply_changes(paths.root, content, tree, left, moving=False)
+    left = copying.changes(paths.root, content, tree, since=None)
+    if left:
+        raise ActionFailed(
+            Text("The snapshot failed: files kept changing while the lab was paused."),
+            details="\n".join([*left.files, *left.folders, *left.gone][:10]),
+            fix=Text("try again"),
+            code="snapshot.files_changing",
+        )
+
+
+def _observe(
+    engine: Engine, paths: LabPaths, say: ProgressCallback, *, fast: bool
+) -> tuple[Mapping[str, Machine], bool]:
+    """Flush the shared disks. Return the machines, and whether any node has quorum.
+
+    Nodes that do not respond are skipped, so that a lab in any state can be copied.
+    """
+    try:
+        machines = engine.observe()
+    except LabError as error:
+        say(Text("could not query the lab's machines: {refused}", refused=error.message))
+        return {}, False
+    on = [name for name, machine in machines.items() if machine.state is State.ON]
+    disks = paths.root / "disks"
+    flushed = not fast and disks.is_dir() and any(disks.iterdir())
+    if flushed:
+        say(Text("flushing the shared disks"))
+
+    def one(name: str) -> Member:
+        if flushed:
+            try:
+                engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
+            except LabError as error:
+                say(
+                    Text(
+                        "{node}: could not flush the shared disks: {refused}",
+                        node=name,
+                        refused=error.message,
+                    )
+                )
+        return Member() if fast else state.ask(engine.node(name))
+
+    return machines, any(member.view and member.view.quorate for member in memory.in_parallel(one, on))

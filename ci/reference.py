@@ -7,6 +7,7 @@ tests/unit/test_docs.py fails when the committed page does not match the program
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Iterator
 from enum import Enum
@@ -18,7 +19,10 @@ import typer
 from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
 from labctl import errors
+from labctl.api.handle import ROOT_REQUIRED
+from labctl.cli.helping import argument_usage
 from labctl.cli.main import app
+from labctl.faults.client import HEAL_PENDING
 
 Command = TyperCommand | TyperGroup
 
@@ -32,7 +36,7 @@ VARIABLES = {
     "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](acceptance.md).",
     "LABCTL_CONSTRAINTS": "The file of pinned versions that `./lab` installs. Default: `constraints.txt`; "
     "`/dev/null` takes the newest versions.",
-    "LABCTL_COURSE": "As `--course`; several folders have colons between them.",
+    "LABCTL_COURSE": "As `--course`; separate several directories with colons.",
     "LABCTL_DEBUG": "`1`: as `--debug`.",
     "LABCTL_FAMILY_PATH": "Directories with [your own families](extending.md#a-node-family), separated by "
     "colons.",
@@ -46,11 +50,11 @@ VARIABLES = {
     "LABCTL_NO_INSTALL": "Any value: install no host packages, only name those that are missing. "
     "`doctor --fix` installs them all the same.",
     "LABCTL_PYTHON": "The Python that `./lab` makes its virtual environment with.",
-    "LABCTL_STATE": "The folder of images and labs, an absolute path. Default: `/var/lib/labctl`.",
+    "LABCTL_STATE": "The directory of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",
     "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab of containers, for a very slow host. "
     "Default: 1.",
-    "LABCTL_VENV": "The folder of the virtual environment of `./lab`. Default: `.venv` in the clone.",
+    "LABCTL_VENV": "The directory of the virtual environment of `./lab`. Default: `.venv` in the clone.",
 }
 # labctl sets these for the programs that it starts.
 INTERNAL = frozenset(
@@ -59,13 +63,13 @@ INTERNAL = frozenset(
 
 EXIT_CODES = {
     errors.OK: "Done, or every check passed.",
-    errors.FAILED: "A check failed, or the lab did not do what it was asked to do.",
-    errors.USAGE: "Wrong usage, such as an option, a lab, a node or an exercise that does not exist.",
-    errors.BAD_FILE: "A mistake in a lab file or an exercise file; the message names file, line and key.",
+    errors.FAILED: "A check failed, or an operation on the lab failed.",
+    errors.USAGE: "Usage error, such as an unknown option, lab, node or exercise.",
+    errors.BAD_FILE: "An error in a lab file or an exercise file; the message names file, line and key.",
     errors.HOST_LACKS: "The host lacks something: a program, a kernel feature, disk space, memory, a port.",
     errors.BUG: "A bug in labctl.",
     errors.BUSY: "Another labctl is working on this lab; `--wait SECONDS` waits for it.",
-    errors.NOT_PERMITTED: "Not permitted: run it as root, or by `./lab`, which asks for that.",
+    errors.NOT_PERMITTED: "Not permitted: run it as root, or through `./lab`, which calls sudo.",
     errors.INTERRUPTED: "Interrupted by Ctrl-C or SIGTERM. After `up`, another `up` continues.",
 }
 
@@ -84,12 +88,18 @@ Messages name commands as you can type them. Every command has `--help`, or `-h`
 For the keys of JSON documents see [scripts.md](scripts.md).
 """
 MORE_VARIABLES = """\
-`NO_COLOR` switches colours off. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language where nothing above
+`NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
 does. When `./lab` becomes root, it passes on these, all variables that begin with `LABCTL_` or `PIP_`, `CI`,
-`TERM`, `SSL_CERT_FILE`, and `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` in capitals or small letters.
+`TERM`, `SSL_CERT_FILE`, and `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` in upper or lower case.
 """
 MORE_EXIT_CODES = """\
 `exec`, `ssh`, `cp`, `podman`, `virsh` and `console` return the exit code of the program that they run.
+"""
+ERROR_CODES = """\
+## Error codes
+
+The first line of an error ends with its code in brackets; in Python it is `LabError.code`. An error without a
+specific code has the general one of its class, and may get a specific one in a later release.
 """
 
 
@@ -102,7 +112,7 @@ def page() -> str:
     parts = [
         HEAD,
         "## Commands\n",
-        _table(["command", "what it does"], rows),
+        _table(["command", "description"], rows),
         *(_section(name, command) for name, command in known.items()),
         "## Environment variables\n",
         _table(["variable", "meaning"], variables),
@@ -110,6 +120,8 @@ def page() -> str:
         "## Exit codes\n",
         _table(["code", "meaning"], codes),
         MORE_EXIT_CODES,
+        ERROR_CODES,
+        _table(["area", "codes"], _error_code_rows()),
     ]
     return "\n".join(parts)
 
@@ -131,6 +143,8 @@ def _section(name: str, command: Command) -> str:
     rows = [_argument(each) for each in command.params if isinstance(each, TyperArgument) and each.help]
     rows += [_option(each, command) for each in command.params if isinstance(each, TyperOption)]
     table = "\n" + _table(["option", "meaning", "default"], rows) if rows else ""
+    examples = "".join(f"    {each}\n" for each in getattr(command.callback, "examples", ()))
+    table += f"\nExamples:\n\n{examples}" if examples else ""
     return f"### {name}\n\n{cleandoc(command.help or '')}\n\n    {_usage(name, command)}\n{table}"
 
 
@@ -140,7 +154,7 @@ def _summary(command: Command) -> str:
 
 def _usage(name: str, command: Command) -> str:
     arguments = [each for each in command.params if isinstance(each, TyperArgument)]
-    words = [_name(each) if each.required else _optional(_name(each)) for each in arguments]
+    words = [argument_usage(each) for each in arguments]
     if isinstance(command, TyperGroup):
         words.append("COMMAND …")
     elif command.context_settings.get("allow_extra_args") and not arguments:
@@ -149,23 +163,15 @@ def _usage(name: str, command: Command) -> str:
     return " ".join([name, *options, *words])
 
 
-def _name(argument: TyperArgument) -> str:
-    name = argument.metavar or argument.name.upper()
-    return name if argument.nargs == 1 or name.endswith(("…", "]")) else f"{name}…"
-
-
-def _optional(name: str) -> str:
-    return name if name.startswith("[") and name.endswith("]") else f"[{name}]"
-
-
 def _argument(argument: TyperArgument) -> list[str]:
-    return [f"`{_name(argument)}`", argument.help or "", _default(argument)]
+    return [f"`{argument_usage(argument)}`", argument.help or "", _default(argument)]
 
 
 def _option(option: TyperOption, command: Command) -> list[str]:
     value = ""
     if not option.is_flag:
-        shown = option.metavar or option.display_type(typer.Context(command))
+        kind = option.display_type(typer.Context(command))
+        shown = kind if "|" in kind else option.metavar or kind
         value = " " + VALUES.get(shown, shown.strip("<>"))
     names = ", ".join(f"`{name}{value if name.startswith('--') else ''}`" for name in option.opts)
     names += "".join(f", `{name}`" for name in option.secondary_opts)
@@ -196,6 +202,26 @@ def _as_option(variable: str, known: dict[str, Command]) -> str:
             if isinstance(each, TyperOption) and each.envvar == variable:
                 return f"As `{each.opts[0]}`."
     raise SystemExit(f"reference: no option reads {variable}; describe it in VARIABLES")
+
+
+def error_codes() -> set[str]:
+    """The specific codes: string literals of the form area.reason that the source passes as a code."""
+    found: set[str] = set()
+    for path in Path(errors.__file__).parent.rglob("*.py"):
+        found.update(
+            re.findall(r'\bcode(?:: str)? ?= ?"([a-z_]+\.[a-z0-9_.]+)"', path.read_text(encoding="utf-8"))
+        )
+    return found | {ROOT_REQUIRED, HEAL_PENDING}
+
+
+def _error_code_rows() -> list[list[str]]:
+    classes = [
+        each for each in vars(errors).values() if isinstance(each, type) and issubclass(each, errors.LabError)
+    ]
+    areas = {"general": sorted({"not_found", *(each.code for each in classes)})}
+    for code in sorted(error_codes()):
+        areas.setdefault(code.partition(".")[0], []).append(code)
+    return [[area, ", ".join(f"`{code}`" for code in codes)] for area, codes in areas.items()]
 
 
 def _table(columns: list[str], rows: list[list[str]]) -> str:

@@ -1,7 +1,7 @@
 """The context of an operation: state directory, owner, language, cancellation and event callback.
 
 Callers pass a Context to labctl.api, which activates it for one operation. Lower layers read it with
-current(). It is held in a context variable, so threads are independent (docs/adr/0030-application-layer.md).
+current(). It is held in a context variable, so threads are independent (docs/adr/0029-application-layer.md).
 """
 
 from __future__ import annotations

@@ -178,7 +178,7 @@ def unknown(
     near = did_you_mean(name, [*listed, *also])
     return UsageError(
         Text("There is no {kind} {name!r}{nearest}.", kind=kind, name=name, nearest=near),
-        details=Text("There are: {names}", names=", ".join(listed)),
+        details=Text("Available: {names}", names=", ".join(listed)) if listed else "",
         fix=fix,
         code=code,
     )

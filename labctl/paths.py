@@ -1,7 +1,7 @@
 """Where labctl keeps things on the host.
 
-LABCTL_STATE moves everything (tests do, and a disk with more room may need it).
-Lab folders are kept short: a unix socket's path holds at most 107 bytes (unix(7)).
+LABCTL_STATE moves everything (tests do, and a full disk may require it).
+Lab directories are kept short: a unix socket's path holds at most 107 bytes (unix(7)).
 """
 
 from __future__ import annotations
@@ -26,9 +26,11 @@ def state_root() -> Path:
     chosen = current().state_dir or os.environ.get("LABCTL_STATE")
     root = Path(chosen) if chosen else platformdirs.site_state_path("labctl")
     if not root.is_absolute():
-        raise UsageError(Text("LABCTL_STATE must be an absolute path, not {path}.", path=root))
+        raise UsageError(
+            Text("LABCTL_STATE must be an absolute path, not {path}.", path=root), code="state.invalid"
+        )
     if root.exists() and not root.is_dir():
-        raise UsageError(Text("LABCTL_STATE must be a folder, and {path} is none.", path=root))
+        raise UsageError(Text("LABCTL_STATE: {path} is not a directory.", path=root), code="state.invalid")
     return root
 
 
@@ -38,7 +40,7 @@ def image_store() -> Path:
 
 
 def vm_images() -> Path:
-    """The disks that virtual machines start from: a folder for each family and in it for each disk's id."""
+    """The base disks of virtual machines, in subdirectories by family and disk id."""
     return state_root() / "vm"
 
 
@@ -50,7 +52,7 @@ def labs_root() -> Path:
 
 
 class _Child:
-    """A file or folder of a lab, by its name in the lab's folder."""
+    """A file or directory of a lab, by its name in the lab's directory."""
 
     def __init__(self, name: str) -> None:
         self._name = name
@@ -61,7 +63,7 @@ class _Child:
 
 @dataclass(frozen=True)
 class LabPaths:
-    """The files of one lab, all under one folder with mode 0700."""
+    """The files of one lab, all under one directory with mode 0700."""
 
     lab: str
     root: Path
@@ -72,7 +74,7 @@ class LabPaths:
     logs = _Child("log")
     course = _Child("log/course.json")  # what the learner has done; no snapshot brings logs back
     drill = _Child("drill.json")  # what a drill has put into the lab, while it is there (labctl.drills)
-    snapshots = _Child("snapshots")  # one folder each
+    snapshots = _Child("snapshots")  # one directory each
     ready = _Child("ready.json")
 
     socket = _Child("podman.sock")
@@ -84,7 +86,7 @@ class LabPaths:
     disks = _Child("disks")  # the target's: one sparse file each
     target = _Child("target")  # the target's configuration, as it sees it under /etc/target
 
-    vms = _Child("vms")  # a folder for each virtual machine: its disk, the files for it, its console
+    vms = _Child("vms")  # a directory for each virtual machine: its disk, the files for it, its console
     libvirt = _Child("libvirt")  # what libvirt keeps for the lab: it sees it where the host's own would be
     libvirt_socket = _Child("libvirt-sock")
     virtqemud_socket = _Child("virtqemud-sock")  # what virtqemud calls its own; libvirt_socket leads there
@@ -100,12 +102,12 @@ class LabPaths:
 
     @property
     def lent(self) -> Path:
-        """Copies of its ssh key for users who are not root, who cannot enter its folder."""
+        """Copies of its ssh key for users who are not root, who cannot enter its directory."""
         return Path("/run") / self.cgroup
 
     @property
     def gone(self) -> Path:
-        """Where the folder is while it is being removed."""
+        """Where the directory is while it is being removed."""
         return self.root.with_name(f".{self.lab}{GONE}")
 
 
@@ -115,7 +117,8 @@ def lab_paths(lab: str) -> LabPaths:
     if len(os.fsencode(paths.socket)) > SOCKET_PATH_MAX:
         raise UsageError(
             Text("The path {path} is too long for a socket.", path=paths.socket),
-            fix=Text("choose a shorter folder: LABCTL_STATE=/var/tmp/lab labctl …"),
+            fix=Text("set LABCTL_STATE to a shorter path, e.g. /var/tmp/lab"),
+            code="state.path_too_long",
         )
     return paths
 
@@ -138,13 +141,17 @@ def for_lab(lab: str, command: str) -> str:
 
 
 def lock_file(lab: str) -> Path:
-    """One lock per lab, outside its folder, so that down can remove the folder while it holds it."""
+    """One lock per lab, outside its directory, so that down can remove the directory while it holds it."""
     return labs_root() / f".{lab}.lock"
 
 
 def require_output_path(path: Path) -> None:
-    """Raises UsageError where no file of this path can be written: no folder there, or one in its place."""
+    """Raises UsageError if the path is a directory, or if its parent directory does not exist."""
     if not path.parent.is_dir():
-        raise UsageError(Text("There is no folder {path}.", path=path.parent))
+        raise UsageError(
+            Text("Directory {path} does not exist.", path=path.parent), code="output.invalid_path"
+        )
     if path.is_dir():
-        raise UsageError(Text("{path} is a folder: the name of a file is missing.", path=path))
+        raise UsageError(
+            Text("{path} is a directory; a file name is required.", path=path), code="output.invalid_path"
+        )

@@ -92,7 +92,7 @@ def run(
         kill_group(process)
         out, err = _last_words(process)
         raise TimedOut(
-            Text("{tool} did not end within {seconds:.0f} s.", tool=words[0], seconds=timeout),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=words[0], seconds=timeout),
             details=Result(words, -1, out, err).describe(),
         ) from None
     except BaseException:
@@ -151,7 +151,7 @@ def stream(
     cancellation().check()
     if late.is_set():
         raise TimedOut(
-            Text("{tool} did not end within {seconds:.0f} s.", tool=words[0], seconds=timeout),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=words[0], seconds=timeout),
             details="\n".join(tail[-20:]),
         )
     return Result(words, process.returncode, "\n".join(tail), "")

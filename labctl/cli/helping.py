@@ -1,16 +1,17 @@
-"""Commands whose help is in the learner's language; how every command is added to the app."""
+"""Adding commands to the app, with grouped and translated help."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from inspect import cleandoc
 from typing import Any
 
 import typer
-from typer.core import TyperCommand, TyperGroup
+from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
 from labctl import console
-from labctl.cli.language import for_a_learner
+from labctl.cli.language import localized
 from labctl.text import Text
 
 
@@ -50,7 +51,7 @@ def add(
     result: the model of its --json document as "module:Class", or several alternatives. It is a name so that
     only `labctl schema` imports it.  examples: command lines for the end of its help.
     """
-    callback: Any = for_a_learner(command)
+    callback: Any = localized(command)
     callback.result_models = (result,) if isinstance(result, str) else tuple(result)
     callback.examples = tuple(examples)
     app.command(name, cls=Command, **settings)(callback)
@@ -66,17 +67,16 @@ def result_models(command: Any, name: str = "") -> dict[str, tuple[str, ...]]:
 
 
 class Command(TyperCommand):
-    """A command whose help is in the learner's language."""
+    """A command with translated help and examples."""
 
     def get_usage(self, ctx: Any) -> str:
-        return _usage(super().get_usage(ctx))
-
-    def get_params(self, ctx: Any) -> list[Any]:
-        return [_turned(parameter) for parameter in super().get_params(ctx)]
+        arguments = [argument_usage(each) for each in self.params if isinstance(each, TyperArgument)]
+        if not arguments and self.context_settings.get("allow_extra_args"):
+            arguments = ["[-- ARGUMENT…]"]
+        return console.told(Text("Usage: ")) + " ".join([ctx.command_path, "[OPTIONS]", *arguments])
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
-        _turned(self)
-        _titles()
+        _prepare(self, ctx)
         super().format_help(ctx, formatter)
         if examples := getattr(self.callback, "examples", ()):
             console.line(Text(" Examples:"))
@@ -85,17 +85,15 @@ class Command(TyperCommand):
 
 
 class Group(TyperGroup):
-    """A group of commands whose help is in the learner's language."""
+    """A group of commands with translated help. The top-level group lists its commands by section."""
 
     def get_usage(self, ctx: Any) -> str:
-        return _usage(super().get_usage(ctx))
-
-    def get_params(self, ctx: Any) -> list[Any]:
-        return [_turned(parameter) for parameter in super().get_params(ctx)]
+        return super().get_usage(ctx).replace("Usage: ", console.told(Text("Usage: ")), 1)
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
-        for each in (self, *self.commands.values()):
-            _turned(each)
+        _prepare(self, ctx)
+        for each in self.commands.values():
+            each.help = _translated(each.help)
         if ctx.parent is None:
             listed: dict[str, Any] = {}
             for heading, names in sections().items():
@@ -103,32 +101,58 @@ class Group(TyperGroup):
                     listed[name] = self.commands[name]
                     listed[name].rich_help_panel = console.told(heading)
             self.commands = {**listed, **self.commands}
-        _titles()
         super().format_help(ctx, formatter)
 
 
-def _usage(line: str) -> str:
-    return line.replace("Usage: ", console.told(Text("Usage: ")), 1)
+def argument_usage(argument: TyperArgument) -> str:
+    """An argument as a usage line shows it, e.g. [NODE…]."""
+    name = argument.metavar or argument.name.upper()
+    if argument.nargs != 1 and not name.endswith(("…", "]")):
+        name += "…"
+    return name if argument.required or (name[0], name[-1]) == ("[", "]") else f"[{name}]"
 
 
-def _turned(shown: Any) -> Any:
-    """The command or the parameter, with its help, and its default where that is words, in the language.
+def _prepare(command: Any, ctx: Any) -> None:
+    """Translate a command's help, and replace the Python types that typer would show."""
+    _translate_headings()
+    command.help = _translated(command.help)
+    parameters = command.get_params(ctx)
+    for parameter in parameters:
+        parameter.help = _translated(parameter.help)
+        if isinstance(parameter.show_default, str):
+            parameter.show_default = _translated(parameter.show_default)
+        value = ""
+        if isinstance(parameter, TyperOption) and not parameter.is_flag:
+            value = _value_name(parameter, ctx)
+        parameter.display_type_rich = lambda ctx, value=value: value  # noqa: ARG005 (passed by keyword)
+        parameter._get_number_range_help_str = lambda: None
+    command.get_params = lambda _: parameters  # typer may create --help anew at each call
 
-    `./lab messages` reads these from the commands, so they need no Text.
+
+def _value_name(option: TyperOption, ctx: Any) -> str:
+    """Choices go into the help text: they would make the column of values too wide."""
+    shown = option.display_type(ctx).strip("<>")
+    if "|" in shown and "|" not in (option.metavar or ""):
+        choices = console.told(Text("One of: {choices}.", choices=shown.replace("|", ", ")))
+        option.help = f"{option.help or ''} {choices}"
+    if option.metavar:
+        return option.metavar
+    return "N" if shown.startswith(("int", "float")) else option.opts[0].rpartition("-")[2].upper()
+
+
+def _translated(text: str | None) -> str:
+    """`./lab messages` collects help texts from the commands, so they need no Text.
+
+    Paragraphs are joined into single lines, because typer would keep the docstring's line breaks.
     """
-    translate = console.language().translate
-    if shown.help:
-        shown.help = translate(cleandoc(shown.help))
-    if isinstance(getattr(shown, "show_default", None), str):
-        shown.show_default = translate(shown.show_default)
-    return shown
+    translated = console.language().translate(cleandoc(text)) if text else ""
+    return re.sub(r"(?<=\S)\n(?=\S)", " ", translated)
 
 
-def _titles() -> None:
-    """The headings of typer's own help."""
+def _translate_headings() -> None:
     from typer import rich_utils
 
-    import labctl.streams  # noqa: F401 (Hangul in tables)
+    import labctl.streams  # noqa: F401 (fixes the width of Hangul in tables)
 
     rich_utils.ARGUMENTS_PANEL_TITLE = console.told(Text("Arguments"))
     rich_utils.OPTIONS_PANEL_TITLE = console.told(Text("Options"))

@@ -1,4 +1,4 @@
-"""Which language a command speaks: English, or Korean by the catalogue in labctl/locale."""
+"""Selecting the language of a command."""
 
 from __future__ import annotations
 
@@ -18,10 +18,7 @@ ENVIRONMENT = "LABCTL_LANG"
 
 
 def speak(lab: str | None = None, chosen: str | None = None) -> Code:
-    """From here on speak the language chosen, else the one last asked for in the lab, else the locale's.
-
-    chosen: what --lang says; without that option LABCTL_LANG does.
-    """
+    """Select the language: --lang (`chosen`), LABCTL_LANG, the lab's last --lang, or else the locale."""
     remembered = None
     if lab:
         with suppress(LabError):
@@ -41,8 +38,8 @@ def last_asked(paths: LabPaths) -> Code | None:
         return None
 
 
-def for_a_learner(command: Callable[..., int]) -> Callable[..., int]:
-    """The command, in the learner's language."""
+def localized(command: Callable[..., int]) -> Callable[..., int]:
+    """Wrap a command so that it selects the language first."""
 
     @functools.wraps(command)
     def wrapped(**given: Any) -> int:

@@ -60,8 +60,8 @@ from labctl.errors import (
 )
 from labctl.text import Text
 
-# What Ctrl-C may leave half made.
-MAKERS = frozenset({"up", "down", "snapshot"})
+# Commands that Ctrl-C may leave unfinished.
+RESUMABLE = frozenset({"up", "down", "snapshot"})
 
 _asked_to_stop = threading.Event()
 
@@ -96,7 +96,9 @@ def _top(
     ] = False,
     debug: Annotated[
         bool,
-        typer.Option("--debug", help="Show tracebacks and every command that is run.", envvar="LABCTL_DEBUG"),
+        typer.Option(
+            "--debug", help="Show tracebacks and log every external command.", envvar="LABCTL_DEBUG"
+        ),
     ] = False,
 ) -> None:
     """A real high-availability cluster lab from one command."""
@@ -116,7 +118,7 @@ def main() -> NoReturn:
 
 
 def _interrupt(*_: object) -> None:
-    """SIGTERM ends labctl as Ctrl-C does: in order."""
+    """SIGTERM stops labctl in the same orderly way as Ctrl-C."""
     _asked_to_stop.set()
     raise KeyboardInterrupt
 
@@ -163,20 +165,25 @@ def _report(error: LabError, arguments: list[str]) -> int:
 
 
 def _from_os(error: OSError) -> LabError | None:
-    """What the kernel refused for a reason that the user can fix."""
+    """The LabError for an operating system error that the user can fix."""
     where = error.filename or "?"
     if is_full(error):
         return HostLacks(
-            Text("There is no room left on the disk ({path}).", path=where),
-            fix=Text("labctl down --all, free some room, or LABCTL_STATE=/other/disk labctl up"),
+            Text("No space left on the disk ({path}).", path=where),
+            fix=Text("free some disk space, or set LABCTL_STATE to a directory on another disk"),
+            code="host.disk_full",
         )
     if error.errno == errno.EROFS:
         return HostLacks(
             Text("The file system is read-only ({path}).", path=where),
-            fix="LABCTL_STATE=/other/folder labctl up",
+            fix=Text("set LABCTL_STATE to a writable directory"),
+            code="host.read_only",
         )
     if error.errno in (errno.EACCES, errno.EPERM):
-        return NotPermitted(Text("Permission denied ({path}).", path=where), fix="sudo labctl …")
+        return NotPermitted(
+            Text("Permission denied ({path}).", path=where),
+            fix=Text("check the permissions, or run labctl with sudo"),
+        )
     return None
 
 
@@ -184,7 +191,8 @@ def _bug(error: Exception) -> int:
     console.bug(traceback.format_exc())
     console.bug(
         Text(
-            "This is a bug in labctl ({kind}). Please report what is above, and `labctl doctor --json`.",
+            "This is a bug in labctl ({kind}). Please report it with this traceback and"
+            " `labctl doctor --json`.",
             kind=type(error).__name__,
         )
     )
@@ -192,11 +200,11 @@ def _bug(error: Exception) -> int:
 
 
 def how_to_go_on(arguments: list[str]) -> str:
-    """What an interrupted command prints: how to continue where it may have left something half made."""
+    """The message of an interrupted command."""
     command = next((word for word in arguments if not word.startswith("-")), "")
     return (
-        Text("Interrupted. `labctl up` carries on, `labctl down` clears away.")
-        if command in MAKERS
+        Text("Interrupted. Run `labctl up` to continue, or `labctl down` to remove the lab.")
+        if command in RESUMABLE
         else Text("Interrupted.")
     )
 
@@ -204,6 +212,6 @@ def how_to_go_on(arguments: list[str]) -> str:
 def _interrupted(arguments: list[str]) -> NoReturn:
     """Say how to continue, and end immediately."""
     console.note(how_to_go_on(arguments))
-    # Threads may still wait for a node's answer; nobody waits for them any more.
+    # Do not join threads that still wait for a node.
     sys.stdout.flush()
     os._exit(INTERRUPTED)

@@ -68,6 +68,7 @@ def up(
         Literal["nodes", "cluster", "storage", "all"] | None,
         typer.Option(
             "--until",
+            metavar="STAGE",
             help="Stop after this stage, to set up the rest by hand.",
             show_default="all; during an exercise, its starting stage",
         ),

@@ -1,4 +1,4 @@
-"""What typer says of a wrong command line: it gives English sentences, and here they become texts."""
+"""typer's usage errors are English sentences; this turns them into translatable texts."""
 
 from __future__ import annotations
 

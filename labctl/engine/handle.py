@@ -50,7 +50,7 @@ class Handle(Generic[EngineT]):
         if check and rc in TIMEOUT_CODES:
             raise TimedOut(
                 Text(
-                    "{tool} on {node} did not end within {seconds:.0f} s.",
+                    "{tool} on {node} did not finish within {seconds:.0f} s.",
                     tool=argv[0],
                     node=self._name,
                     seconds=limit,

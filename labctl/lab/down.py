@@ -21,18 +21,18 @@ from labctl.text import ProgressCallback, Text
 
 
 def labs() -> list[str]:
-    """Names of all labs that have a folder, whole or half removed, or run, sorted."""
+    """Names of all labs that have a directory, whole or half removed, or run, sorted."""
     root = labs_root()
-    folders = [path.name for path in root.iterdir() if path.is_dir()] if root.is_dir() else []
-    names = {name.removeprefix(".").removesuffix(GONE) for name in folders}
+    directories = [path.name for path in root.iterdir() if path.is_dir()] if root.is_dir() else []
+    names = {name.removeprefix(".").removesuffix(GONE) for name in directories}
     return sorted(names.union(bubble.running(root)))
 
 
 def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) -> bool:
-    """End the lab's processes and remove its folder. True when there was anything.
+    """End the lab's processes and remove its directory. True when there was anything.
 
-    Needs nothing of the lab to be whole: no record, no podman, no answer; of another libvirtd that has its
-    machines, an answer. Raises Busy, ActionFailed, HostLacks.
+    Works on a damaged lab, too. Only an external libvirtd that runs its VMs must be
+    reachable. Raises Busy, ActionFailed, HostLacks.
     """
     paths = lab_paths(name)
     with lock.held(name, f"labctl down --lab {name}", lock_timeout=lock_timeout, on_wait=say):
@@ -44,7 +44,7 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
         _remove(paths)
     _remove_images()
     loops.tidy(labs_root(), last=not labs())
-    # The last lab takes the empty folder of labs along.
+    # The last lab takes the empty directory of labs along.
     with contextlib.suppress(OSError):
         labs_root().rmdir()
     return ran or existed
@@ -80,7 +80,7 @@ def end_processes(paths: LabPaths) -> bool:
 
 
 def _forget_libvirt(labs: Path) -> None:
-    """With the last lab go the empty folders of the host that were made for libvirt's to be mounted on."""
+    """With the last lab, remove the empty directories that were created as libvirt's mount points."""
     made = made_for_libvirt(labs)
     if not made.exists() or bubble.running(labs):
         return
@@ -96,7 +96,7 @@ def _forget_libvirt(labs: Path) -> None:
 
 
 def _remove_images() -> None:
-    """Those of users' own that no lab and no snapshot needs; not while another lab is being made."""
+    """Remove custom images that no lab or snapshot uses, unless another lab is being created."""
     root = labs_root()
     with contextlib.suppress(LabError, OSError):
         if not list(root.glob(".*.lock")):
@@ -114,7 +114,8 @@ def _remove(paths: LabPaths) -> None:
             force_remove(paths.gone)
     except OSError as error:
         raise ActionFailed(
-            Text("The folder of lab {lab} could not be removed.", lab=paths.lab),
+            Text("The directory of lab {lab} could not be removed.", lab=paths.lab),
             details=str(error),
             fix=f"labctl down --lab {paths.lab}",
+            code="down.not_removed",
         ) from None

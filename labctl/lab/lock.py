@@ -1,4 +1,4 @@
-"""One lock per lab: flock(2), so the kernel gives it back whatever happens to the holder."""
+"""One lock per lab: flock(2), so the kernel releases it however its holder ends."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def held(
 ) -> Iterator[None]:
     """Hold the lab's lock while the block runs.
 
-    what: the command, told to whoever comes second.  lock_timeout: seconds to wait for it.
+    what: the command, shown to other callers.  lock_timeout: seconds to wait for it.
     Raises Busy, naming the holder, when the time is over.
     """
     path = lock_file(lab)
@@ -35,30 +35,31 @@ def held(
     with contextlib.ExitStack() as stack:
         try:
             file = stack.enter_context(
-                files.locked(path, "the lab's lock", timeout=lock_timeout, on_wait=waits)
+                files.locked(path, Text("the lab's lock"), timeout=lock_timeout, on_wait=waits)
             )
         except TimedOut:
             raise Busy(
-                Text("Lab {lab} is held by {holder}.", lab=lab, holder=_holder(path)),
-                fix=Text("wait for it to end, or call again with --wait SECONDS"),
+                Text("Lab {lab} is in use by {holder}.", lab=lab, holder=_holder(path)),
+                fix=Text("wait for it to finish, or retry with --wait SECONDS"),
+                code="lab.busy",
             ) from None
         # Removed while it is held, so that a lab that is down leaves no file behind.
         stack.callback(path.unlink, missing_ok=True)
         with contextlib.suppress(OSError):  # a full disk: the lock holds without its holder's name
             os.truncate(file, 0)
-            told = {"pid": os.getpid(), "what": what, "since": int(time.time())}
-            os.pwrite(file, json.dumps(told).encode(), 0)
+            holder = {"pid": os.getpid(), "what": what, "since": int(time.time())}
+            os.pwrite(file, json.dumps(holder).encode(), 0)
         yield
 
 
 def _holder(path: Path) -> str:
     try:
-        told = json.loads(path.read_text())
-        minutes, seconds = divmod(max(0, int(time.time()) - int(told["since"])), 60)
+        holder = json.loads(path.read_text())
+        minutes, seconds = divmod(max(0, int(time.time()) - int(holder["since"])), 60)
         return Text(
             "`{command}` (process {pid}, for {minutes}:{seconds:02d} min)",
-            command=told["what"],
-            pid=told["pid"],
+            command=holder["what"],
+            pid=holder["pid"],
             minutes=minutes,
             seconds=seconds,
         )

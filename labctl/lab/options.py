@@ -34,7 +34,7 @@ class Options(Frozen):
     variables: Mapping[str, str] = Field(default_factory=dict)
 
     def over(self, before: Options) -> Options:
-        """With what earlier calls asked for where this one is silent.
+        """These options, with unset ones taken from earlier calls.
 
         Another file or scenario brings its own number of nodes.
         """
@@ -42,7 +42,7 @@ class Options(Frozen):
         return before.model_copy(update={"nodes": None, **given} if self.redescribes else given)
 
     def words(self) -> str:
-        """They as they are written for `up`, with a space before each."""
+        """The options as a command line, each preceded by a space."""
         single = {"file": self.file, "scenario": self.scenario, "nodes": self.nodes, "family": self.family,
                   "mode": self.mode, "storage": self.storage}  # fmt: skip
         pairs = [(name, value) for name, value in single.items() if value]
@@ -59,7 +59,7 @@ class Options(Frozen):
         return self.described(lab, say)[1]
 
     def described(self, lab: str, say: ProgressCallback) -> tuple[Options, Lab]:
-        """The same, and these options with the variables of the environment that the files asked for."""
+        """These options with the environment variables that the files use, and the lab."""
         from labctl.description.file.variables import Variables, of_process
         from labctl.description.load import load_lab, project
 
@@ -88,7 +88,7 @@ def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
         lost = [name for name, value in node.extras if value != getattr(fit, name) and name != "context"]
         if lost:
             words = {"node": node.name, "keys": ", ".join(lost)}
-            say(Text("No effect in {node}, which is a virtual machine: {keys}", **words))
+            say(Text("Ignored for {node}, which is a virtual machine: {keys}", **words))
         nodes.append(node.model_copy(update={"extras": fit}))
     return lab.model_copy(update={"nodes": tuple(nodes)})
 

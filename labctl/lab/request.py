@@ -84,8 +84,7 @@ def asked_for(
     if changes.held:
         note(
             Text(
-                "Only a new lab can have what the file says of {keys}:"
-                " labctl down{lab} && labctl up{lab}{options}",
+                "Changing {keys} requires recreating the lab: labctl down{lab} && labctl up{lab}{options}",
                 keys=", ".join(changes.held),
                 lab=lab_flag(request.lab),
                 options=options.words(),
@@ -135,11 +134,12 @@ def _require_unchanged(
             continue
         vm = "--mode vm " if option in ("vm-image", "libvirt-uri") else ""
         raise UsageError(
-            Text("Lab {lab} was made with --{option} {has}.", lab=lab.name, option=option, has=has)
+            Text("Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=has)
             if has
-            else Text("Lab {lab} was made without --{option}.", lab=lab.name, option=option),
+            else Text("Lab {lab} was created without --{option}.", lab=lab.name, option=option),
             fix=f"labctl down --lab {lab.name} && "
             f"labctl up --lab {lab.name} {vm}--{option} {shlex.quote(str(wanted))}",
+            code="up.recreate_required",
         )
 
 
@@ -150,16 +150,14 @@ def _require_machines(lab: Lab, request: Request) -> None:
     for option, value in (("vm-image", request.vm_image), ("libvirt-uri", request.libvirt_uri)):
         if value and not lab.has_machines:
             raise UsageError(
-                Text("--{option} is for virtual machines, and this lab has none.", option=option),
+                Text("--{option} requires virtual machines, but this lab has none.", option=option),
                 fix=f"labctl up --lab {lab.name} --mode vm --{option} '{value}'",
+                code="lab.no_vms",
             )
     if request.libvirt_uri and lab.has_containers:
         raise UsageError(
-            Text(
-                "--libvirt-uri is for labs of virtual machines alone, and some nodes of this one are"
-                " containers."
-            ),
-            fix=Text(
-                "labctl up --lab {lab}   (their machines then are in the lab's own libvirt)", lab=lab.name
-            ),
+            Text("--libvirt-uri requires all nodes to be virtual machines, but this lab has containers."),
+            details=Text("Without this option, the VMs run in the lab's own libvirt."),
+            fix=f"labctl up --lab {lab.name}",
+            code="up.libvirt_uri_with_containers",
         )

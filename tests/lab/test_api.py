@@ -133,7 +133,7 @@ def test_a_node_that_is_off_is_reported_and_waited_for(pair):
     lab.wait_for_node("node2", state="offline")
     with raises_code("node.not_running"):
         node.run("true", check=False)
-    assert node.journal()
+    assert [log.source for log in lab.logs().logs[-2:]] == ["journal", "console"]
     node.power("on")
     lab.wait_for_node("node2")
     node.run("pcs", "status", "pcsd")

@@ -52,7 +52,7 @@ def lasting(request: pytest.FixtureRequest, image: str) -> Iterator[Bench]:
 def test_a_hanging_command_leaves_nothing_behind(bench: Bench) -> None:
     bench.on()
     node = bench.engine.node("node1")
-    with pytest.raises(TimedOut, match="sleep on node1 did not end within 1 s"):
+    with pytest.raises(TimedOut, match="sleep on node1 did not finish within 1 s"):
         node.run(["sleep", "4242"], timeout=1)
     assert node.run(["pgrep", "-f", "^sleep 4242"], timeout=10, check=False).rc == 1
 

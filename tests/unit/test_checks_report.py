@@ -76,7 +76,7 @@ def test_junit_is_xml_whatever_a_program_said(tmp_path: Path) -> None:
 
 
 def test_status_of_a_healthy_lab_holds_to_the_contract(lab: Lab) -> None:
-    document = json.loads(json.dumps(status_document(lab, machines(*ON), recorded.facts("healthy"))))
+    document = as_status(status_document(lab, machines(*ON), recorded.facts("healthy"))).document()
     assert {"lab", "mode", "family", "state", "nodes", "cluster", "storage"} <= set(document)
     assert (document["lab"], document["mode"], document["state"]) == ("spike", "container", "up")
     assert document["nodes"][1] == {

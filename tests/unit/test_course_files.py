@@ -158,7 +158,7 @@ def test_a_name_that_two_days_have_needs_its_day(tmp_path: Path) -> None:
     course = catalog.load((tmp_path,), variables=VARIABLES)
     with pytest.raises(UsageError, match="several") as caught:
         course.find("names")
-    assert caught.value.details == "There are: day1/names, day5/names"
+    assert caught.value.details.endswith(": day1/names, day5/names")
     assert course.find("day5/names").day == "day5"
 
 

@@ -20,6 +20,7 @@ from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import told
 from labctl.wait import wait_until
+from tests.rig.errors import raises_code
 
 COURSE = catalog.load(variables=variable_names())
 
@@ -189,7 +190,7 @@ def test_the_record_is_told_in_korean() -> None:
 def test_there_is_no_such_folder(tmp_path: Path) -> None:
     with pytest.raises(UsageError):
         gradebook.write({}, tmp_path / "none" / "x.json")
-    with pytest.raises(UsageError, match="is a folder"):
+    with raises_code("output.invalid_path", UsageError):
         gradebook.write({}, tmp_path)
 
 

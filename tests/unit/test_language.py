@@ -221,7 +221,7 @@ def test_what_interrupts_is_told_in_korean() -> None:
     speak()
     assert (
         console.told(how_to_go_on(["up"]))
-        == "중단했습니다. `labctl up` 명령으로 계속하거나 `labctl down` 명령으로 정리하세요."
+        == "중단되었습니다. 계속하려면 `labctl up`, 랩을 삭제하려면 `labctl down`을 실행하십시오."
     )
     assert console.told(how_to_go_on(["status"])) == "중단했습니다."
 

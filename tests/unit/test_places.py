@@ -10,6 +10,7 @@ import pytest
 from labctl.cli.main import run
 from labctl.errors import OK, UsageError
 from labctl.paths import LabPaths, lab_paths, state_root
+from tests.rig.errors import raises_code
 
 
 def test_labs_of_one_name_in_two_states_have_nothing_in_common(
@@ -28,7 +29,7 @@ def test_a_state_that_is_no_folder_is_the_callers_mistake(
 ) -> None:
     (tmp_path / "file").touch()
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path / "file"))
-    with pytest.raises(UsageError, match="must be a folder"):
+    with raises_code("state.invalid", UsageError):
         state_root()
 
 

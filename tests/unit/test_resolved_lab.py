@@ -158,7 +158,7 @@ def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
 )
 def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Request, option: str) -> None:
     hardware = Hardware(**{**vars(HARDWARE), "source": "/images/a"})
-    with pytest.raises(UsageError, match=f"was made with --{option}") as caught:
+    with raises_code("up.recreate_required", UsageError) as caught:
         asked_for(request_, virtual(machines=hardware), HostHypervisor(paths, "qemu:///system"))
     assert caught.value.fix.startswith("labctl down --lab x && labctl up --lab x --")
 
@@ -166,23 +166,23 @@ def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Requ
 def test_what_it_has_already_is_not_refused(paths: LabPaths) -> None:
     options = Options(family="debian", mode="vm", nodes=2, storage="auto")
     asked_for(Request("x", options), virtual(), hypervisor_of(paths))
-    with pytest.raises(UsageError, match="was made without --vm-image"):
+    with raises_code("up.recreate_required", UsageError):
         asked_for(Request("x", vm_image=Path("/b")), virtual(), hypervisor_of(paths))
-    with pytest.raises(UsageError, match="was made without --libvirt-uri"):
+    with raises_code("up.recreate_required", UsageError):
         asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), hypervisor_of(paths))
 
 
 @pytest.mark.parametrize("option", ["vm_image", "libvirt_uri"])
 def test_what_is_for_machines_is_refused_for_containers(paths: LabPaths, option: str) -> None:
     value = Path("/images/a") if option == "vm_image" else "qemu:///system"
-    with pytest.raises(UsageError, match="is for virtual machines") as caught:
+    with raises_code("lab.no_vms", UsageError) as caught:
         asked_for(Request("x", **{option: value}), None, hypervisor_of(paths))
     assert f"--mode vm --{option.replace('_', '-')}" in caught.value.fix
 
 
 def test_another_libvirt_is_for_labs_of_machines_alone(paths: LabPaths) -> None:
     request = Request("x", Options(scenario="mixed"), libvirt_uri="qemu:///system")
-    with pytest.raises(UsageError, match="machines alone"):
+    with raises_code("up.libvirt_uri_with_containers", UsageError):
         asked_for(request, None, hypervisor_of(paths))
 
 

@@ -24,7 +24,7 @@ ROOT = Path(__file__).parents[2]
 
 def test_a_command_whose_output_somebody_holds_times_out_all_the_same() -> None:
     """As sync(1) does, which no signal ends while it waits for a slow disk."""
-    with pytest.raises(TimedOut, match="did not end within"):
+    with pytest.raises(TimedOut, match="did not finish within"):
         run(["sh", "-c", "setsid sleep 6 & sleep 6"], timeout=0.2)
 
 

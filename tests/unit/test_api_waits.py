@@ -1,0 +1,114 @@
+"""The waits accept only a cluster status that is settled and up to date."""
+
+import pytest
+
+from labctl import Lab
+from labctl.run import Result
+from tests.rig.errors import raises_code
+
+
+def resource(name, node="", *, role="Started", **more):
+    attributes = "".join(f' {key}="{value}"' for key, value in more.items())
+    where = f'<node name="{node}.example.com"/>' if node else ""
+    return f'<resource id="{name}" role="{role if node else "Stopped"}"{attributes}>{where}</resource>'
+
+
+def crm_mon(*resources, node2='online="true"', quorum="true"):
+    xml = f"""<pacemaker-result>
+      <summary><current_dc present="true" name="node1.example.com" with_quorum="{quorum}"/></summary>
+      <nodes><node name="node1.example.com" online="true"/><node name="node2.example.com" {node2}/></nodes>
+      <resources>{"".join(resources)}</resources></pacemaker-result>"""
+    return Result((), 0, xml, "")
+
+
+def group(*members, tag="group"):
+    return f'<{tag} id="app">{"".join(members)}</{tag}>'
+
+
+UNCLEAN = 'online="false" unclean="true"'
+REPLICAS = group(
+    resource("db", "node1", role="Unpromoted"), resource("db", "node2", role="Promoted"), tag="clone"
+)
+
+
+@pytest.mark.parametrize(
+    ("status", "conditions", "nodes"),
+    [
+        (crm_mon(resource("app", "node2")), {}, ["node2"]),
+        (crm_mon(resource("app", "node2")), {"on": "node2.example.com"}, ["node2"]),
+        (crm_mon(resource("app", "node2")), {"not_on": "node1"}, ["node2"]),
+        (crm_mon(resource("app")), {"state": "stopped"}, []),
+        (crm_mon(group(resource("a", "node1"), resource("b", "node1"))), {}, ["node1"]),
+        (crm_mon(group(resource("a", "node1"), resource("a"), tag="clone")), {}, ["node1"]),
+        (crm_mon(REPLICAS), {}, ["node1", "node2"]),
+        (crm_mon(REPLICAS), {"state": "promoted"}, ["node2"]),
+    ],
+)
+def test_a_resource_in_the_expected_state_ends_the_wait(running_lab, status, conditions, nodes):
+    running_lab.script(["crm_mon"], status)
+    assert Lab("x").wait_for_resource("app", timeout=0, **conditions).nodes == nodes
+
+
+@pytest.mark.parametrize(
+    ("status", "conditions"),
+    [
+        (crm_mon(), {}),
+        (crm_mon(), {"state": "stopped"}),
+        (crm_mon(resource("app")), {}),
+        (crm_mon(resource("app")), {"not_on": "node1"}),
+        (crm_mon(resource("app", "node2")), {"on": "node1"}),
+        (crm_mon(resource("app", "node2")), {"not_on": "node2"}),
+        (crm_mon(resource("app", "node2")), {"state": "promoted"}),
+        (crm_mon(resource("app", "node2", role="Stopping")), {"state": "stopped"}),
+        (crm_mon(resource("app", "node2", role="Starting")), {}),
+        (crm_mon(resource("app", "node2", failed="true")), {}),
+        (crm_mon(resource("app", "node2"), node2=UNCLEAN), {}),
+        (crm_mon(group(resource("a", "node1"), resource("b"))), {}),
+        (Result((), 102, "", "Not connected"), {}),
+    ],
+)
+def test_any_other_state_times_out(running_lab, status, conditions):
+    running_lab.script(["crm_mon"], status)
+    with raises_code("wait.timed_out") as caught:
+        Lab("x").wait_for_resource("app", timeout=0, **conditions)
+    assert caught.value.details
+
+
+@pytest.mark.parametrize(
+    "wait", [lambda lab: lab.wait_for_resource("app", timeout=0), lambda lab: lab.wait_for_quorum(timeout=0)]
+)
+def test_a_status_that_lists_a_powered_off_node_as_online_is_not_accepted(running_lab, wait):
+    running_lab.script(["crm_mon"], crm_mon(resource("app", "node2")))
+    assert wait(Lab("x"))
+    running_lab.power_off("node2")
+    with raises_code("wait.timed_out"):
+        wait(Lab("x"))
+
+
+def test_the_partition_with_quorum_is_believed(running_lab):
+    running_lab.script(["crm_mon"], crm_mon(resource("app", "node1"), quorum="false"), node="node1")
+    running_lab.script(["crm_mon"], crm_mon(resource("app", "node2")), node="node2")
+    assert Lab("x").wait_for_resource("app", timeout=0).node == "node2"
+
+
+def test_a_lost_node_is_offline_only_once_it_is_fenced(running_lab):
+    running_lab.power_off("node2")
+    answers = [crm_mon(), crm_mon(node2=UNCLEAN), crm_mon(node2='online="false"')]
+    running_lab.script(["crm_mon"], lambda *_: answers.pop(0))
+    assert Lab("x").wait_for_node("node2", state="offline", timeout=600).state == "offline"
+    assert answers == []
+
+
+@pytest.mark.usefixtures("running_lab")
+@pytest.mark.parametrize(
+    ("conditions", "code"),
+    [
+        ({"state": "running"}, "wait.unknown_state"),
+        ({"on": "node1", "not_on": "node1"}, "wait.contradiction"),
+        ({"state": "stopped", "on": "node1"}, "wait.contradiction"),
+        ({"not_on": "node9"}, "node.not_found"),
+    ],
+)
+def test_an_impossible_wait_is_refused(conditions, code):
+    with raises_code(code):
+        Lab("x").wait_for_resource("app", **conditions)

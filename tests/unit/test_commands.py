@@ -1,0 +1,73 @@
+"""Rules that hold for every command: help, JSON output and its schema."""
+
+import json
+import re
+import shlex
+
+import pytest
+import typer.main
+
+from labctl.cli.helping import result_models, sections
+from labctl.cli.main import app, run
+from labctl.errors import OK, USAGE
+from tests.rig.errors import refuses
+
+ROOT = typer.main.get_command(app)
+# Interactive commands, those that pass on another program's output, and those that print a document.
+WITHOUT_RESULT = {
+    "exec", "ssh", "cp", "console", "forward", "podman", "virsh", "work", "schema", "completion",
+}  # fmt: skip
+
+
+def below(command, name=""):
+    for word, each in getattr(command, "commands", {}).items():
+        yield f"{name}{word}", each
+        yield from below(each, f"{name}{word} ")
+
+
+COMMANDS = dict(below(ROOT))
+LEAVES = {name: each for name, each in COMMANDS.items() if not hasattr(each, "commands")}
+
+
+@pytest.mark.parametrize("name", sorted(LEAVES.keys() - WITHOUT_RESULT))
+def test_a_command_with_a_result_has_json_and_a_schema(name, capsys):
+    assert any("--json" in parameter.opts for parameter in LEAVES[name].params)
+    assert run(["schema", *name.split()]) == OK
+    schema = json.loads(capsys.readouterr().out)
+    assert schema.get("properties") or schema.get("anyOf")
+
+
+def test_the_exceptions_are_commands_without_a_schema():
+    assert LEAVES.keys() - result_models(ROOT).keys() == WITHOUT_RESULT
+
+
+def test_schema_describes_the_lab_file_by_default(capsys):
+    assert run(["schema"]) == OK
+    assert "services" in json.loads(capsys.readouterr().out)["properties"]
+    refuses(capsys, ["schema", "exec"], USAGE, "schema.not_found")
+
+
+def test_every_command_is_in_one_section_of_the_help():
+    assert sorted(name for names in sections().values() for name in names) == sorted(ROOT.commands)
+
+
+@pytest.mark.parametrize("name", ["", *COMMANDS])
+def test_help_shows_no_python_types(name, capsys):
+    assert run([*name.split(), "--help"]) == OK
+    shown = capsys.readouterr().out
+    assert "--help" in shown
+    assert re.findall(r"<(?:bool|str|int|float|list|Path)[^>]*>|x>=", shown) == []
+
+
+@pytest.mark.parametrize("name", ["up", "down", "status", "why", "exec", "wait resource", "fault inject"])
+def test_the_main_commands_have_examples(name, capsys):
+    run([*name.split(), "--help"])
+    assert f"\n   labctl {name}" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("name", [name for name, each in LEAVES.items() if each.callback.examples])
+def test_examples_use_only_options_that_exist(name):
+    known = {option for each in LEAVES[name].params for option in (*each.opts, *each.secondary_opts)}
+    for example in LEAVES[name].callback.examples:
+        words = shlex.split(re.split(r" -- | && | \| ", example)[0])
+        assert {word for word in words if word.startswith("--")} <= known | {"--all"}, example

@@ -20,8 +20,8 @@ from typing import Any
 import bench_plain
 import bench_table
 
+from labctl import Lab
 from labctl.bubble.switch import switch
-from labctl.cli.frame import require_running
 from labctl.cluster import state
 from labctl.engine.base import Engine
 from labctl.errors import ActionFailed
@@ -120,7 +120,7 @@ def _round(engine: Engine, *, on_dc: bool) -> dict[str, Any]:
     _place(engine, names[victim], victim, str(lab.vips.web))
     _settled(engine, names)
     busy = bench_table.busy()
-    _, found = require_running(LAB)
+    found = Lab(LAB).require_running()
     client = [*found.enter("--net"), sys.executable, "-c", CLIENT, str(lab.vips.web), str(AWAY_SECONDS)]
     with ThreadPoolExecutor(1) as pool:
         asked = pool.submit(run, client, timeout=AWAY_SECONDS + 10)

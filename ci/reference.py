@@ -20,7 +20,7 @@ from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
 from labctl import errors
 from labctl.api.handle import ROOT_REQUIRED
-from labctl.cli.helping import argument_usage
+from labctl.cli.help import argument_usage
 from labctl.cli.main import app
 from labctl.faults.client import HEAL_PENDING
 

@@ -47,7 +47,7 @@ _language = ENGLISH
 _node_output = threading.Lock()
 
 
-def speak(language: Language) -> None:
+def set_language(language: Language) -> None:
     """From here on show every Text in this language."""
     global _language  # noqa: PLW0603 (a process speaks one language, as it has one standard error)
     _language = language
@@ -57,9 +57,9 @@ def language() -> Language:
     return _language
 
 
-def told(text: str) -> str:
+def translate(text: str) -> str:
     """A Text as the user reads it: in their language, `labctl` as they call it. Any other string is data."""
-    return command(texts.told(text, _language)) if isinstance(text, Text) else text
+    return command(texts.translate(text, _language)) if isinstance(text, Text) else text
 
 
 def _out() -> Console:
@@ -78,7 +78,7 @@ def _styled(*parts: tuple[str, str]) -> Styled:
     """Texts with their styles, in one line."""
     from rich.text import Text as Styled
 
-    return Styled.assemble(*((told(text), style) for text, style in parts))
+    return Styled.assemble(*((translate(text), style) for text, style in parts))
 
 
 def _write(text: str) -> None:
@@ -92,7 +92,7 @@ def _write(text: str) -> None:
 
 def line(text: str) -> None:
     """A line of the result."""
-    _write(told(text).translate(CONTROLS))
+    _write(translate(text).translate(CONTROLS))
 
 
 def node_line(node: str, text: str, is_error: bool) -> None:
@@ -105,13 +105,13 @@ def node_line(node: str, text: str, is_error: bool) -> None:
 
 def prose(text: str, *, under: int = 0) -> None:
     """Styled for people: on a terminal its lines wrap between words and continue at column `under`."""
-    text = told(text)
+    text = translate(text)
     line(fold(text, _out().width, under) if _out().is_terminal else text)
 
 
 def brief(text: str) -> None:
     """The first line of a text, on a terminal cut at its edge; a mark says that there is more."""
-    first, *more = told(text).splitlines() or [""]
+    first, *more = translate(text).splitlines() or [""]
     if _out().is_terminal and cell_len(first) >= _out().width:
         first, more = set_cell_size(first, _out().width - 3).rstrip(), [""]
     line(f"{first} …" if more else first)
@@ -187,11 +187,11 @@ def error(problem: LabError) -> None:
     if problem.details:
         _err().print(_styled((problem.details, "dim")))
     if problem.fix:
-        _err().print(_styled((Text("fix:   "), "bold green"), (command(told(problem.fix)), "")))
+        _err().print(_styled((Text("fix:   "), "bold green"), (command(translate(problem.fix)), "")))
 
 
 def bug(text: str) -> None:
-    _err().print(told(text), markup=False)
+    _err().print(translate(text), markup=False)
 
 
 def table(columns: Sequence[str], rows: Sequence[Sequence[str]], *, title: str = "") -> None:
@@ -219,15 +219,19 @@ def checks(results: Sequence[Any], *, every: bool = False) -> None:
             _each(alike)
         else:
             same = len({result.message for result in alike}) == 1
-            first = told(alike[0].message)
-            _check(alike[0], told(Text("all nodes")), first if same else f"{alike[0].node}: {first} …")
+            first = translate(alike[0].message)
+            _check(alike[0], translate(Text("all nodes")), first if same else f"{alike[0].node}: {first} …")
 
 
 def _each(results: Sequence[Any]) -> None:
     for result in results:
-        _check(result, told(result.node or getattr(result, "cluster", None) or ""), told(result.message))
+        _check(
+            result,
+            translate(result.node or getattr(result, "cluster", None) or ""),
+            translate(result.message),
+        )
         if str(result.status) == "failed" and result.hint:
-            _out().print(_styled((f"    → {command(told(result.hint))}", "cyan")))
+            _out().print(_styled((f"    → {command(translate(result.hint))}", "cyan")))
 
 
 def _check(result: Any, where: str, words: str) -> None:
@@ -251,7 +255,7 @@ class Steps:
         self._stage = ""
         self._began = time.monotonic()
         self._last = ("", 0.0)  # the last printed line, and when
-        self._status = _err().status(told(what)) if _err().is_terminal and not quiet else None
+        self._status = _err().status(translate(what)) if _err().is_terminal and not quiet else None
 
     def __enter__(self) -> Steps:
         if self._status:
@@ -271,14 +275,14 @@ class Steps:
             show_event(event)
 
     def stage(self, name: str) -> None:
-        self._stage = told(name)
+        self._stage = translate(name)
 
     def say(self, text: str) -> None:
         """One message; on a terminal it replaces the last one, and a Measured one has a bar."""
         if self._quiet or not text.strip():
             return
         seconds = time.monotonic() - self._began
-        words = (f"{self._stage}: " if self._stage else "") + told(text)
+        words = (f"{self._stage}: " if self._stage else "") + translate(text)
         measured = text if isinstance(text, Measured) else None
         if self._status:
             self._status.update(_status_line(f"[{seconds:4.0f} s] {words}", measured))
@@ -319,9 +323,9 @@ def _table(columns: Sequence[str], rows: Sequence[Sequence[str]], title: str) ->
     from rich import box
     from rich.table import Table
 
-    made = Table(title=told(title) or None, title_justify="left", box=box.SIMPLE_HEAD, pad_edge=False)
+    made = Table(title=translate(title) or None, title_justify="left", box=box.SIMPLE_HEAD, pad_edge=False)
     for column in columns:
-        made.add_column(told(column), overflow="fold")  # a name that is cut off cannot be typed
+        made.add_column(translate(column), overflow="fold")  # a name that is cut off cannot be typed
     for row in rows:
         made.add_row(*(_coloured(cell) for cell in row))
     return made

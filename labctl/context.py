@@ -17,7 +17,7 @@ from pathlib import Path
 from labctl import events
 from labctl.errors import Cancelled
 from labctl.language import Code, load
-from labctl.text import Measured, Text, told
+from labctl.text import Measured, Text, translate
 
 
 class Interrupted(KeyboardInterrupt):
@@ -88,7 +88,7 @@ class Context:
 
     def translate(self, message: str) -> str:
         """A message of an event, error or result in this context's language."""
-        return str(told(message, load(self.language)))
+        return str(translate(message, load(self.language)))
 
     def emit(self, event: events.Event) -> None:
         if self.on_event:

@@ -1,6 +1,6 @@
 """A message as data: an English template and its values.
 
-A Text is the English string, so JSON, comparisons and tests see that. Where it is shown to a person, told()
+A Text is the English string, so JSON, comparisons and tests see that. For a person, translate()
 gives it in that person's language: the template is looked up in a catalogue (labctl/locale) and filled in.
 
 Whatever +, join(), strip() or an f-string makes of a Text is a plain string, which stays English.
@@ -26,7 +26,7 @@ class Language:
 ENGLISH = Language("en", str)
 SEQUENCE = re.compile(r"\x1b[^@-Z\\-~]*[@-Z\\-~]?")
 
-ProgressCallback = Callable[[str], object]  # hears, a line at a time, how a long action gets on
+ProgressCallback = Callable[[str], object]  # receives the progress of a long action, line by line
 
 
 class Text(str):
@@ -44,11 +44,11 @@ class Text(str):
     def __reduce__(self) -> tuple[Any, ...]:  # copies and pickles keep the template
         return _made, (self.template, self.values)
 
-    def told(self, language: Language) -> str:
+    def translated(self, language: Language) -> str:
         template = language.translate(self.template)
         if not self.values:
             return template
-        return template.format(**{name: told(value, language) for name, value in self.values.items()})
+        return template.format(**{name: translate(value, language) for name, value in self.values.items()})
 
 
 def _made(template: str, values: Mapping[str, Any]) -> Text:
@@ -69,7 +69,7 @@ class InlineTranslation(Text):
     def __reduce__(self) -> tuple[Any, ...]:
         return _written, (str(self), self.others)
 
-    def told(self, language: Language) -> str:
+    def translated(self, language: Language) -> str:
         return self.others.get(language.code, str(self))
 
 
@@ -98,8 +98,8 @@ class Joined(Text):
     def __reduce__(self) -> tuple[Any, ...]:
         return Joined, (self.between, self.parts, self.end)
 
-    def told(self, language: Language) -> str:
-        return _join(self.between, [told(part, language) for part in self.parts], self.end)
+    def translated(self, language: Language) -> str:
+        return _join(self.between, [translate(part, language) for part in self.parts], self.end)
 
 
 def _join(between: str, parts: Iterable[str], end: str) -> str:
@@ -122,8 +122,8 @@ class MappedText(Text):
     def __reduce__(self) -> tuple[Any, ...]:
         return MappedText, (self.text, self.change)
 
-    def told(self, language: Language) -> str:
-        text: str = told(self.text, language)
+    def translated(self, language: Language) -> str:
+        text: str = translate(self.text, language)
         return self.change(text)
 
 
@@ -161,9 +161,9 @@ def without_colours(words: str) -> str:
     return SEQUENCE.sub("", words)
 
 
-def told(value: Any, language: Language) -> Any:
+def translate(value: Any, language: Language) -> Any:
     """A Text in the language; anything else as it is."""
-    return value.told(language) if isinstance(value, Text) else value
+    return value.translated(language) if isinstance(value, Text) else value
 
 
 def recognised(words: str, templates: Iterable[str]) -> str:

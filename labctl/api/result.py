@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Literal, Self
 from pydantic import BaseModel, ConfigDict, Field, PlainSerializer, SerializationInfo, WrapValidator
 
 from labctl.language import Code, load
-from labctl.text import ENGLISH, Text, told
+from labctl.text import ENGLISH, Text, translate
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult
@@ -18,7 +18,7 @@ def _keep_text(value: Any, validate: Any) -> Any:
 
 
 def _dump_text(value: str, info: SerializationInfo) -> str:
-    return str(told(value, info.context or ENGLISH))
+    return str(translate(value, info.context or ENGLISH))
 
 
 Message = Annotated[str, WrapValidator(_keep_text), PlainSerializer(_dump_text, return_type=str)]

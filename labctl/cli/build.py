@@ -7,8 +7,8 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import FamilyOption, JsonOption, showing_progress
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import FamilyOption, JsonOption, showing_progress
 from labctl.errors import OK
 from labctl.text import Text
 

@@ -13,8 +13,8 @@ from labctl import console
 from labctl.cli import course_output
 from labctl.cli.course_options import CourseOption, LangOption, open_course
 from labctl.cli.course_output import RESULTS
-from labctl.cli.frame import JsonOption, LabOption, showing_progress
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, showing_progress
 from labctl.errors import FAILED, OK, UsageError
 from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text

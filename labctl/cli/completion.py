@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.helping import add
+from labctl.cli.help import add
 from labctl.errors import OK, unknown
 from labctl.text import Text
 

@@ -11,8 +11,8 @@ from labctl import console
 from labctl.cli import check, course_output, exercise, guide_page, progress, work
 from labctl.cli.course_options import CourseOption, LangOption, open_course
 from labctl.cli.course_output import RESULTS
-from labctl.cli.frame import JsonOption, LabOption, WaitOption, cli_context, showing_progress
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, WaitOption, cli_context, showing_progress
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text

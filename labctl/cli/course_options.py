@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from labctl.api.handle import require_root
-from labctl.cli.frame import open_lab
-from labctl.cli.helping import Group
+from labctl.cli.help import Group
+from labctl.cli.options import open_lab
 from labctl.context import Context
 
 if TYPE_CHECKING:

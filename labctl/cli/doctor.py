@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import FamilyOption, JsonOption, ModeOption, StorageOption, showing_progress
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import FamilyOption, JsonOption, ModeOption, StorageOption, showing_progress
 from labctl.errors import HOST_LACKS, OK
 from labctl.text import Text
 
@@ -58,11 +58,10 @@ def doctor(
 
 def _print(result: HostReport) -> None:
     for finding in result.findings:
-        console.line(
-            f"{console.told(MARKS[finding.status])}  {finding.id:16} {console.told(finding.message)}"
-        )
+        mark, message = console.translate(MARKS[finding.status]), console.translate(finding.message)
+        console.line(f"{mark}  {finding.id:16} {message}")
         if finding.status != "ok" and finding.mend:
-            console.line(f"      → {console.command(console.told(finding.mend))}")
+            console.line(f"      → {console.command(console.translate(finding.mend))}")
     if result.ready:
         console.heading(Text("This host can run a lab."))
     else:

@@ -7,14 +7,14 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     JsonOption,
     LabOption,
     WaitOption,
     open_lab,
     showing_progress,
 )
-from labctl.cli.helping import add
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated, Unpack
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, WaitOption, open_lab, showing_progress
-from labctl.cli.helping import Group, add
+from labctl.cli.help import Group, add
+from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 from labctl.errors import FAILED, INTERRUPTED, OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import typer
 
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     PASS_ON,
     LabOption,
     NodeArgument,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.paths import DEFAULT_LAB
 
 

@@ -7,13 +7,13 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     PASS_ON,
     LabOption,
     NodeArgument,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.paths import DEFAULT_LAB
 
 CommandArgument = Annotated[

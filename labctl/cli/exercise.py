@@ -11,8 +11,8 @@ from labctl import console
 from labctl.cli import course_output
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
-from labctl.cli.frame import JsonOption, LabOption, WaitOption, showing_progress
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, WaitOption, showing_progress
 from labctl.errors import BAD_FILE, OK, BadFile
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Joined, Text

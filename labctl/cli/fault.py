@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, open_lab
-from labctl.cli.helping import Group, add
+from labctl.cli.help import Group, add
+from labctl.cli.options import JsonOption, LabOption, open_lab
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text

@@ -10,11 +10,11 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     LabOption,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.errors import OK, UsageError
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Text

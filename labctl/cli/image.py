@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl import console
-from labctl.cli.frame import FamilyOption, JsonOption, showing_progress
-from labctl.cli.helping import Group, add
+from labctl.cli.help import Group, add
+from labctl.cli.options import FamilyOption, JsonOption, showing_progress
 from labctl.errors import OK
 from labctl.text import Text
 

@@ -17,7 +17,7 @@ from labctl.paths import LabPaths, lab_paths
 ENVIRONMENT = "LABCTL_LANG"
 
 
-def speak(lab: str | None = None, chosen: str | None = None) -> Code:
+def select_language(lab: str | None = None, chosen: str | None = None) -> Code:
     """Select the language: --lang (`chosen`), LABCTL_LANG, the lab's last --lang, or else the locale."""
     remembered = None
     if lab:
@@ -25,7 +25,7 @@ def speak(lab: str | None = None, chosen: str | None = None) -> Code:
             remembered = last_asked(lab_paths(lab))
     code = known(chosen or os.environ.get(ENVIRONMENT)) or remembered or from_locale()
     if code != console.language().code:
-        console.speak(load(code))
+        console.set_language(load(code))
     return code
 
 
@@ -43,7 +43,7 @@ def localized(command: Callable[..., int]) -> Callable[..., int]:
 
     @functools.wraps(command)
     def wrapped(**given: Any) -> int:
-        speak(given.get("lab"), given.get("lang"))
+        select_language(given.get("lab"), given.get("lang"))
         return command(**given)
 
     return wrapped

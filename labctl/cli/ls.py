@@ -5,11 +5,11 @@ from __future__ import annotations
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     JsonOption,
     cli_context,
 )
-from labctl.cli.helping import add
 from labctl.errors import OK
 from labctl.text import Text
 

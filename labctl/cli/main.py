@@ -43,8 +43,8 @@ from labctl.cli import (
     wait,
     why,
 )
-from labctl.cli.helping import Group
-from labctl.cli.language import speak
+from labctl.cli.help import Group
+from labctl.cli.language import select_language
 from labctl.cli.usage import explained
 from labctl.errors import (
     BUG,
@@ -125,7 +125,7 @@ def _interrupt(*_: object) -> None:
 
 def run(arguments: list[str]) -> int:
     """Run labctl with these arguments; the exit code. Never raises."""
-    speak()
+    select_language()
     try:
         result: object = app(args=arguments, prog_name="labctl", standalone_mode=False)
         if result == INTERRUPTED and _asked_to_stop.is_set():

@@ -7,8 +7,8 @@ from typing import Annotated, Literal
 import typer
 
 from labctl import console
-from labctl.cli.frame import JsonOption, LabOption, NodeArgument, open_lab
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, NodeArgument, open_lab
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Text

@@ -10,8 +10,8 @@ import typer
 from labctl import console
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
-from labctl.cli.frame import JsonOption, LabOption, cli_context
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, cli_context
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Text

@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from labctl import console
-from labctl.cli.helping import add, result_models
+from labctl.cli.help import add, result_models
 from labctl.errors import OK, unknown
 from labctl.text import Text
 

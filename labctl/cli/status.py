@@ -10,12 +10,12 @@ import typer
 from labctl import console
 from labctl.cli import status_text as text
 from labctl.cli.fault import fault_lines
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     JsonOption,
     LabOption,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Joined, Text

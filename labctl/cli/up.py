@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Annotated, Literal
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     FamilyOption,
     FileOption,
     JsonOption,
@@ -19,7 +20,6 @@ from labctl.cli.frame import (
     open_lab,
     showing_progress,
 )
-from labctl.cli.helping import add
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
@@ -129,7 +129,7 @@ def up(
 
 def _print_plan(result: UpResult) -> None:
     for action in result.actions:
-        console.line(f"{action.do:14} {action.node:8} {console.told(action.reason)}")
+        console.line(f"{action.do:14} {action.node:8} {console.translate(action.reason)}")
     if not (result.actions or result.held or result.unrepaired):
         console.line(Text("Nothing to do."))
 

@@ -9,12 +9,12 @@ import typer
 
 from labctl import console
 from labctl.cli.fault import fault_lines
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     JsonOption,
     LabOption,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.errors import FAILED, OK
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Text

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Annotated, Literal
 import typer
 
 from labctl import console
-from labctl.cli.frame import (
+from labctl.cli.help import Group, add
+from labctl.cli.options import (
     JsonOption,
     LabOption,
     NodeArgument,
     open_lab,
 )
-from labctl.cli.helping import Group, add
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB
 

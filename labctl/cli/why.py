@@ -8,12 +8,12 @@ import typer
 
 from labctl import console
 from labctl.cli.fault import fault_lines
-from labctl.cli.frame import (
+from labctl.cli.help import add
+from labctl.cli.options import (
     JsonOption,
     LabOption,
     open_lab,
 )
-from labctl.cli.helping import add
 from labctl.cli.status_text import print_events
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB

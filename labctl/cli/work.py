@@ -16,8 +16,8 @@ from labctl import console
 from labctl.cli import course_output
 from labctl.cli.check import check
 from labctl.cli.course_options import CourseOption, LangOption, open_course
-from labctl.cli.frame import LabOption
-from labctl.cli.helping import add
+from labctl.cli.help import add
+from labctl.cli.options import LabOption
 from labctl.errors import FAILED, LabError, UsageError
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Joined, MappedText, Text

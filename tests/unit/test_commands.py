@@ -7,7 +7,7 @@ import shlex
 import pytest
 import typer.main
 
-from labctl.cli.helping import result_models, sections
+from labctl.cli.help import result_models, sections
 from labctl.cli.main import app, run
 from labctl.errors import OK, USAGE
 from tests.rig.errors import refuses

@@ -25,7 +25,7 @@ from labctl.errors import ActionFailed, BadFile, Busy, UsageError
 from labctl.language import load
 from labctl.paths import LabPaths
 from labctl.run import Result
-from labctl.text import told as in_language
+from labctl.text import translate as in_language
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

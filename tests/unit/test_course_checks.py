@@ -26,7 +26,7 @@ from labctl.language import load
 from labctl.probe.facts import Fencing, NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
 from labctl.run import Result
-from labctl.text import told
+from labctl.text import translate
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost, differences
 from tests.fakes.engine import FakeEngine
@@ -298,7 +298,7 @@ def test_the_words_are_korean_when_asked() -> None:
     table = edited(lambda own: replace(own, hostname="x"), "node1")
     [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
-        told(result.message, load("ko"))
+        translate(result.message, load("ko"))
         == "목표: 항목. 현재: 호스트 이름: node1.example.com이어야 하는데 현재 x입니다."
     )
 

@@ -18,7 +18,7 @@ from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, FAILED, OK, USAGE
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
-from labctl.text import told
+from labctl.text import translate
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
@@ -320,4 +320,4 @@ def test_a_task_names_the_way_in_that_works(
 )
 def test_a_korean_learner_reads_the_slides_own_heading(words: str, korean: str) -> None:
     assert convert.slide(words) == words
-    assert told(convert.slide(words), load("ko")) == korean
+    assert translate(convert.slide(words), load("ko")) == korean

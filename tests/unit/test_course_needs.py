@@ -14,7 +14,7 @@ from labctl.lab import resolved
 from labctl.lab.options import Options
 from labctl.language import load
 from labctl.paths import lab_paths
-from labctl.text import told
+from labctl.text import translate
 
 COURSE = catalog.load()
 APACHE, DRBD, LVM = (COURSE.find(name) for name in ("apache", "drbd", "ha-lvm"))
@@ -92,4 +92,4 @@ def test_a_scenario_is_named(scenario):
 def test_the_refusal_is_translated():
     with pytest.raises(UsageError) as refusal:
         needs.require(COURSE.find("fence-sbd"), lab_with())
-    assert "가상 머신이(가) 필요합니다" in told(refusal.value.message, load("ko"))
+    assert "가상 머신이(가) 필요합니다" in translate(refusal.value.message, load("ko"))

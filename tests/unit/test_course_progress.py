@@ -18,7 +18,7 @@ from labctl.errors import BadFile, UsageError
 from labctl.lab import down
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
-from labctl.text import told
+from labctl.text import translate
 from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
@@ -184,7 +184,7 @@ def test_the_record_is_told_in_korean() -> None:
         ExerciseRecord(passed="2026-01-01"),
         ExerciseRecord(passed="x", solved=True),
     ):
-        assert HANGUL.search(told(gradebook.of_record("day1/names", record, "x").message, load("ko")))
+        assert HANGUL.search(translate(gradebook.of_record("day1/names", record, "x").message, load("ko")))
 
 
 def test_there_is_no_such_folder(tmp_path: Path) -> None:

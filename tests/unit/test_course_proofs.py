@@ -7,7 +7,7 @@ import pytest
 from labctl.course.proofs import PROBLEM, reason
 from labctl.language import load
 from labctl.run import run
-from labctl.text import told
+from labctl.text import translate
 
 
 @pytest.mark.parametrize(
@@ -25,4 +25,4 @@ from labctl.text import told
 def test_a_reason_in_the_learners_language(command: str, english: str, korean: str) -> None:
     ended = run(["bash", "-c", PROBLEM + command], check=False, timeout=30)
     found = reason(ended.stderr)
-    assert (ended.rc != 0, ended.stdout, found, told(found, load("ko"))) == (True, "", english, korean)
+    assert (ended.rc != 0, ended.stdout, found, translate(found, load("ko"))) == (True, "", english, korean)

@@ -12,7 +12,7 @@ from labctl.course.proofs import PROBLEM, reason
 from labctl.course.variables import fill
 from labctl.language import load
 from labctl.run import run
-from labctl.text import told
+from labctl.text import translate
 
 TEXT = {"en": "words"}
 
@@ -63,12 +63,12 @@ def errors(course):
 
 def test_korean_falls_back_to_english(course):
     write(course)
-    assert told(loaded(course).title.text, load("ko")) == "words"
+    assert translate(loaded(course).title.text, load("ko")) == "words"
 
 
 def test_a_proof_may_report_a_problem_in_english_only():
     result = run(["bash", "-c", f"{PROBLEM}problem 'no luck'"], timeout=30, check=False)
-    assert told(reason(result.stderr), load("ko")) == "no luck"
+    assert translate(reason(result.stderr), load("ko")) == "no luck"
 
 
 @pytest.mark.parametrize(

@@ -30,7 +30,7 @@ each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.rel
 FENCED = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 CODE = re.compile(r"^(?: {4,}|sudo ).*$|`[^`\n]+`", re.MULTILINE)
 # A call, up to a comment (after two spaces or more), another command or the end of the code.
-CALL = re.compile(r"(?:\./lab|(?<![\w/])labctl)((?: (?!#)[^\s`|;&\")]+)+)")
+CALL = re.compile(r"(?:\./lab|(?<![\w/])(?<!from )(?<!import )labctl)((?: (?!#)[^\s`|;&\")]+)+)")
 COMMENT = re.compile(r"(?<=\S) {2,}.*")
 LINK = re.compile(r"\]\((?!https?:)([^)\s#]*)(?:#([^)\s]+))?\)")
 COMMANDS = reference.commands()

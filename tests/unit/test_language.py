@@ -13,7 +13,7 @@ import pytest
 from labctl import console
 from labctl.api.status import StorageStatus
 from labctl.cli import status_text
-from labctl.cli.language import speak
+from labctl.cli.language import select_language
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import progress
 from labctl.course.bilingual import HANGUL
@@ -36,7 +36,7 @@ def nowhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setenv("LANG", "ko_KR.UTF-8")
     yield
     monkeypatch.setenv("LANG", "C.UTF-8")
-    speak()
+    select_language()
 
 
 @pytest.mark.parametrize("words", [["--help"], ["up", "-h"], ["snapshot", "--help"], ["snapshot"]])
@@ -178,7 +178,7 @@ def test_snapshots_are_listed_in_korean(
 
 
 def test_storage_is_told_in_korean() -> None:
-    speak()
+    select_language()
     storage: dict[str, Any] = {
         "driver": "userspace",
         "reason": Text(
@@ -192,13 +192,13 @@ def test_storage_is_told_in_korean() -> None:
         ],
         "disks": [{"name": "data", "size": 2**30, "served": True, "wwn": "", "nodes": []}],
     }
-    lines = [console.told(line) for line in status_text.storage_lines(StorageStatus(**storage))]
+    lines = [console.translate(line) for line in status_text.storage_lines(StorageStatus(**storage))]
     assert all(HANGUL.search(line) for line in lines), lines
     assert "호스트에 iscsiadm 없음" in lines[1]
 
 
 def test_what_the_lab_says_is_korean_with_its_stage(capsys: pytest.CaptureFixture[str]) -> None:
-    speak()
+    select_language()
     steps = console.Steps("labctl up")
     going = Progress(steps.say, steps.stage)
     with going.during(Text("nodes")):
@@ -218,16 +218,16 @@ def test_what_the_lab_says_is_korean_with_its_stage(capsys: pytest.CaptureFixtur
 
 
 def test_what_interrupts_is_told_in_korean() -> None:
-    speak()
+    select_language()
     assert (
-        console.told(how_to_go_on(["up"]))
+        console.translate(how_to_go_on(["up"]))
         == "중단되었습니다. 계속하려면 `labctl up`, 랩을 삭제하려면 `labctl down`을 실행하십시오."
     )
-    assert console.told(how_to_go_on(["status"])) == "중단했습니다."
+    assert console.translate(how_to_go_on(["status"])) == "중단했습니다."
 
 
 def test_an_error_of_a_wait_is_told_in_korean(capsys: pytest.CaptureFixture[str]) -> None:
-    speak()
+    select_language()
     with pytest.raises(TimedOut) as caught:
         wait_until(
             Text("the cluster to form"), lambda: False, timeout=0, last_seen=lambda: Text("no node responds")

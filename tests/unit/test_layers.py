@@ -89,9 +89,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
-        ("api", "console", "exercises", "agents", "drills", "lab",
-         "description", "engine", "engine.base", "storage",
-         "cluster", "bubble", "image", "facts", "faults", "guest", "checks", "host", "acceptance", *GROUND),
+        ("api", "console", "text", "errors", "context", "run", "wait", "paths", "packaged", "files"),
     ),
 }  # fmt: skip
 
@@ -167,6 +165,8 @@ def violations(module: str, source: str, *, package: bool = False) -> list[str]:
     tree = ast.walk(ast.parse(source))
     attributes = (ast.unparse(node) for node in tree if isinstance(node, ast.Attribute))
     started = [name for name in attributes if name in OTHER_WAYS_TO_START_A_PROGRAM]
+    if "ThreadPoolExecutor" in source and not module.startswith(("labctl.threads", "labctl.guest")):
+        found.append(f"{module} uses ThreadPoolExecutor: only labctl.threads.ThreadPool keeps the context")
     return found + [f"{module} uses {name}: programs start in labctl.run" for name in started]
 
 
@@ -229,6 +229,9 @@ def test_nothing_imports_the_command_line() -> None:
         ("labctl.bubble.labd", "import os\nos.system('true')"),
         ("labctl.course.attempt", "from labctl.lab.snapshots import snapshot"),
         ("labctl.course.query_checks", "from labctl import console"),
+        ("labctl.cli.up", "from labctl.lab import apply"),
+        ("labctl.api.up", "from labctl import console"),
+        ("labctl.lab.apply", "from concurrent.futures import ThreadPoolExecutor"),
         ("labctl.nowhere", "import labctl.errors"),
     ],
 )
@@ -242,7 +245,7 @@ def test_a_violation_is_seen(module: str, source: str) -> None:
         ("labctl.run", "import subprocess\nfrom labctl.errors import CommandFailed"),
         ("labctl.console", "from rich.console import Console"),
         ("labctl.engine.podman", "from labctl.engine.base import Node\nfrom labctl import wait"),
-        ("labctl.cli.main", "from labctl.lab import apply\nfrom labctl import __version__"),
+        ("labctl.cli.main", "from labctl.api import up\nfrom labctl import __version__"),
     ],
 )
 def test_what_is_allowed_passes(module: str, source: str) -> None:

@@ -10,7 +10,7 @@ from babel.messages.pofile import read_po
 
 from labctl.course.bilingual import HANGUL
 from labctl.language import load
-from labctl.text import InlineTranslation, Joined, MappedText, Text, recognised, told
+from labctl.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
 
 LABCTL = Path(__file__).parents[2] / "labctl"
 KOREAN = load("ko")
@@ -72,15 +72,15 @@ def test_no_text_is_lost_in_an_f_string():
 def test_a_text_is_the_english_string():
     text = Text("lab {lab} is gone", lab="{x}")
     assert text == "lab {x} is gone"
-    assert told("lab {lab} is gone", KOREAN) == "lab {lab} is gone", "any other string is data"
+    assert translate("lab {lab} is gone", KOREAN) == "lab {lab} is gone", "any other string is data"
 
 
 def test_values_that_are_texts_are_told():
     off = Text("{node} does not answer: {reason}", node="node1", reason=Text("it is switched off"))
-    assert told(off, KOREAN) == "node1이(가) 응답하지 않습니다: 전원이 꺼져 있습니다"
-    assert told(Joined("; ", [off, "x."], end="."), KOREAN).endswith("꺼져 있습니다; x.")
-    assert told(MappedText(off, str.upper), KOREAN).startswith("NODE1이(가)")
-    assert told(InlineTranslation("a", ko="가"), KOREAN) == "가"
+    assert translate(off, KOREAN) == "node1이(가) 응답하지 않습니다: 전원이 꺼져 있습니다"
+    assert translate(Joined("; ", [off, "x."], end="."), KOREAN).endswith("꺼져 있습니다; x.")
+    assert translate(MappedText(off, str.upper), KOREAN).startswith("NODE1이(가)")
+    assert translate(InlineTranslation("a", ko="가"), KOREAN) == "가"
 
 
 @pytest.mark.parametrize(
@@ -93,7 +93,7 @@ def test_values_that_are_texts_are_told():
 def test_a_librarys_words_are_recognised(words, korean):
     from labctl.cli.usage import SENTENCES
 
-    assert told(recognised(words, SENTENCES), KOREAN) == korean
+    assert translate(recognised(words, SENTENCES), KOREAN) == korean
 
 
 def test_korean_is_korean():

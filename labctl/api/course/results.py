@@ -11,7 +11,7 @@ from pydantic import Field, PlainSerializer
 from labctl.api.result import Check, Message, Result, internal, optional
 from labctl.events import Event
 from labctl.language import Code, load
-from labctl.text import told
+from labctl.text import translate
 
 State = Literal["todo", "open", "done"]
 Status = Literal["passed", "failed", "skipped"]
@@ -167,8 +167,8 @@ class Grade(Result):
                 check.id,
                 check.node,
                 result.Status(check.status),
-                told(check.message, catalogue),
-                told(check.hint, catalogue),
+                translate(check.message, catalogue),
+                translate(check.hint, catalogue),
             )
             for check in self.checks
         ]

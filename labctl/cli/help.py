@@ -73,7 +73,7 @@ class Command(TyperCommand):
         arguments = [argument_usage(each) for each in self.params if isinstance(each, TyperArgument)]
         if not arguments and self.context_settings.get("allow_extra_args"):
             arguments = ["[-- ARGUMENT…]"]
-        return console.told(Text("Usage: ")) + " ".join([ctx.command_path, "[OPTIONS]", *arguments])
+        return console.translate(Text("Usage: ")) + " ".join([ctx.command_path, "[OPTIONS]", *arguments])
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _prepare(self, ctx)
@@ -88,7 +88,7 @@ class Group(TyperGroup):
     """A group of commands with translated help. The top-level group lists its commands by section."""
 
     def get_usage(self, ctx: Any) -> str:
-        return super().get_usage(ctx).replace("Usage: ", console.told(Text("Usage: ")), 1)
+        return super().get_usage(ctx).replace("Usage: ", console.translate(Text("Usage: ")), 1)
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _prepare(self, ctx)
@@ -99,7 +99,7 @@ class Group(TyperGroup):
             for heading, names in sections().items():
                 for name in filter(self.commands.__contains__, names):
                     listed[name] = self.commands[name]
-                    listed[name].rich_help_panel = console.told(heading)
+                    listed[name].rich_help_panel = console.translate(heading)
             self.commands = {**listed, **self.commands}
         super().format_help(ctx, formatter)
 
@@ -133,7 +133,7 @@ def _value_name(option: TyperOption, ctx: Any) -> str:
     """Choices go into the help text: they would make the column of values too wide."""
     shown = option.display_type(ctx).strip("<>")
     if "|" in shown and "|" not in (option.metavar or ""):
-        choices = console.told(Text("One of: {choices}.", choices=shown.replace("|", ", ")))
+        choices = console.translate(Text("One of: {choices}.", choices=shown.replace("|", ", ")))
         option.help = f"{option.help or ''} {choices}"
     if option.metavar:
         return option.metavar
@@ -154,9 +154,9 @@ def _translate_headings() -> None:
 
     import labctl.streams  # noqa: F401 (fixes the width of Hangul in tables)
 
-    rich_utils.ARGUMENTS_PANEL_TITLE = console.told(Text("Arguments"))
-    rich_utils.OPTIONS_PANEL_TITLE = console.told(Text("Options"))
-    rich_utils.COMMANDS_PANEL_TITLE = console.told(Text("Commands"))
-    rich_utils.DEFAULT_STRING = console.told(Text("[default: {}]"))
-    rich_utils.ENVVAR_STRING = console.told(Text("[env var: {}]"))
-    rich_utils.REQUIRED_LONG_STRING = console.told(Text("[required]"))
+    rich_utils.ARGUMENTS_PANEL_TITLE = console.translate(Text("Arguments"))
+    rich_utils.OPTIONS_PANEL_TITLE = console.translate(Text("Options"))
+    rich_utils.COMMANDS_PANEL_TITLE = console.translate(Text("Commands"))
+    rich_utils.DEFAULT_STRING = console.translate(Text("[default: {}]"))
+    rich_utils.ENVVAR_STRING = console.translate(Text("[env var: {}]"))
+    rich_utils.REQUIRED_LONG_STRING = console.translate(Text("[required]"))

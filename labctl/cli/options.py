@@ -1,4 +1,4 @@
-"""What every command shares: the lab's name, the error table, rights."""
+"""The options that commands share, and the context in which they call the API."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Literal
+from typing import Annotated, Literal
 
 import typer
 
@@ -15,12 +15,6 @@ from labctl.api import handle
 from labctl.api.lab import Lab
 from labctl.context import Context
 from labctl.language import known
-from labctl.paths import LabPaths
-
-if TYPE_CHECKING:
-    from labctl.bubble.start import Bubble
-    from labctl.description.model import Lab as Description
-
 
 PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
 
@@ -99,21 +93,3 @@ def showing_progress(title: str, *, quiet: bool = False) -> Iterator[Context]:
 def open_lab(name: str, context: Context | None = None) -> Lab:
     """The handle of a lab. Its operations check that the lab exists."""
     return Lab(name, context or cli_context())
-
-
-def require_root(_command: str) -> None:
-    handle.require_root()
-
-
-def require_lab(name: str) -> LabPaths:
-    return Lab(name).require_exists()
-
-
-def require_running(name: str) -> tuple[LabPaths, Bubble]:
-    return Lab(name).paths, Lab(name).require_running()
-
-
-def known_lab(paths: LabPaths) -> Description:
-    from labctl.lab import resolved
-
-    return resolved.known(paths).lab

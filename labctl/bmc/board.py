@@ -1,10 +1,8 @@
-"""One node's board controller: what each IPMI command does, power mapped to the engine.
+"""The BMC of one node: handles IPMI commands and maps power control to the engine.
 
-Calls of the engine run in threads, at most two per BMC (one reads the lamp, one works the
-switch), so a slow power-off delays no other answer.  Everything else runs in the
-server's loop; the threads post their outcome to it.
-
-Numbers in comments: tables of the IPMI 2.0 specification, revision 1.1.
+Engine calls run in threads, at most two per BMC (one reads the power state, one changes it), so a slow
+power-off delays no other response. Everything else runs in the server's event loop, to which the threads post
+their results. Numbers in comments refer to tables of the IPMI 2.0 specification, revision 1.1.
 """
 
 from __future__ import annotations
@@ -51,7 +49,7 @@ class PowerPort(Protocol):
 
 @dataclass
 class _Action:
-    """A directive that waits or is being done, and who gets its outcome."""
+    """A queued or running chassis control command, and the requests that wait for its result."""
 
     name: str
     replies: list[Reply] = field(default_factory=list)
@@ -81,7 +79,7 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
         self._boot: dict[int, bytes] = {5: bytes(5)}
         self._actions: deque[_Action] = deque()  # the first one runs
         self._switched = 0  # actions done so far
-        self._lamp_readers: list[Reply] = []
+        self._state_requests: list[Reply] = []
         self._looking = False
 
     def say(self, text: str) -> None:
@@ -117,7 +115,7 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
             case 0x06, 0x37:  # get system GUID, least byte first (20.8)
                 reply(data=self.uuid.bytes[::-1])
             case 0x00, 0x01:
-                self._read_lamp(reply)
+                self._read_power_state(reply)
             case 0x00, 0x02:
                 self._control(data[0] & 0x0F, reply)
             case 0x00, 0x04:  # identify: there is no light to blink
@@ -135,15 +133,15 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
             case _:
                 reply(UNKNOWN_COMMAND)
 
-    def _read_lamp(self, reply: Reply) -> None:
-        self._lamp_readers.append(reply)
+    def _read_power_state(self, reply: Reply) -> None:
+        self._state_requests.append(reply)
         if self._cutting():
-            self._show_lamp(True)
+            self._report_power_state(True)
         elif not self._looking:
             self._start_look()
 
     def _cutting(self) -> bool:
-        """A node counts as on until the engine has said that nothing of it is left."""
+        """Whether a power-off is in progress. The node is reported as on until the engine confirms it."""
         return bool(self._actions) and self._actions[0].name != "on"
 
     def _start_look(self) -> None:
@@ -151,7 +149,7 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
         _in_thread(self._look, self._switched)
 
     def _look(self, switched: int) -> None:
-        """In a thread."""
+        """Read the power state. Runs in a worker thread."""
         on, failure = False, None
         try:
             on = self._power.is_on(self._node)
@@ -161,18 +159,18 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
 
     def _looked(self, on: bool, failure: Exception | None, switched: int) -> None:
         self._looking = False
-        if not self._lamp_readers:  # a switch began meanwhile, and they have their answer
+        if not self._state_requests:  # a switch began meanwhile, and they have their answer
             return
         if failure is not None:
             self.say(f"cannot read the power state: {_line(failure)}")
-            self._show_lamp(None)
+            self._report_power_state(None)
         elif switched != self._switched:
             self._start_look()  # seen before the last switch: old news
         else:
-            self._show_lamp(on)
+            self._report_power_state(on)
 
-    def _show_lamp(self, on: bool | None) -> None:
-        readers, self._lamp_readers = self._lamp_readers, []
+    def _report_power_state(self, on: bool | None) -> None:
+        readers, self._state_requests = self._state_requests, []
         for reply in readers:
             if on is None:
                 reply(UNSPECIFIED)
@@ -196,11 +194,11 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
 
     def _begin(self) -> None:
         if self._cutting():
-            self._show_lamp(True)
+            self._report_power_state(True)
         _in_thread(self._work, self._actions[0].name)
 
     def _work(self, name: str) -> None:
-        """In a thread.  What the standard leaves open: cycle and reset switch on what was off."""
+        """Change the power state. Runs in a worker thread. Cycle and reset also start a node that was off."""
         failure = None
         try:
             if name != "on":
@@ -221,7 +219,7 @@ class Board(serversession.IpmiServer):  # type: ignore[misc]
             self._begin()
 
     def tick(self) -> None:
-        """Regularly: accept what takes long, before the client gives up."""
+        """Acknowledge slow commands before the client times out. Called periodically."""
         for action in self._actions:
             if time.monotonic() - action.asked > ANSWER_AFTER:
                 for reply in action.replies:

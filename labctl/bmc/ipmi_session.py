@@ -1,4 +1,4 @@
-"""One client's session with one BMC: pyghmi's server side, made safe to ask twice.
+"""An IPMI session: pyghmi's server side, made idempotent for retransmitted requests.
 
 Numbers in comments: tables of the IPMI 2.0 specification, revision 1.1.
 """
@@ -39,7 +39,7 @@ class Controller(Protocol):
 
 
 class Reply:
-    """Where the answer to one request goes, kept while the session may serve other requests."""
+    """The return route of one request, kept while the session serves other requests."""
 
     def __init__(self, session: IpmiSession, data: bytes) -> None:
         self._session = session
@@ -60,7 +60,7 @@ class Reply:
 
 
 class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
-    """pyghmi's server side of a session, out of its global table, and safe to ask twice."""
+    """pyghmi's server session, without its global table, and idempotent for retransmitted requests."""
 
     k1 = None  # pyghmi reads these before it has set them
     localsid = None

@@ -1,4 +1,4 @@
-"""What describes a BMC; apart from the code that serves it, which is slow to import."""
+"""The settings of a BMC; separate from the server, which is slow to import."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True)
 class BmcSpec:
-    """One BMC: the node whose power it switches, where it listens (UDP), who may ask."""
+    """One BMC: its node, its UDP address and its credentials."""
 
     node: str
     address: str

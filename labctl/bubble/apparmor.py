@@ -43,7 +43,7 @@ def create_namespace(paths: LabPaths) -> list[str]:
 
 
 def remove_namespace(paths: LabPaths) -> None:
-    """After the lab's processes have ended."""
+    """Remove the policy namespace after the lab's processes have exited."""
     with contextlib.suppress(OSError):  # most labs have none
         _namespace(paths).rmdir()
 

@@ -1,4 +1,4 @@
-"""New settings for the daemon of a lab that runs, from the host's side: its forwarded ports and BMCs."""
+"""Applies new port forwards and BMC settings to the daemon of a running lab."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SECONDS = 30.0  # it imports for a second or more, on a busy host for longer
 
 
 def renew(paths: LabPaths, settings: Settings) -> None:
-    """Have the daemon take over these settings, and wait until it has. Raises HostLacks for a port."""
+    """Make the daemon reload these settings, and wait for it. Raises HostLacks if a port is in use."""
     path = paths.conf / "bubble.json"
     had = Settings.load(path).forwards
     for forward in settings.forwards:

@@ -124,7 +124,7 @@ class Freezer:
             raise
 
     def _command(self, word: bytes) -> None:
-        """Give the guard a command, and wait until it has it: from now on its time runs."""
+        """Send a command to the guard and wait for its acknowledgement, which starts its timer."""
         try:
             os.write(self._commands, word)
             ready, _, _ = select.select([self._answers], [], [], START_SECONDS)
@@ -152,7 +152,7 @@ def thaw_if_left(paths: LabPaths) -> bool:
 
 
 def is_still(top: Path, *, patient: bool = False) -> bool:
-    """Whether nothing of this cgroup is running. patient: accept only what the kernel calls frozen."""
+    """Whether all processes of the cgroup have stopped. patient: accept only the kernel's frozen state."""
     if "frozen 1" in (top / "cgroup.events").read_text().splitlines():
         return True
     return not patient and not moving(top)

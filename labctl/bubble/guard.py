@@ -22,8 +22,8 @@ def guard(cgroup: str, longest: float, commands: int, answers: int) -> None:
     """
     deadline: float | None = None
     while True:
-        patience = None if deadline is None else max(0.0, deadline - time.monotonic())
-        ready, _, _ = select.select([commands], [], [], patience)
+        timeout = None if deadline is None else max(0.0, deadline - time.monotonic())
+        ready, _, _ = select.select([commands], [], [], timeout)
         word = os.read(commands, 1) if ready else b""
         if not word:
             break

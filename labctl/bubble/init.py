@@ -26,7 +26,7 @@ from pathlib import Path
 from labctl import files
 from labctl.bubble import apparmor, kernel
 from labctl.bubble.listeners import listen
-from labctl.bubble.network import lead_out, make_bridge, name_network, own_network
+from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
 from labctl.bubble.outside import NETNS
 from labctl.bubble.settings import Forward, Settings, made_for_libvirt
 from labctl.errors import LabError
@@ -67,7 +67,7 @@ def main() -> int:
         own_network(settings.subnets)
         for bridge in settings.bridges:
             make_bridge(bridge)
-        lead_out(settings.bridges)
+        enable_nat(settings.bridges)
         if NETNS in settings.outside:
             name_network(Path(NETNS), host_mounts)
         # Nodes are root on machines of their own, but the clock, the modules, the log and the
@@ -88,12 +88,12 @@ def main() -> int:
 
 
 def tell(settings: Settings, what: dict[str, object]) -> None:
-    """Report to the host side how it went."""
+    """Report the result of the startup to the host side, in ready.json."""
     files.write(Path(settings.root) / "ready.json", json.dumps(what))
 
 
 def own_mounts() -> int:
-    """Mounts of our own, to be changed. Returns the namespace of those that were there, the host's."""
+    """Enter a new mount namespace. Returns a descriptor of the previous one, the host's."""
     before = os.open("/proc/self/ns/mnt", os.O_RDONLY)
     kernel.unshare(kernel.CLONE_NEWNS)
     return before
@@ -187,7 +187,7 @@ def private_dev(devices: Sequence[str]) -> None:
 
 
 def private_libvirt(folder: Path) -> None:
-    """Put the lab's own folders where libvirt looks, so that it never touches the host's machines."""
+    """Put the lab's own directories where libvirt looks, so that it never touches the host's machines."""
     for name in LIBVIRT_FOLDERS:
         ours, place = folder / name.replace("/", "-"), Path("/", name)
         ours.mkdir(mode=0o755, parents=True, exist_ok=True)
@@ -216,7 +216,7 @@ def own_accounts(folder: Path) -> None:
 
 @dataclass(frozen=True)
 class HostHandles:
-    """What the services use of the host, as open files: its namespaces, and its table of TCP connections."""
+    """Open descriptors of the host's namespaces and of its TCP connection table, for the services."""
 
     network: int
     mounts: int
@@ -224,7 +224,7 @@ class HostHandles:
 
 
 class Services:
-    """Starts the lab's services, restarts what dies, reaps what nobody waits for."""
+    """Starts the lab's services, restarts those that exit, and reaps orphaned processes."""
 
     def __init__(
         self,
@@ -241,7 +241,7 @@ class Services:
             "podman": [*settings.podman, "system", "service", "--time", "0", f"unix://{settings.socket}"],
             "labd": [*python, "labctl.bubble.labd", str(settings_file), *map(str, inherited)],
             # It hands questions for names to the server in /etc/resolv.conf (libslirp, get_dns_addr):
-            # that must be the host's file, as it is at that moment. Ours names the way out itself.
+            # that must be the host's file, as it is at that moment. Ours names this service.
             "outside": ["nsenter", *namespaces, "--", *settings.outside] if settings.outside else [],
             "wires": [*python, "labctl.bubble.wires", settings.wires] if settings.wires else [],
             "exports": settings.exports,
@@ -272,7 +272,7 @@ class Services:
         log.info("started %s (%d)", name, process.pid)
 
     def reap(self) -> int:
-        """Wait for children for ever. Ends only when a service cannot be kept up."""
+        """Wait for children forever. Ends only when a service cannot be kept up."""
         while True:
             try:
                 pid, status = os.wait()

@@ -42,7 +42,7 @@ def _rule_name(paths: LabPaths) -> str:
 
 
 def remember(labs: Path) -> None:
-    """Note which loop devices there are before the first lab of this folder."""
+    """Note which loop devices there are before the first lab of this directory."""
     note = labs / NOTE
     if not note.exists():
         note.write_text(" ".join(str(number) for number in sorted(_present())))

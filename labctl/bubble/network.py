@@ -1,4 +1,4 @@
-"""The bubble's own network: a namespace, the bridges of the lab's networks, and what leaves them."""
+"""The bubble's network: its namespace, the bridges of the lab's networks, and outbound NAT."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ def make_bridge(bridge: Bridge) -> None:
     Its hardware address stays: left to itself a bridge takes that of one of its ports, so when that node's
     power was cut, no other node reached its BMC before its ARP cache forgot the old one (arp(7)).
     """
-    words = ["ip", "link", "add", bridge.name, "address", bridge.mac, "type", "bridge", "stp_state", "0"]
-    run(words, timeout=10)
+    argv = ["ip", "link", "add", bridge.name, "address", bridge.mac, "type", "bridge", "stp_state", "0"]
+    run(argv, timeout=10)
     run(["ip", "address", "add", bridge.address, "dev", bridge.name], timeout=10)
     run(["ip", "link", "set", bridge.name, "up"], timeout=10)
     if bridge.shared:
@@ -48,15 +48,15 @@ def make_bridge(bridge: Bridge) -> None:
         run(["ip", "link", "set", port, "master", bridge.name, "up"], timeout=10)
 
 
-def lead_out(bridges: Iterable[Bridge]) -> None:
-    """Let the nodes of networks that are not internal reach what is beyond them."""
+def enable_nat(bridges: Iterable[Bridge]) -> None:
+    """Enable outbound NAT for the networks that are not internal."""
     rules = ruleset(bridge.address for bridge in bridges if bridge.outside)
     if rules:
         run(["nft", "-f", "-"], stdin=rules, timeout=10)
 
 
 def ruleset(addresses: Iterable[str]) -> str:
-    """Packets that leave the networks of these bridges take an address of the lab's (nft(8), masquerade).
+    """The nftables ruleset that masquerades packets leaving these bridges' networks (nft(8)).
 
     One ruleset for all nodes; netavark makes none (labctl.lab.bubble).
     """
@@ -71,9 +71,9 @@ def ruleset(addresses: Iterable[str]) -> str:
 def name_network(name: Path, mounts: int) -> None:
     """Give our network namespace a name in other mounts, as ip-netns(8) does. mounts: their open namespace.
 
-    /proc/PID/ns is closed to processes that may not trace PID, such as pasta.  The name's folder is
+    /proc/PID/ns is closed to processes that may not trace PID, such as pasta.  The name's directory is
     covered in these mounts, so that nothing of it is on the host.
     """
     make = 'mount -t tmpfs labctl "${0%/*}" && : >"$0" && mount --bind /proc/1/ns/net "$0"'
-    words = ["nsenter", f"--mount=/proc/self/fd/{mounts}", "--", "sh", "-c", make, str(name)]
-    run(words, timeout=10, pass_fds=[mounts])
+    argv = ["nsenter", f"--mount=/proc/self/fd/{mounts}", "--", "sh", "-c", make, str(name)]
+    run(argv, timeout=10, pass_fds=[mounts])

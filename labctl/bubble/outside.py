@@ -1,7 +1,7 @@
-"""The lab's way out: user-mode networking, with no route, address or rule on the host.
+"""Outbound network access through user-mode networking, without routes, addresses or rules on the host.
 
-Either program gives the bubble a link tap0, lets it reach what the host reaches except for the host's own
-127.0.0.1, and hands questions for names at 10.0.2.3 to the host's resolver.
+slirp4netns or pasta gives the bubble an interface tap0 that reaches whatever the host reaches, except the
+host's 127.0.0.1, and forwards DNS queries for 10.0.2.3 to the host's resolver.
 """
 
 from __future__ import annotations
@@ -10,8 +10,8 @@ from pathlib import Path
 
 from labctl.host.packages import find_program
 
-# The bubble's network namespace by name, in mounts that only the way out sees. AppArmor's profile for pasta
-# lets it open files there.
+# The bubble's network namespace by name, in mounts that only outbound networking sees. AppArmor's profile for
+# pasta lets it open files there.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
 SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")
@@ -30,14 +30,14 @@ SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")
 AS_COPY = ("sh", "-c", 'cp -f -- "$0" /tmp/pasta && exec /tmp/pasta "$@"')
 
 
-def way_out() -> list[str]:
-    """command() where the host itself has a way out, a default route; else nothing."""
+def outbound_command() -> list[str]:
+    """The result of command() if the host has a default route; otherwise empty."""
     routes = Path("/proc/net/route").read_text().splitlines()[1:]
     return command() if any(line.split()[1] == "00000000" for line in routes) else []
 
 
 def command() -> list[str]:
-    """What shares the host's way out, started in its network; empty where the host has neither program."""
+    """The argv of slirp4netns or pasta, to be run in the host's network; empty if neither is installed."""
     if program := find_program("slirp4netns"):
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):

@@ -21,12 +21,12 @@ log = logging.getLogger("labctl.power")
 
 
 class PowerSupply:
-    """The engine's power, with what a real machine has and a container lacks: time to start.
+    """Power control through the engine, with the boot delay of a real server.
 
-    Firmware takes longer than corosync's token time-out; a container is up again before the
-    others have noticed that it was gone, learns of its own fencing, and leaves the cluster for good.
-    So a node comes back when the others no longer count it as a member, and have started what it ran:
-    one that joins earlier interrupts that. Its lamp is on meanwhile.
+    Firmware takes longer than corosync's token timeout. A container would be up again before the other nodes
+    notice its absence, learn of its own fencing, and leave the cluster permanently. So a node starts only
+    after the others have dropped it from the membership and recovered its resources, because joining earlier
+    interrupts the recovery. Its power state is reported as on during the delay.
     """
 
     LONGEST = 60.0  # s; then it starts whatever the others say
@@ -39,9 +39,8 @@ class PowerSupply:
         keeper: LioKeeper | None = None,
         cut: Callable[[Sequence[str]], None] = cut,
     ) -> None:
-        """keeper: attaches and detaches the nodes' disks if they do not log in by themselves.
-
-        cut: ends what the owner of these addresses has under way to a disk; raises when that is not sure.
+        """keeper: attaches and detaches the disks of nodes that do not log in by themselves.
+        cut: aborts the pending disk I/O from these addresses; raises if that cannot be confirmed.
         """
         self._keeper = keeper
         self._cut = cut
@@ -87,11 +86,11 @@ class PowerSupply:
         threading.Thread(target=self._start, args=(name, cancelled), daemon=True).start()
 
     def hold(self, name: str) -> None:
-        """Keep a node from booting: when it is switched on its lamp is lit, and nothing else happens."""
+        """Keep a node from booting: power-on changes only its reported power state."""
         self._held.add(name)
 
     def release(self, name: str) -> None:
-        """Let it boot again."""
+        """Allow a held node to boot."""
         self._held.discard(name)
 
     def _start(self, name: str, cancelled: threading.Event) -> None:

@@ -1,4 +1,4 @@
-"""What a bubble's first process gets from the host side, as one JSON file."""
+"""The settings that the host side passes to a bubble's init process, as one JSON file."""
 
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ class Settings:
     storage: name of the driver that serves the shared disks, or none.
     subnets: the lab's own, never to be looked for outside.
     machines: names of those that are virtual machines.  libvirtd: for these; else empty.
-    pace: the factor of the lab's timeouts.  wires: the folder of the sockets of machines in
-    another libvirtd, and seen: the host's folder with that one's own; else both are empty.
+    pace: the factor of the lab's timeouts.  wires: the directory of the sockets of machines in
+    another libvirtd, and seen: the host's directory with that one's own; else both are empty.
     exports: what serves the disks of machines on another host, else empty.
     callers: ids of the host's users who may use the forwarded ports.
     ssh: listeners for the nodes' ssh servers, by node.
@@ -74,11 +74,11 @@ class Settings:
 
     @property
     def listeners(self) -> list[Forward]:
-        """All that listens on the host."""
+        """All listeners on the host: the published ports, then SSH."""
         return [*self.forwards, *self.ssh.values()]
 
     def ready(self, ports: Sequence[int]) -> dict[str, object]:
-        """For ready.json: which ports of the host lead where. ports: of the listeners, in their order."""
+        """The port mappings for ready.json. ports: the bound port of each listener, in order."""
         led = [[port, to.first, to.address, to.port] for port, to in zip(ports, self.listeners, strict=True)]
         count = len(self.forwards)
         return {"forwards": led[:count], "ssh": dict(zip(self.ssh, ports[count:], strict=True))}
@@ -97,8 +97,8 @@ class Settings:
 
 
 def made_for_libvirt(labs: Path) -> Path:
-    """The file that names the host's folders that were made for libvirt's to be mounted on.
+    """The file that names the host's directories that were made for libvirt's to be mounted on.
 
-    labs: the folder of all labs; the last one of them takes those folders along.
+    labs: the directory of all labs; the last one of them takes those directories along.
     """
     return labs.parent / "vm" / "made"

@@ -38,14 +38,14 @@ class Bubble:
     init: int
 
     def enter(self, *what: str) -> list[str]:
-        """The words that put a command into these namespaces of the bubble (nsenter(1) options)."""
-        words = ["nsenter", "--target", str(self.init), *what, "--"]
+        """The nsenter(1) prefix that runs a command in these namespaces of the bubble."""
+        argv = ["nsenter", "--target", str(self.init), *what, "--"]
         if "--cgroup" not in what:
-            return words
+            return argv
         # With nsdelegate, crun can move a process into a container only from a cgroup inside its cgroup
         # namespace (cgroups(7), "Cgroup delegation containment rules").
         inside = f"/proc/{self.init}/root/sys/fs/cgroup/init/cgroup.procs"
-        return ["sh", "-c", 'echo 0 >"$0" && exec "$@"', inside, *words]
+        return ["sh", "-c", 'echo 0 >"$0" && exec "$@"', inside, *argv]
 
 
 def find(paths: LabPaths) -> Bubble | None:
@@ -69,7 +69,7 @@ def _settings_file(paths: LabPaths) -> Path:
 
 
 def running(labs: Path) -> list[str]:
-    """Names of the labs below this folder whose bubbles are running, even if their folder is gone."""
+    """Names of the labs below this directory whose bubbles are running, even if their directory is gone."""
     names = set()
     for _, argv in processes.owned():
         if len(argv) >= 3 and argv[-2] == MODULE:
@@ -111,10 +111,10 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
             if "error" in ready or (there and _accepts(paths.socket)):
                 return ready
         if process.poll() is not None:
-            said = log_file.read_text()[-2000:].strip()
-            if "podman ended" in said:  # labctl.bubble.init, Services.reap
+            output = log_file.read_text()[-2000:].strip()
+            if "podman ended" in output:  # labctl.bubble.init, Services.reap
                 return {"podman": podman_log.read_text()[before:][-2000:].strip()}
-            return {"error": said or Text("the lab's init process exited immediately")}
+            return {"error": output or Text("the lab's init process exited immediately")}
         return {}
 
     try:
@@ -184,7 +184,7 @@ def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
 
 
 def _accepts(path: Path) -> bool:
-    """Whether somebody listens at this unix socket; it is there a moment before."""
+    """Whether the Unix socket accepts connections; its file exists shortly before it does."""
     with socket.socket(socket.AF_UNIX) as caller:
         try:
             caller.connect(str(path))
@@ -218,7 +218,7 @@ def ssh_ports(paths: LabPaths) -> dict[str, int]:
 
 
 def callers_of(paths: LabPaths) -> list[int]:
-    """The ids of the host's users whom the running bubble's ports let in."""
+    """The UIDs of the host users who may connect to the running bubble's ports."""
     return Settings.load(_settings_file(paths)).callers
 
 

@@ -1,4 +1,4 @@
-"""The way of `labctl power` to the power supply that the BMCs switch, too: words on a unix socket.
+"""The protocol by which `labctl power` reaches the lab's PowerSupply over a Unix socket.
 
 A request is a line "off node1", "on node1" or "cycle node1"; the answer "" is success, else says what failed.
 """
@@ -19,14 +19,14 @@ ANSWER_SECONDS: Final = 120.0  # first everything that the node has under way to
 
 
 class Supply(Protocol):
-    """What it needs of labctl.bubble.power.PowerSupply."""
+    """The part of labctl.bubble.power.PowerSupply that this server uses."""
 
     def power_off(self, name: str) -> None: ...
     def power_on(self, name: str) -> None: ...
 
 
 def serve(path: Path, supply: Supply) -> None:
-    """Answer for as long as the process lives."""
+    """Serve power requests until the process exits."""
 
     def switched(line: str) -> str:
         action, _, name = line.strip().partition(" ")
@@ -44,7 +44,7 @@ def serve(path: Path, supply: Supply) -> None:
 
 
 def switch(paths: LabPaths, action: str, name: str) -> None:
-    """Have a node's power switched; after "off" and "cycle" its old life is over. Raises ActionFailed."""
+    """Change a node's power state; "off" and "cycle" return after it has stopped. Raises ActionFailed."""
     silent = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
     refused = daemon_socket.ask(
         paths, paths.power, f"{action} {name}", read=str, timeout=ANSWER_SECONDS, silent=silent

@@ -1,6 +1,6 @@
 """Carries frames between the lab's bridges and machines whose QEMU is not in the bubble.
 
-Such a QEMU has a unix stream socket for each network card, in a folder of the lab: a frame there is a
+Such a QEMU has a unix stream socket for each network card, in a directory of the lab: a frame there is a
 length of four bytes, the highest first, and so many bytes (qemu(1), -netdev stream).  A socket's name is
 PORT@BRIDGE; a tap of that name joins it to that bridge.  QEMU listens, so either side may end and come back.
 
@@ -58,12 +58,12 @@ def frames(held: bytearray) -> Iterator[bytes]:
 
 
 def framed(frame: bytes) -> bytes:
-    """A frame as QEMU takes it."""
+    """The frame with the length prefix that QEMU expects."""
     return struct.pack(">I", len(frame)) + frame
 
 
 class Wire:
-    """One machine's network card at its bridge."""
+    """The connection between a VM's network interface and its bridge."""
 
     def __init__(self, path: Path, link: socket.socket, tap: int) -> None:
         self.path = path
@@ -75,11 +75,11 @@ class Wire:
 
     @property
     def waits(self) -> bool:
-        """Whether QEMU takes no more at present; then the tap's own queue holds what comes, or drops it."""
+        """Whether QEMU's socket is full; the TAP device then queues or drops incoming frames."""
         return bool(self._to_machine)
 
     def from_machine(self) -> bool:
-        """Carry what QEMU has sent. False at its end."""
+        """Forward frames from QEMU to the bridge. False if QEMU has disconnected."""
         try:
             got = self.link.recv(CHUNK)
         except BlockingIOError:
@@ -100,14 +100,14 @@ class Wire:
         return bool(got)
 
     def from_bridge(self) -> bool:
-        """Carry what the bridge has sent. False at QEMU's end."""
+        """Forward frames from the bridge to QEMU. False if QEMU has disconnected."""
         with contextlib.suppress(OSError):  # nothing more, or an interface that somebody took down
             for _ in range(AT_ONCE):
                 self._to_machine += framed(os.read(self.tap, FRAME_MAX))
         return self.flush()
 
     def flush(self) -> bool:
-        """Continue with what QEMU did not take. False at its end."""
+        """Send buffered frames to QEMU. False if QEMU has disconnected."""
         try:
             while self._to_machine:
                 sent = self.link.send(self._to_machine)
@@ -135,12 +135,12 @@ class Relay:
         self._due = 0.0
 
     def serve(self) -> None:
-        """For ever."""
+        """Forward frames until the process exits."""
         while True:
             self.step()
 
     def step(self) -> None:
-        """Look for new machines if that is due, and carry what comes until it is due again."""
+        """Connect newly started VMs if a scan is due, then forward frames until the next scan."""
         if time.monotonic() >= self._due:
             self._join_new()
             self._due = time.monotonic() + LOOK

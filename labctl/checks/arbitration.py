@@ -1,4 +1,4 @@
-"""Checks of machines that are no members of a cluster, and have a say in it."""
+"""Checks of the quorum device host, which is not a cluster member."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
     for node, reason in answers.items():
         if reason:
             reasons.setdefault(reason, []).append(node)
-    words = {"host": host.name, "port": PORT}
+    values = {"host": host.name, "port": PORT}
     problems = [
         Text(
             "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
-            **words,
+            **values,
             nodes=", ".join(nodes),
             reason=reason,
         )

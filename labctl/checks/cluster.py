@@ -1,4 +1,4 @@
-"""Checks of the cluster as a whole: quorum, DC, members, pcs; and whose view of it counts."""
+"""Cluster-wide checks (quorum, DC, membership, pcs), and the choice of the reference node."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
 
 def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
-    """Node → what its Pacemaker sees, of those that see anything."""
+    """The cluster status as each node reports it, for the nodes on which Pacemaker responds."""
     found = ((node.name, facts.get(node.name)) for node in lab.nodes)
     return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
 
@@ -27,25 +27,25 @@ def reference_node(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
 
 
 def best(lab: Lab, seen: Mapping[str, ClusterView]) -> ClusterView | None:
-    """The view that counts."""
+    """The authoritative one of these cluster statuses."""
     name = reference_node(lab, seen)
     return seen[name] if name is not None else None
 
 
 def best_view(lab: Lab, facts: Facts) -> ClusterView | None:
-    """The view that counts, of all nodes'."""
+    """The cluster status of the reference node."""
     return best(lab, views(lab, facts))
 
 
 def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
-    """The node whose view counts, with all that it knows; None when no Pacemaker answers."""
+    """The reference node's name and facts; None if Pacemaker responds on no node."""
     name = reference_node(lab, views(lab, facts))
     own = facts.get(name) if name is not None else None
     return (name, own) if name is not None and isinstance(own, NodeFacts) else None
 
 
 def trouble(node: ClusterNode) -> str:
-    """What keeps a member from being simply online, "" for nothing."""
+    """The abnormal states of a member, comma-separated; empty if it is simply online."""
     states = {
         Text("unclean"): node.unclean,
         Text("pending"): node.pending,
@@ -57,7 +57,7 @@ def trouble(node: ClusterNode) -> str:
 
 
 def quorum(lab: Lab, facts: Facts) -> CheckResult:
-    """quorum: every node whose corosync is running has it, and it is counted and used as it should be."""
+    """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
     answers = {
         node.name: fact.corosync
         for node in lab.nodes
@@ -73,7 +73,7 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
         alike.setdefault(same, []).append(name)
     for names in alike.values():
         name, found = names[0], answers[names[0]]
-        words = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
+        values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
         nodes = len(found.nodelist)
         if found.waits_for_all:
             absent = ", ".join(
@@ -83,7 +83,7 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
                 Text(
                     "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
                     " once; missing: {absent}",
-                    **words,
+                    **values,
                     absent=absent,
                 )
             )
@@ -91,13 +91,13 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
             problems.append(
                 Text(
                     "{node} expects {expected} quorum votes, but the cluster has only {count} nodes",
-                    **words,
+                    **values,
                     count=nodes,
                 )
             )
             hint = Fix(name, ("corosync-quorumtool", "-e", str(nodes)))
         elif not found.quorate:
-            problems.append(Text("{node} has no quorum ({votes} of {expected} votes)", **words))
+            problems.append(Text("{node} has no quorum ({votes} of {expected} votes)", **values))
     if (seen := reference_facts(lab, facts)) and seen[1].configuration:
         policy = seen[1].configuration.properties.get("no-quorum-policy")
         if policy == "ignore" != lab.cluster.properties.get("no-quorum-policy"):
@@ -118,7 +118,7 @@ def quorum(lab: Lab, facts: Facts) -> CheckResult:
 
 
 def coordinator(lab: Lab, facts: Facts) -> CheckResult:
-    """dc: there is one, and every running node's Pacemaker answers and names it."""
+    """dc: a DC is elected, and Pacemaker on every running node reports the same one."""
     seen = views(lab, facts)
     if not seen:
         return failed("dc", None, NO_CLUSTER, "labctl up")

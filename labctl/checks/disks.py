@@ -1,4 +1,4 @@
-"""Checks of the shared disks: target, access, sessions, devices, and that what is written is read."""
+"""Checks of the shared disks: target, ACLs, sessions, block devices, and a write read back elsewhere."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ TARGET_LOG = "labctl logs target"
 
 
 def target(lab: Lab, storage: StorageFacts) -> CheckResult:
-    """storage.target: it answers and serves every disk in its right size."""
+    """storage.target: the iSCSI target responds and exports every disk with the correct size."""
     check, problems = "storage.target", []
     if storage.target.trouble:
         problems.append(Text("the iSCSI target is not responding: {reason}", reason=storage.target.trouble))
@@ -42,7 +42,7 @@ def target(lab: Lab, storage: StorageFacts) -> CheckResult:
 
 
 def access(lab: Lab, storage: StorageFacts) -> CheckResult:
-    """storage.access: every node's initiator may log in, nobody else; CHAP as the lab's file says."""
+    """storage.access: the ACLs list exactly the nodes' initiators, and CHAP matches the lab file."""
     problems = []
     wanted = {node.initiator: node.name for node in lab.members}
     seen = set(storage.target.acls)
@@ -158,8 +158,8 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
         )
         containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
         if "" in nodes_of:
-            words = {"disk": name, "nodes": nodes_of[""]}
-            problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **words))
+            values = {"disk": name, "nodes": nodes_of[""]}
+            problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
         elif len(nodes_of) > 1 and same_disks and containers_agree:
             otherwise.append(Joined(": ", [name, where]))
         elif len(nodes_of) > 1:
@@ -178,7 +178,7 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
 
 
 def stranger(storage: StorageFacts) -> CheckResult:
-    """storage.stranger: a name that is on no list cannot log in."""
+    """storage.stranger: an initiator without an ACL cannot log in."""
     trial = storage.trial
     if trial.untried:
         return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
@@ -188,7 +188,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
 
 
 def data(storage: StorageFacts) -> CheckResult:
-    """storage.data: what one node writes another reads, on the lab's own scratch disk."""
+    """storage.data: one node reads back what another wrote to the lab's test disk."""
     trial = storage.trial
     if trial.untried:
         return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
@@ -219,7 +219,7 @@ def data(storage: StorageFacts) -> CheckResult:
 
 
 def none(lab: Lab, reason: str) -> list[CheckResult]:
-    """All of them, skipped for one reason."""
+    """All storage checks, skipped for the same reason."""
     results = [skipped(check, node.name, reason) for check in OF_NODE for node in lab.members]
     return results + [skipped(check, None, reason) for check in OF_LAB]
 

@@ -1,4 +1,4 @@
-"""Why something is where it is, in plain sentences: behind `labctl why`."""
+"""Explains where a resource runs and what state a node is in, for `labctl why`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from labctl.checks.cluster import reference_facts, trouble
-from labctl.checks.placement import BUSY, Reason, anywhere, first, on_node, told_of, why_stopped
+from labctl.checks.placement import BUSY, Reason, anywhere, first, on_node, summarise, why_stopped
 from labctl.checks.resource_state import find, is_held, names_of, short, where
 from labctl.checks.result import CheckResult, in_node
 from labctl.checks.timeline import concerning, last_fencing
@@ -31,7 +31,7 @@ HELD = ("blocked", "maintenance", "unmanaged")  # what the cluster leaves as it 
 
 @dataclass(frozen=True)
 class Candidate:
-    """One node, seen from a resource. score: the scheduler's, None when it gives none."""
+    """A node as a candidate for running a resource. score: the scheduler's, None if it has none."""
 
     node: str
     runs: bool
@@ -42,7 +42,7 @@ class Candidate:
 
 @dataclass(frozen=True)
 class Answer:
-    """What there is to say about a resource or a node.
+    """The explanation for a resource or a node.
 
     kind: "resource" or "node".  runs_on: nodes; of a node, what runs there.  lines: sentences, each with the
     command that changes it, or "".
@@ -57,7 +57,7 @@ class Answer:
 
 
 def names(lab: Lab, facts: Facts) -> list[str]:
-    """What can be asked for: the resources with their groups and clones, and the nodes."""
+    """The names that can be explained: resources, their groups and clones, and nodes."""
     seen = reference_facts(lab, facts)
     resources = seen[1].cluster.resources if seen and seen[1].cluster else ()
     known = [name for one in resources for name in (*one.parents, one.id)]
@@ -66,11 +66,11 @@ def names(lab: Lab, facts: Facts) -> list[str]:
 
 @dataclass(frozen=True)
 class Scene:
-    """What the node whose view counts knows. node: its name."""
+    """The cluster status, configuration and scores from the reference node."""
 
     node: str
     view: ClusterView
-    told: Configuration
+    config: Configuration
     scores: Scores
 
     def command(self, reason: Reason | None) -> str:
@@ -78,7 +78,7 @@ class Scene:
 
 
 def scene(lab: Lab, facts: Facts) -> Scene | None:
-    """None when no Pacemaker answers."""
+    """The reference node's data; None if Pacemaker responds on no node."""
     seen = reference_facts(lab, facts)
     if seen is None or seen[1].cluster is None:
         return None
@@ -86,13 +86,13 @@ def scene(lab: Lab, facts: Facts) -> Scene | None:
 
 
 def of_resource(lab: Lab, facts: Facts, name: str, events: Sequence[Event]) -> Answer | None:
-    """None when the cluster has no such resource."""
+    """Explain a resource's placement; None if the cluster has no such resource."""
     seen = scene(lab, facts)
     if seen is None or not (found := find(seen.view, name)):
         return None
     there = where(seen.view, name)
     resource = found[0] if there else next((one for one in found if not one.runs), found[0])
-    everywhere = [] if there else list(anywhere(seen.view, seen.told, resource))
+    everywhere = [] if there else list(anywhere(seen.view, seen.config, resource))
     places = tuple(_candidate(seen, resource, node.name, there) for node in seen.view.nodes)
     if everywhere:
         places = tuple(
@@ -101,20 +101,20 @@ def of_resource(lab: Lab, facts: Facts, name: str, events: Sequence[Event]) -> A
     agent = resource.agent if resource.id == name else Text("a group or clone")
     lines: list[tuple[str, str]] = []
     if there:
-        words = {"name": name, "agent": agent, "nodes": ", ".join(map(short, there))}
-        lines.append((Text("{name} ({agent}) is running on {nodes}.", **words), ""))
+        values = {"name": name, "agent": agent, "nodes": ", ".join(map(short, there))}
+        lines.append((Text("{name} ({agent}) is running on {nodes}.", **values), ""))
         lines += [(text, "") for text in _why_there(seen, resource, places)]
-        held = [one for one in anywhere(seen.view, seen.told, resource) if one.code in HELD]
+        held = [one for one in anywhere(seen.view, seen.config, resource) if one.code in HELD]
         lines += [(Text("However, {reason}.", reason=one.text), seen.command(one)) for one in held]
         lines += _stopped_members(seen, found)
     else:
-        words = {"name": name, "agent": agent}
+        values = {"name": name, "agent": agent}
         lines.append(
-            (Text("{name} ({agent}) is not running on any reachable node.", **words), "")
+            (Text("{name} ({agent}) is not running on any reachable node.", **values), "")
             if is_held(seen.view, resource)
-            else (Text("{name} ({agent}) is stopped.", **words), "")
+            else (Text("{name} ({agent}) is stopped.", **values), "")
         )
-        reasons = why_stopped(seen.view, seen.told, resource)
+        reasons = why_stopped(seen.view, seen.config, resource)
         if everywhere or reasons == [BUSY]:
             lines += [(Text("Reason: {reason}.", reason=one.text), seen.command(one)) for one in reasons]
         else:
@@ -129,21 +129,21 @@ def of_resource(lab: Lab, facts: Facts, name: str, events: Sequence[Event]) -> A
 
 
 def _stopped_members(seen: Scene, members: Sequence[Resource]) -> Iterator[tuple[str, str]]:
-    """What is stopped of a group that runs otherwise."""
+    """Explain the stopped members of a partly running group."""
     for one in {each.id: each for each in members}.values():
         if not where(seen.view, one.id):
-            reasons = why_stopped(seen.view, seen.told, one)
-            words = {"name": one.id, "reason": told_of(reasons)}
+            reasons = why_stopped(seen.view, seen.config, one)
+            values = {"name": one.id, "reason": summarise(reasons)}
             text = (
-                Text("However, {name} is stopped: {reason}.", **words)
+                Text("However, {name} is stopped: {reason}.", **values)
                 if reasons
-                else Text("However, {name} is stopped.", **words)
+                else Text("However, {name} is stopped.", **values)
             )
             yield text, seen.command(first(reasons))
 
 
 def _candidate(seen: Scene, resource: Resource, host: str, there: Sequence[str]) -> Candidate:
-    reasons = tuple(on_node(seen.view, seen.told, resource, host))
+    reasons = tuple(on_node(seen.view, seen.config, resource, host))
     score = seen.scores.get(resource.id, {}).get(host)
     if host in there:
         return Candidate(host, True, Text("the resource is running on this node"), (), score)
@@ -155,7 +155,7 @@ def _candidate(seen: Scene, resource: Resource, host: str, there: Sequence[str])
 
 
 def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> list[str]:
-    """What makes the cluster prefer the nodes on which it runs."""
+    """Explain why the cluster prefers the nodes on which the resource is running."""
     mine, own = {candidate.node for candidate in places if candidate.runs}, names_of(resource)
     wishes: list[str] = [
         Text(
@@ -164,12 +164,12 @@ def _why_there(seen: Scene, resource: Resource, places: Sequence[Candidate]) -> 
             node=short(rule.node),
             score=points(rule.score),
         )
-        for rule in seen.told.locations
+        for rule in seen.config.locations
         if rule.resource in own and rule.node in mine and rule.score > 0
     ]
     wishes += [
         Text("The resource is colocated with {other}.", other=tie.other)
-        for tie in seen.told.together
+        for tie in seen.config.together
         if tie.resource in own and tie.score > 0 and mine & set(where(seen.view, tie.other))
     ]
     if wishes:
@@ -194,9 +194,9 @@ def points(score: int | None) -> str:
 def of_node(
     lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[Event]
 ) -> Answer:
-    """What a node is in the cluster, what is wrong with it, and when it was fenced.
+    """Explain a node's cluster state, its failed checks and its last fencing.
 
-    lab: as the node's cluster sees it.
+    lab: the view of the node's cluster.
     """
     seen, own = scene(lab, facts), facts.get(node.name)
     view = seen.view if seen else None

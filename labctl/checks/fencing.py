@@ -21,7 +21,7 @@ WITHOUT = Text("Fencing is disabled in the lab file.")
 
 
 def setup(lab: Lab, facts: Facts) -> tuple[str, FenceSetup] | None:
-    """(node, its CIB's fencing part) of the node whose view counts, else of the first node that has one."""
+    """The node name and fencing configuration of the reference node, or of the first node that has one."""
     seen = reference_facts(lab, facts)
     if seen and seen[1].fencing:
         return seen[0], seen[1].fencing
@@ -32,7 +32,7 @@ def setup(lab: Lab, facts: Facts) -> tuple[str, FenceSetup] | None:
 
 
 def enabled(lab: Lab, facts: Facts) -> CheckResult:
-    """fencing.enabled: the cluster property stonith-enabled is true, unless the lab's file says otherwise."""
+    """fencing.enabled: the cluster property stonith-enabled is true, unless the lab file says otherwise."""
     if not lab.fencing.enabled or not is_fencing_on(lab.cluster.properties):
         return skipped("fencing.enabled", None, WITHOUT)
     have = setup(lab, facts)
@@ -124,7 +124,7 @@ def running(lab: Lab, facts: Facts) -> CheckResult:
     awake = {node.name for node in view.nodes if node.online and not node.standby}
     for device in cib.devices:
         found = state.get(device.id)
-        if found and (away := _kept_away(asked, facts, found, device)):
+        if found and (away := _banned_everywhere(asked, facts, found, device)):
             problems.append(away[0])
             hint = away[1] or hint
         elif found and not found.runs and not found.disabled and awake <= {*device.banned}:
@@ -147,7 +147,7 @@ def running(lab: Lab, facts: Facts) -> CheckResult:
 
 
 def _trouble(device: FenceDevice, found: Resource | None) -> tuple[str, str] | None:
-    """What is wrong with a device, and the command of `pcs stonith` that fixes it, "" for none."""
+    """A device's problem and the `pcs stonith` subcommand that fixes it, if any; None if it is healthy."""
     if found is None or found.role != "Started" or not found.nodes:
         role: str = found.role if found else Text("unknown to Pacemaker")
         fix = "cleanup" if found else ""
@@ -159,13 +159,15 @@ def _trouble(device: FenceDevice, found: Resource | None) -> tuple[str, str] | N
     if found.failed:
         return Text("{name} has failed", name=device.id), "cleanup"
     if len(device.hosts) == 1 and device.hosts[0] in found.nodes:
-        words = {"device": device.id, "host": device.hosts[0]}
-        return Text("fence device {device} is running on {host}, the node that it fences", **words), ""
+        values = {"device": device.id, "host": device.hosts[0]}
+        return Text("fence device {device} is running on {host}, the node that it fences", **values), ""
     return None
 
 
-def _kept_away(asked: str, facts: Facts, found: Resource, device: FenceDevice) -> tuple[str, str] | None:
-    """Why no node may use a device, and the command that ends that."""
+def _banned_everywhere(
+    asked: str, facts: Facts, found: Resource, device: FenceDevice
+) -> tuple[str, str] | None:
+    """The reason why a device may run on no node, and the command that fixes it."""
     own = facts.get(asked)
     if not (isinstance(own, NodeFacts) and own.cluster and own.configuration):
         return None
@@ -202,21 +204,21 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
     own = facts.get(node.name)
     state = own.state if isinstance(own, ProbeFailure) else "on" if own is not None else ""
     wanted = {"on": "on", "frozen": "on", "off": "off", "missing": "off"}.get(state, "")
-    words = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
+    values = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
     for asker, answer in askers:
-        words |= {"asker": asker, "answer": answer, "state": wanted}
+        values |= {"asker": asker, "answer": answer, "state": wanted}
         if answer not in {"on", "off"}:
             found = Text(
-                "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **words
+                "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
             )
         elif wanted and answer != wanted:
             found = Text(
                 "The BMC of {node} at {address} reports that the power is {answer}, but it is {state}.",
-                **words,
+                **values,
             )
         else:
             continue
         return failed(check, node.name, found, "labctl down --keep && labctl up")  # its daemon starts again
     return passed(
-        check, node.name, Text("The BMC at {address} responds to {asker}: power is {answer}.", **words)
+        check, node.name, Text("The BMC at {address} responds to {asker}: power is {answer}.", **values)
     )

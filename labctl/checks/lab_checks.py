@@ -1,4 +1,4 @@
-"""All the checks behind `labctl validate`: pure, from facts to results, every failure collected."""
+"""All checks of `labctl validate`, as a pure function from facts to results."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ def validate(
     facts: of labctl.probe.gather.gather; a lab's node without an entry is skipped.
     stage: how far the lab was brought up; what comes later is skipped with that reason.
     storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
-    no_outside: why the host itself has no way out; "" when it has and the probe asked for it.
+    no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
     """
     return [_addressed(result, lab) for result in _every(lab, facts, stage, no_outside, storage)]
 
 
 def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
-    """The result with a hint for this lab: without its name a command is the default lab's."""
+    """The result with --lab added to its hint, which would otherwise address the default lab."""
     return replace(result, hint=for_lab(lab.name, result.hint)) if result.hint else result
 
 
@@ -70,7 +70,7 @@ def _every(
 
 
 def _of(lab: Lab, facts: Facts) -> list[CheckResult]:
-    """What is judged of one cluster; lab: as that sees it."""
+    """The cluster-wide checks. lab: the view of one cluster."""
     return [
         cluster.quorum(lab, facts),
         cluster.coordinator(lab, facts),
@@ -109,7 +109,7 @@ def _of_node(lab: Lab, facts: Facts, stage: Stage, no_outside: str) -> dict[str,
         "names.resolve": lambda node, own: nodes.resolve(lab, node, own),
         "time.source": lambda node, own: nodes.time_source(lab, node, own),
         "time.agree": lambda node, own: nodes.time_agree(lab, facts, node, own),
-        "disk.room": nodes.disk_room,
+        "disk.room": nodes.disk_space,
         "network.addresses": lambda node, own: network.addresses(lab, node, own),
         "network.reachable": lambda node, own: network.reachable(facts, lab, node, own),
         "network.outside": lambda node, own: network.outside(lab, node, own, no_outside),

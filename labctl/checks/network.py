@@ -1,4 +1,4 @@
-"""Checks of the networks: addresses, reachability, the way outside, corosync's links."""
+"""Network checks: addresses, reachability, external connectivity and corosync links."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 def address_problems(
     lab: Lab, node: NodeSpec, facts: NodeFacts, networks: Collection[str] | None = None
 ) -> list[str]:
-    """What is wrong with a node's interfaces in these networks, in all when None."""
+    """The problems of a node's interfaces in these networks; in all networks if None."""
     problems: list[str] = []
     for wanted in node.interfaces:
         if networks is not None and wanted.network not in networks:
@@ -52,11 +52,11 @@ def addresses(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
     problems = address_problems(lab, node, facts)
-    return judged("network.addresses", node.name, problems, good=good, hint=_way_back(lab, node, facts))
+    return judged("network.addresses", node.name, problems, good=good, hint=_interface_fix(lab, node, facts))
 
 
-def _way_back(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
-    """What puts the first wrong interface right; one that is gone comes back with the next start."""
+def _interface_fix(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
+    """The fix for the first misconfigured interface. A missing interface returns after a reboot."""
     for wanted in node.interfaces:
         nic, length = facts.nics.get(wanted.name), lab.network(wanted.network).subnet.prefixlen
         if nic is None:
@@ -106,7 +106,7 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
 
 
 def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
-    """network.outside: where the host has a way out, so has the node. why_not: why the host has none."""
+    """network.outside: the node has external connectivity if the host has. why_not: why the host has none."""
     check = "network.outside"
     if why_not:
         return skipped(
@@ -155,7 +155,7 @@ def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> Check
             if state in {"connected", "localhost"}:
                 continue
             name, addresses_ = facts.corosync.nodelist.get(peer, (f"node {peer}", ()))
-            words = {"number": link.number, "peer": name, "state": state, "port": PORT + link.number}
+            values = {"number": link.number, "peer": name, "state": state, "port": PORT + link.number}
             other = next((each.name for each in lab.nodes if each.hostname == name), "")
             if _is_filtered(all_facts.get(other), facts, addresses_[link.number : link.number + 1]):
                 filtering = other if not facts.filters else node.name
@@ -163,11 +163,11 @@ def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> Check
                 found = Text(
                     "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
                     " runs corosync: a packet filter blocks UDP port {port}",
-                    **words,
+                    **values,
                 )
                 problems.append(found)
             else:
-                problems.append(Text("corosync link {number} to {peer} is {state}", **words))
+                problems.append(Text("corosync link {number} to {peer} is {state}", **values))
     have, want = len(facts.corosync.links), len(lab.cluster.links)
     if have < want:
         problems.append(
@@ -182,7 +182,7 @@ def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> Check
 
 
 def _is_filtered(other: NodeFacts | ProbeFailure | None, own: NodeFacts, addresses: Sequence[str]) -> bool:
-    """Whether a peer whose link is down answers all the same, and one side has a packet filter."""
+    """Whether a peer with a failed link responds to ping, and either side has a packet filter."""
     if not isinstance(other, NodeFacts) or other.corosync is None or not (own.filters or other.filters):
         return False
     return any(own.reach.get(address, False) for address in addresses)

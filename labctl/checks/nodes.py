@@ -16,7 +16,7 @@ OTHERS_DAEMONS = {"qnetd": (("corosync-qnetd",), ("pcsd",))}  # of machines that
 # These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is
 # gone by then, and "linked" makes a unit known, no more.
 ENABLED = frozenset({"enabled", "alias", "static", "generated"})
-LEAST_ROOM = 512 * 1024 * 1024
+MIN_FREE_BYTES = 512 * 1024 * 1024
 # Nodes' and BMCs' logs are compared by the second.
 MOST_APART = 1.0
 # chronyd's iburst needs a few seconds, four exchanges two seconds apart, after the server's own start.
@@ -123,11 +123,11 @@ def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list
         for name in (other.hostname, other.name, *other.aliases):
             found = facts.names.get(name, ())
             if found != (right,):
-                words = {"name": name, "right": right, "found": ", ".join(found)}
+                values = {"name": name, "right": right, "found": ", ".join(found)}
                 problems.append(
-                    Text("{name} should resolve to {right}, but resolves to {found}", **words)
+                    Text("{name} should resolve to {right}, but resolves to {found}", **values)
                     if found
-                    else Text("{name} does not resolve on this node (expected {right})", **words)
+                    else Text("{name} does not resolve on this node (expected {right})", **values)
                 )
     return problems
 
@@ -141,7 +141,7 @@ def resolve(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
 
 
 def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """time.source: the lab's server keeps its own clock, every other node follows the server."""
+    """time.source: the time server uses its local clock, and every other node synchronises with it."""
     check, hint = "time.source", f"labctl exec {node.name} -- chronyc sources"
     daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
     stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
@@ -155,12 +155,12 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         return failed(check, node.name, found, hint)
     addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in addresses), None)
-    words = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
+    values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
     if source is not None and source.reach > 0:
-        selected = Text("The clock is synchronised with {server}.", **words)
+        selected = Text("The clock is synchronised with {server}.", **values)
         known = Text(
             "The time server {server} is reachable, but chronyd has not selected it yet (state {state}).",
-            **words,
+            **values,
         )
         return passed(check, node.name, selected if source.state == "*" else known)
     if daemon and daemon.age < CHRONY_STARTS:
@@ -169,9 +169,9 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             seconds=daemon.age,
         )
         return skipped(check, node.name, early)
-    mute = Text("chronyd gets no response from the time server {server}.", **words)
+    mute = Text("chronyd gets no response from the time server {server}.", **values)
     unknown = Text(
-        "The time server {server} is not among the {count} sources configured in chronyd.", **words
+        "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
     return failed(check, node.name, mute if source else unknown, hint)
 
@@ -211,12 +211,12 @@ def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckR
     return judged("time.agree", node.name, problems, good=good, hint=hint)
 
 
-def disk_room(node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """disk.room: half a gibibyte is free on /, and nothing else that the daemons write to is full."""
+def disk_space(node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """disk.room: 0.5 GiB is free on /, and no other file system that the daemons write to is full."""
     free = f"{facts.disk_free / 2**30:.1f} GiB"
     problems: list[str] = [Text("the file system {path} is full", path=path) for path in facts.full]
     hint = f"labctl exec {node.name} -- df -h {' '.join(['/', *facts.full])}"
-    if facts.disk_free < LEAST_ROOM:
+    if facts.disk_free < MIN_FREE_BYTES:
         problems.append(Text("the root file system has only {free} free; 0.5 GiB is required", free=free))
         hint = "labctl doctor" if node.mode == "container" else hint
     return judged(

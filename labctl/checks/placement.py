@@ -45,9 +45,9 @@ BUSY = Reason(
 )
 
 
-def anywhere(view: ClusterView, told: Configuration, resource: Resource) -> Iterator[Reason]:
-    """What keeps a resource from running on whatever node."""
-    yield from _by_order(view, resource)
+def anywhere(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[Reason]:
+    """The reasons that keep a resource from running on any node."""
+    yield from _by_cluster_state(view, resource)
     name = resource.id
     if is_held(view, resource):
         yield Reason("lost", _lost(view, resource.nodes[0]))
@@ -59,16 +59,16 @@ def anywhere(view: ClusterView, told: Configuration, resource: Resource) -> Iter
         if failure.resource == name and failure.status.lower() in FATAL:
             yield Reason("failed", _failed(view, name, failure.node), cleanup)
             break
-    wanted = [ticket for own in names_of(resource) for ticket in told.tickets.get(own, ())]
+    wanted = [ticket for own in names_of(resource) for ticket in config.tickets.get(own, ())]
     for ticket in dict.fromkeys(wanted):
         if ticket not in view.tickets:
             yield Reason("ticket", Text("ticket {ticket} is not granted to this cluster", ticket=ticket))
-    yield from _by_others(view, told, resource)
+    yield from _by_others(view, config, resource)
 
 
-def _by_others(view: ClusterView, told: Configuration, resource: Resource) -> Iterator[Reason]:
-    """The resources that it needs, and that are stopped or not promoted."""
-    for other, promoted in dict.fromkeys(_before(view, told, resource)):
+def _by_others(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[Reason]:
+    """Reasons from resources that this one depends on and that are stopped or not promoted."""
+    for other, promoted in dict.fromkeys(_before(view, config, resource)):
         if not where(view, other):
             yield Reason(
                 "after", Text("the resource must start after {other}, which is stopped", other=other)
@@ -82,7 +82,7 @@ def _by_others(view: ClusterView, told: Configuration, resource: Resource) -> It
                     other=other,
                 ),
             )
-    for tie in told.together:
+    for tie in config.together:
         must_follow = tie.resource in names_of(resource) and tie.score >= INFINITY
         if not must_follow or tie.other in names_of(resource):
             continue
@@ -99,8 +99,8 @@ def _by_others(view: ClusterView, told: Configuration, resource: Resource) -> It
             yield Reason("with", text)
 
 
-def _by_order(view: ClusterView, resource: Resource) -> Iterator[Reason]:
-    """What somebody has told the cluster, or the whole of it lacks."""
+def _by_cluster_state(view: ClusterView, resource: Resource) -> Iterator[Reason]:
+    """Reasons from missing quorum and from an administrator's settings."""
     if not view.quorate and view.no_quorum in ("stop", "demote", "freeze", "suicide"):
         yield Reason("quorum", Text("the cluster has no quorum, so it starts no resources"))
     if view.stops_all:
@@ -121,45 +121,45 @@ def _by_order(view: ClusterView, resource: Resource) -> Iterator[Reason]:
 
 
 def _kind(resource: Resource) -> str:
-    """The part of pcs that has the commands for it."""
+    """The pcs command group for the resource: stonith or resource."""
     return "stonith" if resource.fences else "resource"
 
 
 def _outermost(resource: Resource) -> str:
-    """What pcs takes in its stead: the clone or the group that it is in, if any."""
+    """The id to pass to pcs: the enclosing clone or group, if any."""
     return (*resource.parents, resource.id)[0]
 
 
-def _before(view: ClusterView, told: Configuration, resource: Resource) -> Iterator[tuple[str, bool]]:
-    """What must run, or (True) be promoted, before a resource starts: in its group, and by constraints."""
+def _before(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[tuple[str, bool]]:
+    """The resources that must start first, by group order or constraint; True if they must be promoted."""
     for one in view.resources:
         if one.id == resource.id:
             break
         # A clone that is no group has one member.
         if resource.parents and one.parents == resource.parents:
             yield one.id, False
-    yield from ((tie.other, tie.promoted) for tie in told.orders if tie.resource in names_of(resource))
+    yield from ((tie.other, tie.promoted) for tie in config.orders if tie.resource in names_of(resource))
 
 
-def on_node(view: ClusterView, told: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
-    """What keeps a resource from running on this node."""
+def on_node(view: ClusterView, config: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
+    """The reasons that keep a resource from running on this node."""
     yield from _by_state(view, host)
-    yield from _by_policy(view, told, resource, host)
-    yield from _by_rule(told, names_of(resource), host)
-    yield from _by_room(view, told, resource, host)
+    yield from _by_policy(view, config, resource, host)
+    yield from _by_rule(config, names_of(resource), host)
+    yield from _by_utilization(view, config, resource, host)
     if any(count.bars and count.node == host and count.resource == resource.id for count in view.counts):
         argv = ("pcs", _kind(resource), "cleanup", resource.id)
         yield Reason("failed", _failed(view, resource.id, host), argv, host)
-    for tie in told.together:
+    for tie in config.together:
         there = where(view, tie.other, promoted=tie.promoted)
         if tie.resource not in names_of(resource) or not there:
             continue
         if tie.score >= INFINITY and host not in there:
-            words = {"other": tie.other, "nodes": ", ".join(map(short, there))}
+            values = {"other": tie.other, "nodes": ", ".join(map(short, there))}
             text = (
-                Text("the resource is colocated with {other}, which is promoted on {nodes}", **words)
+                Text("the resource is colocated with {other}, which is promoted on {nodes}", **values)
                 if tie.promoted
-                else Text("the resource is colocated with {other}, which is running on {nodes}", **words)
+                else Text("the resource is colocated with {other}, which is running on {nodes}", **values)
             )
             yield Reason("with", text, node=host)
         elif tie.score <= -INFINITY and host in there:
@@ -173,28 +173,30 @@ def on_node(view: ClusterView, told: Configuration, resource: Resource, host: st
             )
 
 
-def _by_room(view: ClusterView, told: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
-    """What a node lacks of what a resource uses, after what runs there has taken its part."""
+def _by_utilization(
+    view: ClusterView, config: Configuration, resource: Resource, host: str
+) -> Iterator[Reason]:
+    """Reasons from utilization attributes: the node's remaining capacity is too small."""
     there = [one.id for one in view.resources if one.runs and host in one.nodes and one.id != resource.id]
-    for name, needed in told.needs.get(resource.id, {}).items():
-        free = told.room.get(host, {}).get(name, 0) - sum(
-            told.needs.get(one, {}).get(name, 0) for one in there
+    for name, needed in config.needs.get(resource.id, {}).items():
+        free = config.room.get(host, {}).get(name, 0) - sum(
+            config.needs.get(one, {}).get(name, 0) for one in there
         )
         if needed > free:
-            words = {"name": name, "needed": needed, "free": max(0, free)}
+            values = {"name": name, "needed": needed, "free": max(0, free)}
             yield Reason(
                 "room",
                 Text(
                     "utilization attribute {name}: the resource needs {needed}, but the node has only"
                     " {free} left",
-                    **words,
+                    **values,
                 ),
                 node=host,
             )
 
 
 def _by_state(view: ClusterView, host: str) -> Iterator[Reason]:
-    """What the state of a node keeps away from it."""
+    """Reasons from the node's state: offline, unclean, standby or maintenance."""
     node = next((one for one in view.nodes if one.name == host), None)
     if node is None or not node.online or node.pending:
         yield Reason("offline", Text("the node is offline or has not joined the cluster"), node=host)
@@ -207,13 +209,13 @@ def _by_state(view: ClusterView, host: str) -> Iterator[Reason]:
         yield Reason("node-maintenance", Text("the node is in maintenance mode"), argv, host)
 
 
-def _by_policy(view: ClusterView, told: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
-    """What the cluster's properties keep away from a node."""
+def _by_policy(view: ClusterView, config: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
+    """Reasons from cluster properties: node health and symmetric-cluster."""
     health = next((node.health for node in view.nodes if node.name == host), "green")
-    only_green = told.properties.get("node-health-strategy", "").lower() == "only-green"
+    only_green = config.properties.get("node-health-strategy", "").lower() == "only-green"
     if health == "red" or (health == "yellow" and only_green):
         yield Reason("health", Text("the node's health is {health}", health=health), node=host)
-    if told.is_opt_in and not told.allows(names_of(resource), host):
+    if config.is_opt_in and not config.allows(names_of(resource), host):
         argv = ("pcs", "constraint", "location", _outermost(resource), "prefers", f"{host}=0")
         yield Reason(
             "opt-in",
@@ -224,13 +226,13 @@ def _by_policy(view: ClusterView, told: Configuration, resource: Resource, host:
 
 
 def out_of_standby(node: ClusterNode) -> tuple[str, ...]:
-    """The command that ends it."""
+    """The command that takes a node out of standby."""
     return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)
 
 
-def _by_rule(told: Configuration, names: Sequence[str], host: str) -> Iterator[Reason]:
-    """What location constraints keep away from a node."""
-    for rule in told.locations:
+def _by_rule(config: Configuration, names: Sequence[str], host: str) -> Iterator[Reason]:
+    """Reasons from location constraints."""
+    for rule in config.locations:
         if rule.resource not in names or rule.node != host or rule.score > -INFINITY:
             continue
         if rule.promoted or rule.limited:  # it may run there, or may do so by now
@@ -253,34 +255,34 @@ def _by_rule(told: Configuration, names: Sequence[str], host: str) -> Iterator[R
             )
 
 
-def why_stopped(view: ClusterView, told: Configuration, resource: Resource) -> list[Reason]:
-    """Why a resource runs nowhere: what holds for all nodes, else what holds for each."""
-    if found := list(anywhere(view, told, resource)):
+def why_stopped(view: ClusterView, config: Configuration, resource: Resource) -> list[Reason]:
+    """Why a resource runs nowhere: the cluster-wide reasons if there are any, otherwise those per node."""
+    if found := list(anywhere(view, config, resource)):
         return found
-    nodes = [list(on_node(view, told, resource, node.name)) for node in view.nodes]
+    nodes = [list(on_node(view, config, resource, node.name)) for node in view.nodes]
     if view.busy and not all(nodes):
         return [BUSY]
     return [reason for reasons in nodes for reason in reasons]
 
 
-def missing_instances(view: ClusterView, told: Configuration) -> Iterator[tuple[Resource, list[Reason]]]:
-    """Clones that run, but for a failure or a ban not on every node."""
+def missing_instances(view: ClusterView, config: Configuration) -> Iterator[tuple[Resource, list[Reason]]]:
+    """Running clones that are missing on some node because of a failure or a ban."""
     for resource in {one.id: one for one in view.resources if one.parents and not one.runs}.values():
         there = where(view, resource.id)
         able = [node.name for node in view.nodes if node.name in view.healthy and node.name not in there]
-        found = [reason for host in able for reason in on_node(view, told, resource, host)]
+        found = [reason for host in able for reason in on_node(view, config, resource, host)]
         wrong = [reason for reason in found if reason.code in ("ban", "failed")]
         if there and wrong:
             yield resource, wrong
 
 
 def first(reasons: Iterable[Reason]) -> Reason | None:
-    """The one to remedy first."""
+    """The reason whose fix should be suggested first."""
     return min(reasons, key=lambda reason: (not reason.argv, ORDER.index(reason.code)), default=None)
 
 
-def told_of(reasons: Sequence[Reason]) -> str:
-    """All reasons in one text; what is the same for several nodes once."""
+def summarise(reasons: Sequence[Reason]) -> str:
+    """All reasons as one text, with identical reasons of several nodes merged."""
     nodes: dict[str, list[str]] = {}
     for reason in reasons:
         nodes.setdefault(reason.text, []).extend([short(reason.node)] if reason.node else [])
@@ -303,11 +305,11 @@ def _lost(view: ClusterView, host: str) -> str:
     tried = [one for one in view.fencings if one.target == host]
     last = max(tried, key=lambda one: (one.status == "pending", one.at), default=None)
     if last and last.status == "failed" and last.reason:
-        words = {"node": short(host), "reason": last.reason}
+        values = {"node": short(host), "reason": last.reason}
         return Text(
             "the resource may still be running on {node}, which is unreachable and could not be fenced:"
             " {reason}",
-            **words,
+            **values,
         )
     return Text(
         "the resource may still be running on {node}, which is unreachable and has not been fenced yet",

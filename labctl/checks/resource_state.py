@@ -1,4 +1,4 @@
-"""Where the cluster's resources run, and which do not run as they should."""
+"""Queries about resource state: where resources run, and which are stopped, unmanaged or unpromoted."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from labctl.probe.facts import PROMOTED, UNPROMOTED, ClusterView, Configuration,
 
 
 def short(host: str) -> str:
-    """node1.example.com as people say it."""
+    """The short hostname: node1 for node1.example.com."""
     return host.partition(".")[0]
 
 
@@ -21,40 +21,40 @@ def find(view: ClusterView, name: str) -> list[Resource]:
 
 
 def where(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str, ...]:
-    """The nodes on which it runs, as far as anybody can know: not those that are lost.
+    """The nodes on which a resource is known to run, excluding unreachable nodes.
 
-    promoted: only where it is that.
+    promoted: count only promoted instances.
     """
     active = [one for one in find(view, name) if one.runs and (one.role in PROMOTED or not promoted)]
     return tuple(dict.fromkeys(node for one in active for node in one.nodes if node not in view.lost))
 
 
 def is_held(view: ClusterView, resource: Resource) -> bool:
-    """Whether it ran on a node that is lost: it starts nowhere before that node is fenced."""
+    """Whether the resource last ran on an unreachable node, and so cannot start before that is fenced."""
     return resource.runs and bool(resource.nodes) and view.lost.issuperset(resource.nodes)
 
 
 def stopped(view: ClusterView) -> list[Resource]:
-    """What runs nowhere and should; fence devices have a check of their own."""
+    """The resources that run on no node, excluding fence devices, which have their own check."""
     found = {one.id: one for one in view.resources if not one.fences}
     running = {one.id for one in view.resources if one.runs and not is_held(view, one)}
     return [one for name, one in found.items() if name not in running]
 
 
 def unmanaged(view: ClusterView) -> list[Resource]:
-    """What runs and is not managed by its own setting: not for maintenance, nor because it is blocked."""
+    """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
     resting = {node.name for node in view.nodes if node.maintenance or view.maintenance}
     found = {one.id: one for one in view.resources if one.runs and resting.isdisjoint(one.nodes)}
     return [one for one in found.values() if not (one.managed or one.blocked)]
 
 
-def unpromoted(view: ClusterView, told: Configuration) -> list[Resource]:
-    """What runs as a promotable clone and is promoted nowhere, though nobody wants it so."""
+def unpromoted(view: ClusterView, config: Configuration) -> list[Resource]:
+    """Running promotable clones without a promoted instance, unless the configuration asks for that."""
     found = {one.id: one for one in view.resources if one.role in UNPROMOTED and one.target not in UNPROMOTED}
     # On a lost node, too: nothing is promoted in its stead before that is fenced.
     promoted = {one.id for one in view.resources if one.role in (*PROMOTED, "Promoting", "Demoting")}
     return [
         one
         for name, one in found.items()
-        if name not in promoted and told.to_promote.isdisjoint(names_of(one))
+        if name not in promoted and config.to_promote.isdisjoint(names_of(one))
     ]

@@ -1,4 +1,4 @@
-"""Checks of the cluster's resources: what should run runs, nothing has failed, nobody else starts them."""
+"""Resource checks: all are running, none has failed, and systemd does not also start them."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from labctl.checks import placement
 from labctl.checks.cluster import NO_CLUSTER, best_view, reference_facts
-from labctl.checks.placement import BUSY, Reason, first, told_of
+from labctl.checks.placement import BUSY, Reason, first, summarise
 from labctl.checks.resource_state import is_held, short, stopped, unmanaged, unpromoted
 from labctl.checks.result import CheckResult, Fix, in_node, judged, skipped
 from labctl.description.model import Lab
@@ -31,7 +31,7 @@ UNITS_OF = {
 
 
 def every(lab: Lab, facts: Facts) -> list[CheckResult]:
-    """All of them, judged by the node whose view counts."""
+    """All resource checks, based on the reference node's facts."""
     seen = reference_facts(lab, facts)
     if seen is None:
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
@@ -74,36 +74,36 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
 
 
 def running(node: str, own: NodeFacts) -> CheckResult:
-    """resources.running: what should run runs; if not, why."""
-    view, told = own.cluster or NOTHING, own.configuration or Configuration()
+    """resources.running: every enabled resource is running; otherwise the message gives the reason."""
+    view, config = own.cluster or NOTHING, own.configuration or Configuration()
     problems: list[str] = []
     remedies: list[Reason] = []
     names: list[str] = []
     for resource in stopped(view):
-        reasons = placement.why_stopped(view, told, resource)
+        reasons = placement.why_stopped(view, config, resource)
         if resource.disabled or any(reason.code == "ticket" for reason in reasons):
             continue  # somebody wants it so, or another site has the ticket
         remedies += reasons
         names.append(resource.id)
-        words = {"resource": resource.id, "reason": told_of(reasons)}
+        values = {"resource": resource.id, "reason": summarise(reasons)}
         problems.append(
-            Text("{resource} cannot start on another node: {reason}", **words)
+            Text("{resource} cannot start on another node: {reason}", **values)
             if is_held(view, resource)
-            else Text("{resource} should be running, but is stopped ({reason})", **words)
+            else Text("{resource} should be running, but is stopped ({reason})", **values)
             if reasons
-            else Text("{resource} should be running, but is stopped", **words)
+            else Text("{resource} should be running, but is stopped", **values)
         )
-    for resource, reasons in placement.missing_instances(view, told):
+    for resource, reasons in placement.missing_instances(view, config):
         remedies += reasons
         names.append(resource.id)
-        words = {"resource": resource.id, "reason": told_of(reasons)}
-        problems.append(Text("clone {resource} is not running on every node ({reason})", **words))
-    for resource in unpromoted(view, told):
+        values = {"resource": resource.id, "reason": summarise(reasons)}
+        problems.append(Text("clone {resource} is not running on every node ({reason})", **values))
+    for resource in unpromoted(view, config):
         # Its agent says by attributes of the nodes which instance may be promoted.
         remedies.append(Reason("promotion", "", ("crm_mon", "-1A")))
         problems.append(Text("{resource} is running, but is not promoted on any node", resource=resource.id))
     for resource in unmanaged(view):
-        found = placement.anywhere(view, told, resource)
+        found = placement.anywhere(view, config, resource)
         remedies += [reason for reason in found if reason.code == "unmanaged"]
         names.append(resource.id)
         problems.append(
@@ -126,7 +126,7 @@ def running(node: str, own: NodeFacts) -> CheckResult:
 
 
 def moved(node: str, own: NodeFacts) -> CheckResult:
-    """resources.moved: no constraint is left of `pcs resource move` or `ban`."""
+    """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
     left: dict[tuple[str, str], list[str]] = {}
     for rule in (own.configuration or Configuration()).locations:
         if rule.by_command:
@@ -155,7 +155,7 @@ def moved(node: str, own: NodeFacts) -> CheckResult:
 
 
 def boot(lab: Lab, facts: Facts, own: NodeFacts) -> CheckResult:
-    """resources.boot: systemd does not start what is the cluster's: it would do so on every node."""
+    """resources.boot: no service that the cluster manages is also enabled in systemd."""
     agents = {one.id: one.agent for one in own.cluster.resources} if own.cluster else {}
     twice = [
         (node.name, unit, resource)
@@ -185,7 +185,7 @@ def started_by(lab: Lab, facts: Facts) -> frozenset[str]:
 
 
 def units_of(agent: str) -> Sequence[str]:
-    """The units that systemd could start in an agent's stead."""
+    """The systemd units that run the same service as a resource agent."""
     kind, _, name = agent.partition(":")
     if kind in ("systemd", "service", "lsb"):
         return (name.removesuffix(".service"),)

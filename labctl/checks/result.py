@@ -11,7 +11,7 @@ from labctl.text import Joined
 
 
 class Status(StrEnum):
-    """How a check went; skipped means that it could not be judged, and the message says why."""
+    """The outcome of a check. A skipped check could not be evaluated, and its message says why."""
 
     PASSED = "passed"
     FAILED = "failed"
@@ -20,7 +20,7 @@ class Status(StrEnum):
 
 @dataclass(frozen=True)
 class Fix:
-    """A command in a node that puts something right and harms nothing, so that `up` may run it."""
+    """A harmless command in a node that fixes a failed check, so that `up` may run it."""
 
     node: str
     argv: tuple[str, ...]

@@ -13,9 +13,9 @@ from labctl.text import Text
 
 
 def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
-    """corosync.conf: the node's says the same as that of most nodes (the first ones, where as many differ).
+    """corosync.conf: the node's file matches that of most nodes; in a tie, that of the first ones.
 
-    corosync reads it at its next start, so a difference may show itself weeks later.
+    corosync reads the file at its next start, so a difference may cause trouble much later.
     """
     known = {one.name: _settings(fact.conf) for one in lab.nodes
              if isinstance(fact := facts.get(one.name), NodeFacts) and fact.conf}  # fmt: skip
@@ -23,9 +23,9 @@ def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
     if mine and mine != (usual := Counter(known.values()).most_common(1)[0][0]):
         like = [name for name, settings in known.items() if settings == usual]
         lines = [line for line in (*mine, *usual) if (line in mine) != (line in usual)]
-        words = {"nodes": ", ".join(like), "lines": ", ".join(dict.fromkeys(lines))}
+        values = {"nodes": ", ".join(like), "lines": ", ".join(dict.fromkeys(lines))}
         problems.append(
-            Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **words)
+            Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **values)
         )
     hint = in_node(like[0], "pcs", "cluster", "sync", "corosync")
     good = Text("corosync.conf is the same on all nodes that have one.")
@@ -39,9 +39,9 @@ def _settings(conf: str) -> tuple[str, ...]:
 
 
 def properties(lab: Lab, facts: Facts) -> CheckResult:
-    """cluster.properties: Pacemaker knows each name and value, and does not take its default instead.
+    """cluster.properties: all names and values are valid, so Pacemaker does not fall back to a default.
 
-    An unreadable value of the lab's file is named by `up`, and is no fault of the cluster.
+    An unreadable value of the lab file is named by `up`, and is no fault of the cluster.
     """
     check, seen = "cluster.properties", reference_facts(lab, facts)
     if seen is None or seen[1].configuration is None:

@@ -22,32 +22,32 @@ REASONS = {
 
 
 def sentence(event: Event) -> str:
-    """What happened, for a person."""
-    words = {
+    """Describe an event in one sentence."""
+    values = {
         "about": short(event.about) if event.kind in OF_NODES else event.about,
         "node": short(event.node),
         "task": event.task,
         "reason": why_fenced(event.reason) if event.kind == "to-fence" else event.reason,
     }
     if event.kind == "fenced" and event.reason:
-        return Text("{about} was fenced ({task}) by {node} on request ({reason})", **words)
+        return Text("{about} was fenced ({task}) by {node} on request ({reason})", **values)
     return {
-        "started": Text("{about} started on {node}", **words),
-        "stopped": Text("{about} stopped on {node}", **words),
-        "promoted": Text("{about} was promoted on {node}", **words),
-        "demoted": Text("{about} was demoted on {node}", **words),
-        "failed": Text("the {task} operation of {about} failed on {node}: {reason}", **words),
-        "joined": Text("{about} joined the cluster", **words),
-        "left": Text("{about} left the cluster", **words),
-        "quorum-lost": Text("{about} lost quorum", **words),
-        "to-fence": Text("{about} is scheduled for fencing: {reason}", **words),
-        "fenced": Text("{about} was fenced ({task}) by {node}", **words),
-        "not-fenced": Text("{about} could not be fenced ({task}): {reason}", **words),
+        "started": Text("{about} started on {node}", **values),
+        "stopped": Text("{about} stopped on {node}", **values),
+        "promoted": Text("{about} was promoted on {node}", **values),
+        "demoted": Text("{about} was demoted on {node}", **values),
+        "failed": Text("the {task} operation of {about} failed on {node}: {reason}", **values),
+        "joined": Text("{about} joined the cluster", **values),
+        "left": Text("{about} left the cluster", **values),
+        "quorum-lost": Text("{about} lost quorum", **values),
+        "to-fence": Text("{about} is scheduled for fencing: {reason}", **values),
+        "fenced": Text("{about} was fenced ({task}) by {node}", **values),
+        "not-fenced": Text("{about} could not be fenced ({task}): {reason}", **values),
     }[event.kind]
 
 
 def why_fenced(reason: str) -> str:
-    """Pacemaker's reason in plainer words."""
+    """Pacemaker's reason for a fencing, in plain words."""
     if found := re.fullmatch(r"(.+) failed there", reason):
         return Text("{resource} failed on the node", resource=found[1])
     if found := re.fullmatch(r"(.+) is thought to be active there", reason):
@@ -56,7 +56,7 @@ def why_fenced(reason: str) -> str:
 
 
 def concerning(events: Sequence[Event], name: str, also: Sequence[str] = ()) -> list[Event]:
-    """Those about a resource or a node, and about what else goes by these names."""
+    """The events that concern a resource or node. also: further names of it."""
     wanted = {name, *also}
     return [
         event

@@ -8,11 +8,11 @@ from labctl.description.model import Lab
 
 TOKEN_MS = 3000  # corosync's own
 # A link counts as up after two pongs. At the default interval, a quarter of the token, that is
-# over three seconds of every start; the time-out after which a link is dead stays the default.
+# over three seconds of every start; the timeout after which a link is dead stays the default.
 # It grows with the token: encrypting pings is expensive for an emulated machine.
 PINGS_PER_TOKEN = 15
 # libknet looks at its links every 200 ms (KNET_THREADS_TIMERES) and refuses shorter timers; from 3.1.8 on
-# corosync then ends. By itself it takes half the token for the time-out, to which each node after the second
+# corosync then ends. By itself it takes half the token for the timeout, to which each node after the second
 # adds token_coefficient (corosync.conf(5)).
 SHORTEST_TIMER_MS = 200
 TOKEN_COEFFICIENT_MS = 650

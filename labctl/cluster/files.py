@@ -29,7 +29,7 @@ NO_IPV6 = "w /proc/sys/net/ipv6/conf/all/disable_ipv6 - - - - 1\n"
 
 
 def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
-    """Names, time, the lab's ssh key, pcsd's certificate and hosts: what every node has.
+    """The files of every node: hostnames, time service, SSH key, and pcsd's certificate.
 
     paths: the family's places; chrony_conf and chrony_dropins are used.
     """
@@ -54,7 +54,7 @@ def _has_arbitrator(lab: Lab) -> bool:
 
 
 def _settings(node: NodeSpec) -> list[File]:
-    """The variables and kernel settings that the lab's file gives a node.
+    """The variables and kernel settings that the lab file gives a node.
 
     Services, and with them resource agents, get variables from systemd alone (systemd-system.conf(5)).
     """
@@ -132,10 +132,10 @@ def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[Fi
 
 
 def other_files(lab: Lab, node: NodeSpec, secrets: Secrets) -> list[File]:
-    """What makes a machine that is no member what it is.
+    """The files of a node that is not a cluster member.
 
     corosync-qnetd wants its certificates, which Debian's package makes: the plan starts it where it has none.
-    New ones get the owner of their folder (corosync-qnetd-certutil), which is root in Debian: what
+    New ones get the owner of their directory (corosync-qnetd-certutil), which is root in Debian: what
     `pcs qdevice setup` makes could not be read.
     """
     files = pcs_files(lab, secrets)
@@ -156,7 +156,7 @@ def cluster_files(
     conf: str = "",
     whole: Lab | None = None,
 ) -> list[File]:
-    """What makes a node a member, started at boot.
+    """The files that make a node a cluster member and start the cluster at boot.
 
     lab: as its cluster sees it.  whole: all of the lab, whose machines pcs is to know.
     first: this is a new cluster, so the node gets the first CIB; one that joins a running cluster

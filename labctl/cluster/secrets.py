@@ -1,4 +1,4 @@
-"""The lab's own secrets, made once and kept in its folder with mode 0600."""
+"""The lab's own secrets, made once and kept in its directory with mode 0600."""
 
 from __future__ import annotations
 

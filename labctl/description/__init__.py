@@ -1,1 +1,1 @@
-"""What a lab is: compose.yaml and its overrides, read into a frozen model. Knows nothing of engines."""
+"""The lab description: compose.yaml and its overrides as a frozen model, independent of any engine."""

@@ -1,4 +1,4 @@
-"""From compose.yaml and its overrides to a Lab, or to a list of all that is wrong with them."""
+"""Loads compose.yaml and its overrides into a Lab, or reports all errors in them."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from pydantic import ValidationError
 
 from labctl.description.file.complete import completed
 from labctl.description.file.crosscheck import crosscheck
-from labctl.description.file.extras import Surroundings
+from labctl.description.file.extras import Project
 from labctl.description.file.form import REFUSED, ComposeForm, ComposePart
 from labctl.description.file.interpolation import interpolate
 from labctl.description.file.merge import merge, without_resets
-from labctl.description.file.moved import without_outdated
+from labctl.description.file.moved_subnets import without_outdated
 from labctl.description.file.nodes import first_nodes
+from labctl.description.file.notices import is_read, notices
 from labctl.description.file.ports import LOCAL
-from labctl.description.file.remarks import is_read, remarks
 from labctl.description.file.variables import Variables, of_process
 from labctl.description.model import Interface, Lab, Network, NodeSpec, PortForward, resized
 from labctl.description.sections import MIN_NODES
@@ -53,8 +53,8 @@ def load_lab(
     name: the lab's own name (`--lab`).  file: its main file, the packaged one when None.
     The scenario's file is merged into it, then the overrides in order; then the number of
     nodes is fitted.  environment: for ${VARIABLES}, the process's own when None; see also project().
-    say: gets what is no mistake, and yet other than somebody may expect.
-    Raises UsageError for a wrong name, scenario or number, BadFile with every mistake found.
+    say: gets what is no error, and yet other than somebody may expect.
+    Raises UsageError for a wrong name, scenario or number, BadFile with every error found.
     """
     if _LAB_NAME.fullmatch(name) is None:
         raise UsageError(
@@ -72,9 +72,9 @@ def load_lab(
     read = read_files(files, environment, nodes=nodes)
     if read.form is None or read.mistakes:
         raise bad_file(read.mistakes, _fix(read.mistakes))
-    for remark in remarks(read.root, read.form, own=(data_file("compose.yaml"), SCENARIOS)):
-        say(remark)
-    lab = _lab(name, main, read.form, Surroundings(project(file, overrides), environment, say))
+    for notice in notices(read.root, read.form, own=(data_file("compose.yaml"), SCENARIOS)):
+        say(notice)
+    lab = _lab(name, main, read.form, Project(project(file, overrides), environment, say))
     return lab if nodes is None else resized(lab, nodes)
 
 
@@ -96,7 +96,7 @@ def _fix(mistakes: Sequence[Mistake]) -> str:
 
 @dataclass(frozen=True)
 class Reading:
-    """What some files say together. form: None when a single value is wrong; with a clash there is one."""
+    """The result of reading and merging files. form: None only if a single value is invalid."""
 
     root: Item
     form: ComposeForm | None
@@ -130,7 +130,7 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
 
 
 def _readable_part(data: Data) -> ComposePart:
-    """What is left when everything that cannot be read is taken out of the data, which this changes."""
+    """Remove everything invalid from the data, in place, and return the remaining model."""
     while True:
         try:
             return ComposePart.model_validate(data)
@@ -177,8 +177,8 @@ def scenario_file(name: str) -> Path:
     return SCENARIOS / f"{name}.yaml"
 
 
-def _lab(name: str, source: Path, form: ComposeForm, around: Surroundings) -> Lab:
-    """The model of a form without mistakes."""
+def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
+    """The model of a form without errors."""
     part = form.x_lab
     nodes = []
     members_first = sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")

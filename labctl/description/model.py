@@ -1,4 +1,4 @@
-"""What a lab is: nodes, networks, cluster, storage, fencing.  Frozen; made by labctl.description.load.
+"""The frozen model of a lab: nodes, networks, cluster, storage and fencing.
 
 Sizes are whole MiB, addresses are ipaddress objects, sequences are tuples.
 """
@@ -25,7 +25,7 @@ MOST_NODES_WITH_DEFAULTS = 6
 
 
 class Network(Frozen):
-    """A network of the lab; internal ones have no way out."""
+    """A network of the lab. Internal networks have no external connectivity."""
 
     name: str
     subnet: Subnet
@@ -64,10 +64,10 @@ class Volume(Frozen):
 
 
 class Extras(Frozen):
-    """What a node has beyond labctl's image, for those who test something of their own in it.
+    """A node's additions to the standard image.
 
     image: in a description the file's name for it; in a lab that was made the id, however it came about.
-    build: the Containerfile that makes it, in the folder `context`.
+    build: the Containerfile that makes it, in the directory `context`.
     """
 
     volumes: tuple[Volume, ...] = ()
@@ -80,11 +80,11 @@ class Extras(Frozen):
 
     @property
     def needs_image(self) -> bool:
-        """Whether labctl's own image may not do."""
+        """Whether the node may need a custom image."""
         return bool(self.packages or self.image or self.build)
 
     def for_machine(self) -> Extras:
-        """What a virtual machine can have of it."""
+        """The subset that applies to a virtual machine."""
         return Extras(environment=self.environment, sysctls=self.sysctls)
 
 
@@ -179,12 +179,12 @@ class Lab(LabSections):
 
     @property
     def clusters(self) -> tuple[Lab, ...]:
-        """The lab as each of its clusters sees it, in the order of their first nodes."""
+        """One view of the lab per cluster, in the order of the clusters' first nodes."""
         names = dict.fromkeys(node.cluster for node in self.members)
         return tuple(self._cluster(name) for name in names)
 
     def cluster_of(self, node: NodeSpec) -> Lab:
-        """The lab as the cluster of this member sees it."""
+        """The view of the lab that contains only this member's cluster."""
         return self._cluster(node.cluster)
 
     def _cluster(self, name: str) -> Lab:
@@ -250,7 +250,7 @@ def resized(lab: Lab, count: int) -> Lab:
     """The lab with its first `count` members, or with members added after its last; it has one cluster.
 
     Aliases and the time service of a node that goes fall to the last that stays.
-    Raises UsageError outside 2 to scale.max, or when the subnets have no room.
+    Raises UsageError outside 2 to scale.max, or when the subnets have no free space.
     """
     most = lab.scale.max - len(lab.others)
     if not MIN_NODES <= count <= most:

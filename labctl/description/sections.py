@@ -1,4 +1,4 @@
-"""The parts of a lab that Compose has no word for: what is under x-lab in its file.
+"""The sections under x-lab in a lab file, for settings that Compose does not have.
 
 Each class is read from the file and kept in the model as it is.  Sizes are whole MiB.
 Every key has a default; what depends on the rest of the file is open until labctl.description.file.complete.
@@ -58,13 +58,13 @@ Family = Annotated[str, AfterValidator(_known_family), AnyCase, Field(json_schem
 
 
 class Frozen(BaseModel):
-    """A value: no unknown fields, no changes."""
+    """An immutable model that rejects unknown fields."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
 
 class Section(Frozen):
-    """A mapping whose keys have defaults, also where the file has the key and nothing behind it."""
+    """A mapping whose keys have defaults, which also apply to keys with an empty value."""
 
     @model_validator(mode="before")
     @classmethod

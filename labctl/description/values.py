@@ -1,4 +1,4 @@
-"""The scalar values a lab's file may hold, each with its rule and its words for a wrong one.
+"""The scalar types of a lab file, each with its validation rule and error message.
 
 The types serve both the model (already typed values pass) and the file's form
 (text is read); the JSON Schema shows what the file takes.

@@ -27,7 +27,7 @@ Ask = Callable[[dict[str, Any]], Any]
 
 
 def asked(answer: str) -> Any:
-    """What an answer of the agent returns."""
+    """The return value in a response of the guest agent."""
     return json.loads(answer)["return"]
 
 

@@ -1,4 +1,4 @@
-"""Files for a node as a tar archive: how they get into a container, a machine, and out again."""
+"""tar archives for copying files into and out of nodes."""
 
 from __future__ import annotations
 

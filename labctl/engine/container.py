@@ -110,7 +110,7 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
 
 
 def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
-    """The kernel's settings read-only but for the node's own network, then these folders of the host."""
+    """Bind mounts: /proc/sys read-only except for net, then these host directories."""
     binds = [("/proc/sys", "/proc/sys", "ro"), ("/proc/sys/net", "/proc/sys/net", "rw")]
     binds += [(source, inside, "rw") for source, inside in folders]
     return [
@@ -120,7 +120,7 @@ def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
 
 
 def _mounts(volumes: Sequence[Volume]) -> list[dict[str, Any]]:
-    """A node's own folders of the host, and its own memory."""
+    """The node's bind and tmpfs mounts from the lab file."""
     return [
         {
             "type": volume.type,
@@ -139,10 +139,10 @@ def bridge_name(network: str) -> str:
 
 
 def mac(machine: str, nic: str) -> str:
-    """The address of a machine's card, in either mode: the same after every start, as a real one's is.
+    """A stable MAC address for a node's interface, in either mode.
 
-    Others know it by heart for half a minute (arp(7)): with a new one, nothing they send would arrive.
-    QEMU's prefix, and three bytes that only need to differ within a lab.
+    Peers cache it for about half a minute (arp(7)), so a new address at each start would drop their packets.
+    It consists of QEMU's prefix and three bytes that need to be unique only within a lab.
     """
     digest = hashlib.sha256(f"{machine} {nic}".encode()).digest()
     return "52:54:00:" + ":".join(f"{byte:02x}" for byte in digest[:3])

@@ -32,7 +32,7 @@ class Hardware:
 
     disk: the raw base that every machine's disk is an overlay of, and image its id; kernel, initramfs,
     cmdline: what boots it.  kind: "kvm", or "tcg" for emulation, and the reason.  pace: how many times
-    slower than a machine under KVM it is; every time-out grows by it.  source: the cloud image's file that
+    slower than a machine under KVM it is; every timeout grows by it.  source: the cloud image's file that
     the disk was made of, "" for the family's own.  translations_mib: what emulation keeps of translated code.
     """
 
@@ -69,7 +69,7 @@ class Machine:
     cpus: int
     nics: tuple[Nic, ...]
     folder: Path
-    words: str = ""
+    kernel_arguments: str = ""
 
     @property
     def disk(self) -> Path:
@@ -85,7 +85,7 @@ class Machine:
 
 
 def of_node(lab: Lab, node: NodeSpec, image: str, folder: Path) -> Machine:
-    """A node's machine; its legs come in the order of their names, so that eth0 is the first."""
+    """The VM of a node. Its interfaces are ordered by name, so that eth0 comes first."""
     nics = tuple(Nic(bridge_name(nic.network), nic.name) for nic in node.interfaces)
     spec = node.spec_hash(lab)
     return Machine(node.name, NODE, spec, image, node.memory_mib, node.cpus, nics, folder)
@@ -94,9 +94,11 @@ def of_node(lab: Lab, node: NodeSpec, image: str, folder: Path) -> Machine:
 def of_appliance(appliance: Appliance, image: str, folder: Path) -> Machine:
     """An appliance's machine: it starts its one program, and nothing of a cluster."""
     nics = (Nic(bridge_name(appliance.network), "eth0"),)
-    words = f"systemd.unit={APPLIANCE_TARGET}"
+    kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
     spec = appliance.spec_hash(image)
-    return Machine(appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, words)
+    return Machine(
+        appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, kernel_arguments
+    )
 
 
 def document(machine: Machine, hardware: Hardware) -> ET.Element:
@@ -112,7 +114,7 @@ def document(machine: Machine, hardware: Hardware) -> ET.Element:
     _add(system, "type", "hvm", arch="x86_64", machine="pc")
     _add(system, "kernel", str(hardware.kernel))
     _add(system, "initrd", str(hardware.initramfs))
-    _add(system, "cmdline", f"{hardware.cmdline} {machine.words}".strip())
+    _add(system, "cmdline", f"{hardware.cmdline} {machine.kernel_arguments}".strip())
     features = _add(domain, "features")
     _add(features, "acpi")
     if hardware.kind == "kvm":
@@ -142,17 +144,17 @@ def document(machine: Machine, hardware: Hardware) -> ET.Element:
 
 
 def part(document: ET.Element, path: str) -> ET.Element:
-    """The first element of this path, which is there."""
+    """The first element at this path, which must exist."""
     return next(document.iterfind(path))
 
 
 def text(document: ET.Element) -> str:
-    """As libvirt takes it."""
+    """Serialise the document for libvirt."""
     return ET.tostring(document, encoding="unicode")
 
 
 def about(document: str) -> dict[str, str]:
-    """role, spec, image, name and whose of a domain's document; empty for one that no labctl made."""
+    """labctl's metadata attributes in a domain's XML; empty for a domain that labctl did not create."""
     found = ET.fromstring(document).find(ABOUT)  # noqa: S314 (libvirt's own)
     return dict(found.attrib) if found is not None else {}
 
@@ -198,9 +200,9 @@ def _add_nic(devices: ET.Element, machine: str, nic: Nic) -> None:
 
 
 def port_name(machine: str, nic: Nic) -> str:
-    """The interface at the bridge's side; a name has 15 characters at most.
+    """The name of a VM's interface on the bridge, at most 15 characters.
 
-    Of a longer one neither end tells it from all others; what its hardware address ends in does.
+    A longer name is shortened and made unique with the end of the MAC address.
     """
     name = f"{machine}-{nic.name}"
     return name if len(name) <= 15 else f"{machine[:8]}-{mac(machine, nic.name)[9:].replace(':', '')}"

@@ -1,7 +1,7 @@
-"""The disks of machines on another host: they stay files of this one, and are served to it (NBD).
+"""Exports VM disks to a remote host over NBD, so that they remain files on this host.
 
-One qemu-storage-daemon(1) a lab, which the bubble keeps running, learns by QMP which files those are. So
-snapshots, restores and `down` are what they are for machines of this host.
+The bubble runs one qemu-storage-daemon(1) per lab, which is configured over QMP. Snapshots, restores and
+`down` therefore work as they do for local VMs.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ Disks = Mapping[str, Mapping[str, Any]]
 
 
 def command(program: Path, paths: LabPaths) -> list[str]:
-    """The words that start the daemon."""
+    """The argv of the export daemon."""
     qmp, nbd = (str(path).replace(",", ",,") for path in (paths.remote / "qmp", paths.remote / "nbd"))
     # fmt: off
     return [
@@ -44,7 +44,7 @@ def command(program: Path, paths: LabPaths) -> list[str]:
 
 
 def program() -> Path:
-    """The daemon's. Raises HostLacks."""
+    """The path of qemu-storage-daemon. Raises HostLacks."""
     found = find_program(PROGRAM)
     if found is None:
         raise HostLacks(
@@ -59,14 +59,14 @@ def program() -> Path:
 
 
 def export_name(machine: str, disk: str) -> str:
-    """What a machine's disk, SYSTEM or FILES, is called there."""
+    """The NBD export name of a VM's disk. disk: SYSTEM or FILES."""
     return f"{disk}-{machine}"
 
 
 def serve(paths: LabPaths, machine: str, *, careful: bool) -> None:
-    """Serve the disks of a machine that is off, as their files are now.
+    """Export the current disk files of a VM that is off. Raises ActionFailed.
 
-    careful: what its guest flushes goes to this host's own disk.  Raises ActionFailed.
+    careful: pass the guest's flushes on to the host's disk.
     """
     folder = paths.vms / machine
     # Without care, too, a flush writes what the daemon itself holds back; killed, it leaves a sound file.
@@ -85,7 +85,7 @@ def forget(paths: LabPaths, machine: str) -> None:
 
 
 def served(paths: LabPaths) -> set[str]:
-    """What is served, by export_name(): a daemon that was started again has forgotten all."""
+    """The names of the current exports. A restarted daemon has none."""
     from qemu.qmp import QMPError
 
     async def ask() -> set[str]:
@@ -93,7 +93,7 @@ def served(paths: LabPaths) -> set[str]:
             return await _ids(client, "query-block-exports", "id")
 
     try:
-        with turn(paths.remote):
+        with locked(paths.remote):
             return asyncio.run(asyncio.wait_for(ask(), ANSWER_SECONDS))
     except (QMPError, OSError, TimeoutError, TimedOut):
         return set()
@@ -103,7 +103,7 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
     from qemu.qmp import QMPError
 
     try:
-        with turn(paths.remote):
+        with locked(paths.remote):
             asyncio.run(asyncio.wait_for(_serve(paths.remote / "qmp", machine, disks), ANSWER_SECONDS))
     except (QMPError, OSError, TimeoutError, TimedOut) as error:
         raise ActionFailed(
@@ -135,10 +135,10 @@ async def _serve(socket: Path, machine: str, disks: Disks) -> None:
             )
 
 
-def turn(folder: Path) -> contextlib.AbstractContextManager[object]:
-    """One caller at a time, whose lock is a folder. Raises TimedOut.
+def locked(folder: Path) -> contextlib.AbstractContextManager[object]:
+    """Lock a directory against other callers. Raises TimedOut.
 
-    The connection's: the daemon listens to no more, and refuses who waits for too many before it.
+    The daemon serves one QMP connection at a time, and refuses connections when too many are waiting.
     """
     return files.locked(folder, Text("access to the disk export daemon"), timeout=ANSWER_SECONDS)
 

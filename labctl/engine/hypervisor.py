@@ -1,4 +1,4 @@
-"""Where a lab's virtual machines run. Callers use one interface for all three cases.
+"""The libvirt instance that runs a lab's virtual machines, behind one interface.
 
 Hypervisor is the private libvirtd in the lab's bubble. With `up --libvirt-uri`, HostHypervisor is this host's
 libvirtd and RemoteHypervisor is another host's, over SSH (docs/adr/0018-another-libvirtd.md).
@@ -26,13 +26,13 @@ CONSOLE_BYTES = 16384
 
 
 def undefine(found: Any) -> None:
-    """Take a domain that is off out of its libvirt, with all that is kept of it there."""
+    """Undefine a stopped domain, including its managed save and snapshot metadata."""
     api = binding()
     found.undefineFlags(api.VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | api.VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA)
 
 
 class Hypervisor:
-    """The lab's own libvirt: its machines end with the bubble, so there is little to do for them."""
+    """The lab's private libvirtd. Its VMs stop with the bubble, so most hooks do nothing."""
 
     uri = ""  # of another libvirt, as the user named it
 
@@ -41,58 +41,58 @@ class Hypervisor:
 
     @property
     def name(self) -> str:
-        """For a sentence."""
+        """A description for use in messages."""
         return Text("the lab's private libvirtd")
 
     @property
     def address(self) -> str:
-        """Where its clients reach it, as a URI."""
+        """The URI for libvirt clients."""
         return f"qemu+unix:///system?socket={self.paths.libvirt_socket}"
 
     # -- before there are machines --------------------------------------------------------
 
     def require(self, say: ProgressCallback) -> None:
-        """Whether a lab's machines can be there. Raises HostLacks, NotPermitted."""
+        """Check that this hypervisor can run the lab's VMs. Raises HostLacks, NotPermitted."""
 
     def host(self) -> capacity.Host:
-        """What the host that runs the machines has; their disks are on this one in any case."""
+        """The memory and CPUs of the host that runs the VMs, and the free disk space of this host."""
         return capacity.read_host(self.paths.root)
 
     def may_have_kvm(self) -> bool:
-        """Whether KVM is worth a trial."""
+        """Whether KVM is worth testing."""
         return not acceleration.unusable()
 
-    def tried(self, image: Bootable, say: ProgressCallback) -> Acceleration:
-        """How machines run there, by a small guest. Raises HostLacks, Busy."""
-        return acceleration.by_trial(image, cache=acceleration.cache_file(), say=say)
+    def detect_acceleration(self, image: Bootable, say: ProgressCallback) -> Acceleration:
+        """Boot a test VM to choose between KVM and emulation. Raises HostLacks, Busy."""
+        return acceleration.detect(image, cache=acceleration.cache_file(), say=say)
 
-    def clock_words(self) -> str:
-        """What tells an emulated machine's kernel the rate of its clock; "" where it has to measure."""
+    def clock_arguments(self) -> str:
+        """Kernel arguments that give an emulated VM its clock rate; empty if it must calibrate itself."""
         from labctl.host import tsc
 
-        return tsc.kernel_words()
+        return tsc.kernel_arguments()
 
     def keep(self) -> None:
-        """Note in the lab's folder where its machines are."""
+        """Record in the lab's directory which hypervisor it uses."""
 
     # -- with the bubble ------------------------------------------------------------------
 
     def services(self) -> dict[str, Any]:
-        """What the bubble runs for the machines, as fields of labctl.bubble.settings. Raises HostLacks."""
+        """The services that the bubble must run, as fields of labctl.bubble.settings. Raises HostLacks."""
         return {"libvirtd": libvirtd.command(self.paths)}
 
-    def bring(self, boots: Sequence[Path]) -> None:
-        """Tell the libvirt all machines of the lab, now that the bubble runs.
+    def define_all(self, boots: Sequence[Path]) -> None:
+        """Define all VMs of the lab in libvirt, after the bubble has started. Raises LabError.
 
-        boots: their kernel and initramfs.  Raises LabError.
+        boots: their kernel and initramfs.
         """
 
     def end(self) -> bool:
-        """End the machines that outlive the bubble. True when one ran. Raises HostLacks."""
+        """Stop the VMs that outlive the bubble. True if any was running. Raises HostLacks."""
         return False
 
     def forget_logs(self) -> None:
-        """Remove what a host's libvirt keeps of machines that are gone."""
+        """Remove the host libvirt's logs of deleted VMs."""
 
     def is_lost(self) -> bool:
         """Whether the machines of a lab that is running have lost their disks."""
@@ -115,7 +115,7 @@ class Hypervisor:
             ) from None
 
     def title(self, machine: str) -> str:
-        """What the libvirt calls a machine."""
+        """The domain name of a VM."""
         return machine
 
     def about(self, found: Any) -> dict[str, str]:
@@ -129,29 +129,29 @@ class Hypervisor:
             return {}
 
     def find(self, connection: Any, machine: str) -> Any:
-        """A machine's domain. Raises libvirtError without one, ActionFailed for a stranger's of this name."""
+        """A VM's domain. Raises libvirtError if there is none, ActionFailed if it belongs to another lab."""
         return connection.lookupByName(machine)
 
     def define(self, connection: Any, machine: domain.Machine, hardware: domain.Hardware) -> None:
-        """Tell the libvirt a new machine, whose folder has its disks."""
+        """Define a new VM, whose disks already exist in its directory."""
         connection.defineXML(domain.text(domain.document(machine, hardware)))
 
-    def turn(self, machine: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt does that)
-        """Keep others, such as its BMC, from starting a machine at the same time."""
+    def start_lock(self, machine: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt does that)
+        """Prevent others, such as the VM's BMC, from starting the VM concurrently."""
         return contextlib.nullcontext()
 
     def serve(self, found: Any, machine: str) -> None:
-        """Bring the disks of a machine that is about to start to where it runs. Raises ActionFailed."""
+        """Make a VM's disks available to its host before it starts. Raises ActionFailed."""
 
     def remove(self, machine: str) -> None:
-        """Take back what a machine that is gone had there."""
+        """Release the host resources of a deleted VM."""
 
     def memory_file(self, file: Path) -> str:
         """The path by which the libvirt writes a machine's memory to a file. Raises ActionFailed."""
         return str(file)
 
     def console(self, machine: str) -> str:
-        """The end of what a machine has written to its console."""
+        """The end of a VM's console log."""
         try:
             with self._console(machine).open("rb") as log:
                 log.seek(max(0, log.seek(0, io.SEEK_END) - CONSOLE_BYTES))
@@ -160,7 +160,7 @@ class Hypervisor:
             return ""
 
     def add_to_console(self, machine: str, text: str) -> None:
-        """Write below that. A full disk may lack it."""
+        """Append to a VM's console log; write errors are ignored."""
         with contextlib.suppress(OSError), self._console(machine).open("a") as log:
             log.write(text)
 

@@ -1,9 +1,8 @@
-"""A lab's machines in the host's own libvirt, next to those of others.
+"""Runs a lab's VMs in the host's libvirtd, next to unrelated domains.
 
-Ours have the lab's folder in their metadata: a domain without that is never touched, whatever it is called.
-Their descriptions are kept in the lab's folder, as their disks are, and that libvirt knows them while the lab
-runs: a snapshot holds them, and a lab that is off has left nothing there. They do not end with the bubble, so
-the next `up` or `down` ends them.
+The lab's domains carry its directory in their metadata, and no other domain is touched. Their XML is stored
+in the lab's directory and is defined in libvirt only while the lab runs, so snapshots include it and a
+stopped lab leaves nothing behind. The VMs outlive the bubble; the next `up` or `down` stops them.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
 
 
 class HostHypervisor(Hypervisor):
-    """uri: as every later call finds that libvirt."""
+    """The host's libvirtd. uri: independent of the caller's environment."""
 
     def __init__(self, paths: LabPaths, uri: str) -> None:
         super().__init__(paths)
@@ -80,7 +79,7 @@ class HostHypervisor(Hypervisor):
 
     @contextlib.contextmanager
     def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
-        """A connection for the moment, and a place for a guest of a trial."""
+        """A temporary connection, and the function that prepares the files of a test VM."""
         with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
             yield connection, trial_domain.here
 
@@ -88,16 +87,16 @@ class HostHypervisor(Hypervisor):
         return libvirt_host.look(connection, self.uri, socket_folder(self.uri))
 
     def _account(self, connection: Any) -> Account:
-        """Whom the lab's machines run as."""
+        """The account that the lab's VMs run as."""
         return self._look(connection)
 
     def may_have_kvm(self) -> bool:
         return True  # its QEMU's account may open what ours may not
 
-    def tried(self, image: Bootable, say: ProgressCallback) -> Acceleration:
+    def detect_acceleration(self, image: Bootable, say: ProgressCallback) -> Acceleration:
         with self._visited() as (connection, prepare_guest):
-            trial = trial_domain.ByLibvirt(connection, self._look(connection), prepare_guest)
-            return acceleration.by_trial(image, cache=trial_domain.cache_file(self.uri), say=say, by=trial)
+            trial = trial_domain.LibvirtRunner(connection, self._look(connection), prepare_guest)
+            return acceleration.detect(image, cache=trial_domain.cache_file(self.uri), say=say, by=trial)
 
     def keep(self) -> None:
         files.write(self.paths.libvirt_uri_file, f"{self.uri}\n")
@@ -107,7 +106,7 @@ class HostHypervisor(Hypervisor):
     def services(self) -> dict[str, Any]:
         return {"wires": str(self.paths.wires), "seen": str(socket_folder(self.address))}
 
-    def bring(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (its QEMU reads them here)
+    def define_all(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (its QEMU reads them here)
         lab = self.paths.lab
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
@@ -155,7 +154,7 @@ class HostHypervisor(Hypervisor):
             return any(ran)
 
     def _fix(self, forget: str) -> str:
-        """What may help when that libvirt does not answer. forget: the command that gives its machines up."""
+        """The advice for an unreachable libvirt. forget: the command that abandons its VMs."""
         return Text(
             "run systemctl start libvirtd (or virtqemud), then retry; if libvirt has been removed"
             " permanently: {command}",
@@ -199,7 +198,7 @@ class HostHypervisor(Hypervisor):
         return found
 
     def define(self, connection: Any, machine: domain.Machine, hardware: domain.Hardware) -> None:
-        """And keep its description, with all that libvirt adds, in its folder."""
+        """Define the VM, and store its XML as completed by libvirt."""
         account = self._account(connection)
         self._hand_over(account, [machine.folder])
         file, text = machine.folder / DESCRIPTION, domain.text(self.document(machine, hardware, account))
@@ -209,7 +208,7 @@ class HostHypervisor(Hypervisor):
         files.write(file, str(made.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
 
     def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
-        """As the lab's own libvirt would have it, but for names, networks and whom its QEMU runs as."""
+        """The domain XML, with the name, network interfaces and QEMU account adapted to this libvirtd."""
         document = domain.document(machine, hardware)
         domain.part(document, "name").text = self.title(machine.name)
         ours = {"name": machine.name, "lab": self.paths.lab, "folder": self.owner}
@@ -265,12 +264,12 @@ class HostHypervisor(Hypervisor):
 
 
 def wire_name(machine: str, nic: domain.Nic) -> str:
-    """The name of the socket of one leg, which labctl.bubble.wires reads."""
+    """The socket name of one interface, which labctl.bubble.wires parses."""
     return f"{domain.port_name(machine, nic)}@{nic.bridge}"
 
 
 def _end(found: Any) -> bool:
-    """Take a domain out of its libvirt. Whether it ran."""
+    """Stop and undefine a domain. True if it was running."""
     ran = bool(found.isActive())
     if ran:
         try:

@@ -1,7 +1,7 @@
 """A lab's machines in another host's libvirt, by one ssh connection (docs/adr/0018-another-libvirtd.md).
 
 Their disks stay files of this host, and are served to that one (labctl.engine.exports). All that their QEMU
-opens there is in one folder, whose name nobody can guess.
+opens there is in one directory, whose name nobody can guess.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from labctl.engine.hypervisor import CONSOLE_BYTES
 from labctl.engine.hypervisor_host import DESCRIPTION, HostHypervisor
 from labctl.engine.libvirt_host import Account
 from labctl.engine.libvirt_uri import RUN
-from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
+from labctl.engine.ssh import FOLDER, SshConnection, temporary_connection
 from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host import capacity
 from labctl.host.libvirt_binding import binding
@@ -34,7 +34,7 @@ BRING_SECONDS = 900.0
 
 
 class RemoteHypervisor(HostHypervisor):
-    """token: tells this lab from all others there, which may be of several hosts."""
+    """A remote host's libvirtd. token: distinguishes this lab from those of other hosts."""
 
     def __init__(self, paths: LabPaths, uri: str, token: str) -> None:
         super().__init__(paths, uri)
@@ -60,7 +60,7 @@ class RemoteHypervisor(HostHypervisor):
     @contextlib.contextmanager
     def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
         with (
-            for_a_while(self.uri) as there,
+            temporary_connection(self.uri) as there,
             libvirt_host.closing(libvirt_host.connect(there.libvirt_address, self.uri)) as connection,
         ):
             yield connection, partial(trial_domain.there, there)
@@ -69,15 +69,15 @@ class RemoteHypervisor(HostHypervisor):
         return libvirt_host.look(connection, self.uri, RUN)
 
     def _account(self, connection: Any) -> Account:
-        """With our account's group its QEMU and we reach each other's sockets, and nobody else does."""
+        """The QEMU account with the SSH user's group, so that only these two can access the sockets."""
         return replace(self._look(connection), gid=int((self.paths.remote / GROUP).read_text()))
 
     def host(self) -> capacity.Host:
-        with for_a_while(self.uri) as there:
+        with temporary_connection(self.uri) as there:
             meminfo, processors = there.resources()
         return capacity.read_host(self.paths.root, meminfo=meminfo, processors=processors)
 
-    def clock_words(self) -> str:
+    def clock_arguments(self) -> str:
         return ""
 
     def keep(self) -> None:
@@ -89,7 +89,7 @@ class RemoteHypervisor(HostHypervisor):
         self.paths.remote.mkdir(mode=0o700, exist_ok=True)
         return {**super().services(), "exports": exports.command(exports.program(), self.paths)}
 
-    def bring(self, boots: Sequence[Path]) -> None:
+    def define_all(self, boots: Sequence[Path]) -> None:
         self._link()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
@@ -98,7 +98,7 @@ class RemoteHypervisor(HostHypervisor):
         self.ssh.send(boots, folder, timeout=BRING_SECONDS)
         self.ssh.shell('cd -- "$1" && shift && chmod 640 "$@"', folder, *(file.name for file in boots))
         self.ssh.offer(f"{folder}/{DISKS}", self.paths.remote / DISKS)
-        super().bring(boots)
+        super().define_all(boots)
 
     def _link(self) -> None:
         """Connect again if need be. Raises HostLacks."""
@@ -112,7 +112,7 @@ class RemoteHypervisor(HostHypervisor):
             ran = super()._end_all()
             self.ssh.remove_folder(str(self.folder))
             if self.ssh.at.kind == "system":
-                # Its libvirt keeps a log of each machine for ever, which only root can remove.
+                # Its libvirt keeps a log of each machine forever, which only root can remove.
                 machines = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
                 logs = [f"{libvirt_host.LOGS}/{machine}.log" for machine in machines]
                 self.ssh.shell('for log; do rm -f -- "$log" "$log".*; done 2>/dev/null || :', *logs)
@@ -132,7 +132,7 @@ class RemoteHypervisor(HostHypervisor):
         )
 
     def is_lost(self) -> bool:
-        """The connection has ended, or who serves the disks was started again and has forgotten them."""
+        """Whether the SSH connection is down, or the export daemon has restarted and lost its exports."""
         if not self.ssh.alive:
             return True
         with libvirt_host.closing(self.connect()) as connection:
@@ -161,7 +161,7 @@ class RemoteHypervisor(HostHypervisor):
             ) from None
 
     def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
-        """As the host's libvirt would have it, but with all that its QEMU opens in the folder there."""
+        """The domain XML, with every file that QEMU opens moved to the remote directory."""
         document = super().document(machine, hardware, account)
         for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
             domain.part(document, f"os/{tag}").text = str(self.folder / file.name)
@@ -179,7 +179,7 @@ class RemoteHypervisor(HostHypervisor):
         return document
 
     def _wire(self, machine: str, document: str) -> None:
-        """Its networks, and a console's log that we can read."""
+        """Forward the VM's network sockets, and create a readable console log."""
         self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(machine))
         for name in self._wires_in(document):
             self.ssh.reach(self.paths.wires / name, f"{self.folder}/{name}")
@@ -189,11 +189,11 @@ class RemoteHypervisor(HostHypervisor):
         return sorted(set(re.findall(re.escape(f"{self.folder}/") + r"([\w.-]+@[\w.-]+)", document)))
 
     def _hand_over(self, account: Account, machines: Sequence[Path]) -> None:
-        """Its QEMU reaches no file of this host."""
+        """Do nothing: the remote QEMU opens no file on this host."""
 
-    def turn(self, machine: str) -> contextlib.AbstractContextManager[object]:
-        """Serving a machine's disks takes them from one that its BMC has started meanwhile."""
-        return exports.turn(self.paths.vms / machine)
+    def start_lock(self, machine: str) -> contextlib.AbstractContextManager[object]:
+        """Lock the VM: exporting its disks again would disconnect a VM that its BMC has just started."""
+        return exports.locked(self.paths.vms / machine)
 
     def serve(self, found: Any, machine: str) -> None:
         careful = domain.about(found.XMLDesc()).get("role") == domain.APPLIANCE
@@ -220,5 +220,5 @@ class RemoteHypervisor(HostHypervisor):
             self.ssh.append(self._log(machine), text)
 
     def _log(self, machine: str) -> str:
-        """Of a machine's console, there."""
+        """The remote path of a VM's console log."""
         return str(self.folder / f"{machine}.console")

@@ -1,4 +1,4 @@
-"""Which site a lab's machines are at: found by what its folder says."""
+"""Selects a lab's Hypervisor from the URI recorded in its directory."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from labctl.paths import LabPaths
 
 
 def hypervisor_of(paths: LabPaths) -> Hypervisor:
-    """Where a lab's machines are: its folder names their libvirt, unless that is the lab's own."""
+    """The hypervisor of an existing lab: the private one unless its directory records a URI."""
     try:
         uri, *token = paths.libvirt_uri_file.read_text().splitlines()
     except FileNotFoundError:
@@ -21,10 +21,10 @@ def hypervisor_of(paths: LabPaths) -> Hypervisor:
 
 
 def new_hypervisor(paths: LabPaths, uri: str | None) -> Hypervisor:
-    """Where the machines of a new lab are to be; one that began somewhere stays there. Raises HostLacks."""
+    """The hypervisor for a new lab; without a URI, the one already recorded. Raises HostLacks."""
     if not uri:
         return hypervisor_of(paths)
-    # Labs of several hosts may be at one libvirtd, under the same folder's name.
+    # Labs of several hosts may be at one libvirtd, under the same directory's name.
     return _other(paths, absolute(uri), *([secrets.token_hex(4)] if is_remote(uri) else []))
 
 

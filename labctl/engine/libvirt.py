@@ -1,4 +1,4 @@
-"""Nodes as virtual machines, through the libvirt of the lab's site (libvirt-python).
+"""Nodes as virtual machines, through the lab's hypervisor (libvirt-python).
 
 Each machine's disk is an overlay over the family's base (docs/adr/0013-vm-image.md).  Files come into a
 machine that is off by a second, read-only disk that it unpacks at its next boot, and into one that is
@@ -49,7 +49,7 @@ class LibvirtNode(Handle["LibvirtEngine"]):
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
-        """Run a command as root. The machine itself enforces the time-out, which grows with its pace."""
+        """Run a command as root. The machine itself enforces the timeout, which grows with its pace."""
         limit = timeout * self._engine.pace
         rc, out, err = self._engine.execute(
             self._name, self.limited(argv, limit), (stdin or "").encode(), limit + 10
@@ -64,7 +64,7 @@ class LibvirtEngine(Link):
     def __init__(
         self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, pace: float = 1.0
     ) -> None:
-        """hardware: needed to make machines.  pace: of those that are there, without it."""
+        """hardware: required to create VMs. pace: the timeout factor if there is no hardware."""
         super().__init__(hypervisor)
         self._hardware = hardware
         self._pace = hardware.pace if hardware else pace
@@ -133,8 +133,11 @@ class LibvirtEngine(Link):
 
     def start(self, name: str) -> None:
         found = self._domain(name)
-        self._require_room(name)
-        with self._hypervisor.turn(name), self._errors(Text("libvirt failed to start {node}.", node=name)):
+        self._require_free_space(name)
+        with (
+            self._hypervisor.start_lock(name),
+            self._errors(Text("libvirt failed to start {node}.", node=name)),
+        ):
             state = self._state_of(found)
             if state is State.FROZEN:
                 found.resume()
@@ -177,7 +180,7 @@ class LibvirtEngine(Link):
         return found is not None and self._state_of(found) is not State.OFF
 
     def power_off(self, name: str) -> None:
-        """End the machine's QEMU, frozen or not; libvirt kills one that does not go."""
+        """Terminate the VM's QEMU process, even if the VM is paused."""
         found = self._found(name)
         if found is None:
             return
@@ -196,13 +199,13 @@ class LibvirtEngine(Link):
             self._domain(name).suspend()
 
     def thaw(self, name: str) -> None:
-        self._require_room(name)
+        self._require_free_space(name)
         found = self._domain(name)
         with self._errors(Text("libvirt failed to resume {node}.", node=name)):
             was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in found.diskErrors().values()
             found.resume()
         if was_full:
-            self._require_going(found, name)
+            self._require_running(found, name)
 
     def keep_memory(self, name: str, file: Path) -> None:
         """Write what a frozen machine holds, its devices' states included, to a file; it stays frozen.
@@ -215,7 +218,7 @@ class LibvirtEngine(Link):
             found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
 
     def held_in_memory(self, name: str) -> int:
-        """At most so many bytes keep_memory() would write now."""
+        """An upper bound, in bytes, of what keep_memory() would write."""
         with self._errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
@@ -224,7 +227,7 @@ class LibvirtEngine(Link):
 
         Its disk must be what it was at that moment.
         """
-        self._require_room(name)
+        self._require_free_space(name)
         with self._errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):
             self._connection().restoreFlags(str(file), None, binding().VIR_DOMAIN_SAVE_PAUSED)
 
@@ -238,11 +241,11 @@ class LibvirtEngine(Link):
     ) -> tuple[int, bytes, bytes]:
         """One command through the agent: exit code, stdout, stderr."""
         found = self._domain(name)
-        send, patience = agent_binding().qemuAgentCommand, int(AGENT_SECONDS * self.pace)
+        send, agent_timeout = agent_binding().qemuAgentCommand, int(AGENT_SECONDS * self.pace)
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
-                return agent.asked(send(found, json.dumps(command), patience, 0))
+                return agent.asked(send(found, json.dumps(command), agent_timeout, 0))
 
         return agent.execute(ask, argv, stdin, timeout, pace=self.pace)
 
@@ -277,7 +280,7 @@ class LibvirtEngine(Link):
             )
         return out
 
-    def writable_layer(self, name: str) -> Path | None:  # noqa: ARG002 (a disk is no folder)
+    def writable_layer(self, name: str) -> Path | None:  # noqa: ARG002 (a disk is no directory)
         return None
 
     def console(self, name: str) -> str:

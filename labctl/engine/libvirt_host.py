@@ -1,4 +1,4 @@
-"""A libvirtd that is not a lab's own: a connection to it, and the account that it runs QEMU as."""
+"""Access to a libvirtd outside the lab: the connection, and the account that it runs QEMU as."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ START = Text("systemctl start libvirtd   (or virtqemud; test the connection with
 
 @dataclass(frozen=True)
 class Account:
-    """Whom a libvirtd runs QEMU as. models: of the security drivers that a domain may name."""
+    """The account that a libvirtd runs QEMU as. models: its security drivers."""
 
     uid: int
     gid: int
@@ -32,7 +32,7 @@ class Account:
 
 @contextlib.contextmanager
 def closing(connection: Any) -> Iterator[Any]:
-    """The connection, which is closed at the end."""
+    """Close the connection when the block ends."""
     try:
         yield connection
     finally:
@@ -41,9 +41,9 @@ def closing(connection: Any) -> Iterator[Any]:
 
 
 def connect(uri: str, named: str = "") -> Any:
-    """A connection. Raises HostLacks when nobody answers there, NotPermitted when it sends us away.
+    """Open a connection. Raises HostLacks if libvirt does not respond, NotPermitted if it denies access.
 
-    named: the URI that the user knows it by, when that is another.
+    named: the URI to show in messages, if it differs.
     """
     named = named or uri
     api = binding()
@@ -57,7 +57,7 @@ def connect(uri: str, named: str = "") -> Any:
         except api.libvirtError as error:
             failed.append(error)
 
-    # libvirt waits for ever for a socket's owner that says nothing.
+    # libvirt waits forever for a socket's owner that says nothing.
     thread = threading.Thread(target=attempt, daemon=True)
     thread.start()
     thread.join(CONNECT_SECONDS)
@@ -93,7 +93,7 @@ def _refusal(uri: str, error: Any) -> LabError:
 
 
 def look(connection: Any, uri: str, folder: Path) -> Account:
-    """Whom that libvirtd runs QEMU as. folder: see account_of().  Raises HostLacks for too old a QEMU."""
+    """The account that this libvirtd runs QEMU as. Raises HostLacks if its QEMU is too old."""
     api = binding()
     try:
         version, capabilities = int(connection.getVersion()), str(connection.getCapabilities())
@@ -119,7 +119,7 @@ def look(connection: Any, uri: str, folder: Path) -> Account:
 
 
 def account_of(capabilities: str, folder: Path) -> Account:
-    """From a document of capabilities. folder: of the daemon's socket, which belongs to who runs it."""
+    """The QEMU account from libvirt's capabilities XML. folder: of the socket, owned by the daemon's user."""
     owner = folder.stat() if folder.exists() else None
     uid, gid = (owner.st_uid, owner.st_gid) if owner else (0, 0)
     models = []
@@ -148,13 +148,13 @@ def confine(domain: ET.Element, account: Account) -> None:
 
 
 def forget_log(title: str) -> None:
-    """Remove what the host's libvirt has written about a machine that is gone."""
+    """Remove the host libvirt's log files of a deleted VM."""
     for file in LOGS.glob(f"{title}.log*"):
         file.unlink(missing_ok=True)
 
 
 def require_reachable(path: Path, account: Account) -> None:
-    """Whether its QEMU can reach the files in this folder. Raises HostLacks, naming what is in the way."""
+    """Raise HostLacks, naming the blocking directory, if the QEMU account cannot reach this path."""
     if account.uid == 0:
         return
     for folder in [path, *path.parents]:

@@ -1,4 +1,4 @@
-"""A connection to the libvirt of a lab's machines: its domains by name, its errors as ours."""
+"""A connection to the lab's libvirt that looks up domains by name and translates libvirt's errors."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from labctl.host.libvirt_binding import binding
 from labctl.text import Text
 from labctl.wait import wait_until
 
-ROOM = 64 * 1024**2  # bytes that must be free before a machine continues
-STOPS_AGAIN = 2.0  # s; a write that found no room is repeated as soon as the machine continues
+MIN_FREE_BYTES = 64 * 1024**2  # bytes that must be free before a machine continues
+STOPS_AGAIN = 2.0  # s; a write that found no free space is repeated as soon as the machine continues
 
 
 class Link:
-    """Opened at the first question, and again when it was lost. Safe to use from several threads."""
+    """Connects on first use, and reconnects after a lost connection. Thread-safe."""
 
     def __init__(self, hypervisor: Hypervisor) -> None:
         self._hypervisor = hypervisor
@@ -84,7 +84,7 @@ class Link:
 
     @contextlib.contextmanager
     def _errors(self, what: str) -> Iterator[None]:
-        """libvirt's errors as ours."""
+        """Raise libvirt's errors as ActionFailed with this message."""
         api = binding()
         try:
             yield
@@ -96,15 +96,15 @@ class Link:
             what, details=str(error), fix=f"labctl logs --lab {self._paths.lab}", code="libvirt.failed"
         )  # fmt: skip
 
-    def _require_room(self, name: str) -> None:
-        """A machine whose write meets a full disk stands still; going on needs room first."""
+    def _require_free_space(self, name: str) -> None:
+        """Raise HostLacks if the disk is nearly full: a VM pauses when a write fails for lack of space."""
         folder = self._paths.vms / name
         free = shutil.disk_usage(folder if folder.is_dir() else self._paths.root).free
-        if free < ROOM:
+        if free < MIN_FREE_BYTES:
             raise self._full(name)
 
-    def _require_going(self, found: Any, name: str) -> None:
-        """QEMU repeats the write immediately; a machine that found no room then stands still again."""
+    def _require_running(self, found: Any, name: str) -> None:
+        """Raise HostLacks if the resumed VM pauses again: QEMU retries the failed write immediately."""
         with contextlib.suppress(TimedOut):
             wait_until(
                 Text("{node} to pause", node=name),

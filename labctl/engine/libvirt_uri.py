@@ -1,4 +1,4 @@
-"""URIs of a libvirt that can have a lab's machines (https://libvirt.org/uri.html)."""
+"""Parses and validates the URIs of --libvirt-uri (https://libvirt.org/uri.html)."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ class RemoteUri:
 
     @property
     def options(self) -> list[str]:
-        """ssh's own words for it."""
-        words = ["-o", "BatchMode=yes"]
+        """The ssh(1) options for this URI."""
+        arguments = ["-o", "BatchMode=yes"]
         if self.port:
-            words += ["-o", f"Port={self.port}"]
+            arguments += ["-o", f"Port={self.port}"]
         if self.keyfile:
-            words += ["-o", f"IdentityFile={quoted(self.keyfile)}", "-o", "IdentitiesOnly=yes"]
+            arguments += ["-o", f"IdentityFile={quoted(self.keyfile)}", "-o", "IdentitiesOnly=yes"]
         if self.known_hosts:
-            words += ["-o", f"UserKnownHostsFile={quoted(self.known_hosts)}"]
-        return words
+            arguments += ["-o", f"UserKnownHostsFile={quoted(self.known_hosts)}"]
+        return arguments
 
 
 def quoted(value: str) -> str:
@@ -159,7 +159,7 @@ def absolute(uri: str) -> str:
 
 
 def socket_folder(uri: str) -> Path:
-    """The folder that holds the socket of an absolute URI of this host."""
+    """The directory that holds the socket of an absolute URI of this host."""
     socket = _socket(uri)
     return Path(socket).parent if socket else RUN
 

@@ -32,7 +32,7 @@ stdio_handler = "file"
 
 
 def command(paths: LabPaths) -> list[str]:
-    """The words that start it, once its configuration is written. Raises HostLacks without a libvirtd."""
+    """Write libvirtd's configuration and return its argv. Raises HostLacks if it is not installed."""
     program = find_program("libvirtd") or find_program("virtqemud")
     if program is None:
         raise HostLacks(

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class MixedEngine:
-    """labctl.engine.base.Engine over two others."""
+    """An Engine that delegates each node to the container engine or the VM engine."""
 
     def __init__(self, containers: Engine, machines: Engine, names: Collection[str]) -> None:
         """names: of the virtual machines, the target's among them."""

@@ -1,9 +1,8 @@
-"""How much slower this lab is than one guest under KVM on an idle processor: one factor.
+"""The pace of a lab: the factor by which its timeouts exceed those of a KVM guest on an idle host.
 
-Every time-out of VM mode, ours and the cluster's, is a KVM value made longer by this factor. Here it is
-chosen, and the cluster's time-outs and load-threshold follow from it; labctl's own waits multiply by it
-where they wait (Engine.pace). It is the trial guest's time against the reference's, times the guests per
-processor. For a lab of containers nothing is measured: it is 1, or what LABCTL_TIMEOUT_FACTOR says.
+For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU. For
+containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and load-threshold are derived here;
+labctl's own waits multiply by Engine.pace.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from labctl.host.acceleration import Acceleration
 from labctl.text import Text
 
 # What the trial's guest takes under KVM on a laptop's core (see trial.Trial). Emulated on a server's core it
-# takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs time-outs ten times as
+# takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs timeouts ten times as
 # long, and that is what this value makes of it.
 REFERENCE_BOOT_SECONDS = 0.7
 EMULATED = 2.0  # a pace beyond that is no KVM's
@@ -49,12 +48,12 @@ class Pace:
     factor: float = 1.0
 
     def operation_seconds(self, base: float) -> int:
-        """A cluster operation's time-out in seconds, in tens when longer than base, its value under KVM."""
+        """A cluster operation's timeout in seconds, in tens when longer than base, its value under KVM."""
         return _longer(base, base * self.factor, OPERATION_MAX)
 
     @property
     def watchdog_seconds(self) -> int:
-        """SBD's watchdog time-out: its default 5 at factor 1 (sbd(8)).
+        """SBD's watchdog timeout: its default 5 at factor 1 (sbd(8)).
 
         sbd runs at real-time priority, so a busy node hardly delays it; every fencing waits twice this long.
         """
@@ -76,7 +75,7 @@ class Pace:
 
     @property
     def token_ms(self) -> int | None:
-        """corosync's totem token; None where its default does."""
+        """corosync's totem token in milliseconds; None if its default is sufficient."""
         wanted = TOKEN_PER_FACTOR_MS * self.factor
         if wanted <= TOKEN_DEFAULT_MS:
             return None

@@ -21,7 +21,7 @@ LINKS = 8  # that are followed one after another
 
 
 def add(disk: Path, files: Sequence[File]) -> None:
-    """Add one more archive to the disk, whole or not at all."""
+    """Atomically append an archive to the disk."""
     known = [*_archives(disk), pack(files)]
     # Another libvirtd's QEMU reads it by an account of its own (labctl.engine.hypervisor_host).
     with replacing(disk, mode=0o600) as new, tarfile.open(fileobj=new, mode="w") as outer:

@@ -42,11 +42,11 @@ class PodmanNode(Handle["PodmanEngine"]):
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
-        """Run a command as root. The node itself enforces the time-out, so nothing stays behind."""
-        words, limit = list(argv), timeout * self._engine.pace
+        """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
+        arguments, limit = list(argv), timeout * self._engine.pace
         if stdin is not None:
-            words = ["sh", "-c", 'printf %s "$0" | "$@"', stdin, *words]
-        rc, out, err = self._engine.execute(self._name, self.limited(words, limit), timeout + 5)
+            arguments = ["sh", "-c", 'printf %s "$0" | "$@"', stdin, *arguments]
+        rc, out, err = self._engine.execute(self._name, self.limited(arguments, limit), timeout + 5)
         return self.judged(argv, rc, out, err, limit=limit, check=check)
 
 

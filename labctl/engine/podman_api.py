@@ -1,6 +1,6 @@
 """The wire to a bubble's podman: libpod's HTTP calls over podman-py's APIClient.
 
-podman-py's own container model cannot name interfaces or set a read time-out per
+podman-py's own container model cannot name interfaces or set a read timeout per
 call, so requests go with libpod's own documents
 (https://docs.podman.io/en/latest/_static/api.html).
 """

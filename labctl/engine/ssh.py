@@ -36,8 +36,8 @@ NO_TURN = "session request failed"  # sshd_config(5), MaxSessions: ten at a time
 FOLDER = PurePosixPath("/var/tmp")  # noqa: S108 (there, with a name that nobody can guess)
 
 FIND_SOCKET = 'for one; do [ ! -S "$one" ] || { printf %s "$one"; exit; }; done; exit 1'
-# The account's own folder; QEMU, which runs with this account's group, makes sockets in it. Root's QEMU keeps
-# its own group ($2). A group that others are in would let them to the disks.
+# The account's own directory; QEMU, which runs with this account's group, makes sockets in it. Root's QEMU
+# keeps its own group ($2). A group that others are in would let them to the disks.
 SHARED = 3
 MAKE_FOLDER = (
     'mkdir -m 700 "$1" 2>/dev/null || { [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]; } || exit 1; '
@@ -48,7 +48,7 @@ MAKE_FOLDER = (
 
 
 class SshConnection:
-    """One connection. folder: of this end's sockets; made when it opens."""
+    """A multiplexed SSH connection. folder: for the local sockets; created by open()."""
 
     def __init__(self, uri: str, folder: Path) -> None:
         self.at = parse(uri)
@@ -57,12 +57,12 @@ class SshConnection:
 
     @property
     def libvirt(self) -> Path:
-        """The socket here that leads to that libvirtd, after reach_libvirt()."""
+        """The local socket that is forwarded to the remote libvirtd, after reach_libvirt()."""
         return self.folder / "libvirt-sock"
 
     @property
     def libvirt_address(self) -> str:
-        """The URI of that."""
+        """The libvirt URI of the forwarded socket."""
         return f"qemu+unix:///{self.at.kind}?socket={self.libvirt}"
 
     @property
@@ -77,13 +77,13 @@ class SshConnection:
 
     @property
     def alive(self) -> bool:
-        """Whether the connection stands."""
+        """Whether the control master is running."""
         return (self.folder / "ssh").exists() and self._control("check", check=False).ok
 
     def open(self, *, lasting: bool = True) -> None:
-        """Connect, unless that has been done. lasting: beyond our own end.
+        """Connect, unless already connected. Raises HostLacks with ssh's output.
 
-        Raises HostLacks with what ssh said.
+        lasting: the connection outlives this process.
         """
         if self.alive:
             return
@@ -119,7 +119,7 @@ class SshConnection:
             self._child = process
 
     def _stands(self, process: Process) -> bool:
-        """Whether the connection comes about before its process ends."""
+        """Whether the connection is established before the ssh process exits."""
 
         def told() -> str:
             return "ended" if process.poll() is not None else "stands" if self.alive else ""
@@ -140,7 +140,7 @@ class SshConnection:
         return " ".join([*words, shlex.quote(self.at.destination)])
 
     def close(self) -> None:
-        """End the connection, with all that it forwards, and remove this end's folder."""
+        """End the connection, with all that it forwards, and remove this end's directory."""
         if (self.folder / "ssh").exists():
             self._control("exit", check=False)
         if self._child is not None:
@@ -156,7 +156,7 @@ class SshConnection:
         check: bool = True,
         stdin: Path | None = None,
     ) -> Result:
-        """Run a line of POSIX shell there; words are its parameters, stdin a file of ours.
+        """Run a POSIX shell script on the remote host. words: its arguments. stdin: a local file.
 
         Raises CommandFailed, unless check is False; TimedOut.
         """
@@ -173,7 +173,7 @@ class SshConnection:
         return replace(result, stdout=result.stdout.partition(f"{BEGIN}\n")[2])
 
     def send(self, files: Sequence[Path], there: str, *, timeout: float) -> None:
-        """Copy files into a folder there. Raises HostLacks, TimedOut."""
+        """Copy files into a remote directory. Raises HostLacks, TimedOut."""
         for file in files:
             sent = self.shell(
                 'cat >"$1"', f"{there}/{file.name}", timeout=timeout, check=False, stdin=file
@@ -191,16 +191,16 @@ class SshConnection:
                 )
 
     def reach(self, near: Path, far: str) -> None:
-        """Have a socket here lead to one there, which may come later. Raises CommandFailed."""
+        """Forward a local socket to a remote one, which need not exist yet. Raises CommandFailed."""
         self._control("forward", "-L", f"{_escaped(str(near))}:{_escaped(far)}")
 
     def unreach(self, near: Path, far: str) -> None:
-        """Take reach() back."""
+        """Cancel a forwarding that reach() has set up."""
         self._control("cancel", "-L", f"{_escaped(str(near))}:{_escaped(far)}", check=False)
         near.unlink(missing_ok=True)
 
     def offer(self, far: str, near: Path) -> None:
-        """Have a socket there, for that account's group, lead to one here. Raises CommandFailed."""
+        """Forward a remote socket, open to the account's group, to a local one. Raises CommandFailed."""
         way = ("-R", f"{_escaped(far)}:{_escaped(str(near))}")
         self._control("cancel", *way, check=False)  # one that is there already would not be made again
         self.shell('rm -f "$1"', far)
@@ -208,11 +208,11 @@ class SshConnection:
         self.shell('chmod 660 "$1"', far)
 
     def reach_libvirt(self) -> None:
-        """Have self.libvirt lead to that libvirtd. Raises HostLacks."""
+        """Forward self.libvirt to the remote libvirtd. Raises HostLacks."""
         self.reach(self.libvirt, self.libvirt_socket())
 
     def libvirt_socket(self) -> str:
-        """That libvirtd's, there. Raises HostLacks."""
+        """The path of the remote libvirtd's socket. Raises HostLacks."""
         if self.at.socket:
             paths = [self.at.socket]
             script = FIND_SOCKET
@@ -241,10 +241,10 @@ class SshConnection:
         )
 
     def make_folder(self, there: str, qemu: int) -> int:
-        """Make a folder there that only this account, and QEMU with its group, gets into: that group's gid.
+        """Create a remote directory that only the SSH account and QEMU can access. Returns its GID.
 
-        qemu: the gid of that libvirt's QEMU, which root's machines keep. Raises HostLacks when the folder is
-        somebody else's, or when others share the account's group.
+        qemu: the GID of libvirt's QEMU, used if the account is root. Raises HostLacks if the directory
+        belongs to another user, or if the account's primary group is shared.
         """
         made = self.shell(MAKE_FOLDER, there, str(qemu), check=False)
         if made.rc == SHARED:
@@ -277,19 +277,19 @@ class SshConnection:
         return int(made.stdout)
 
     def remove_folder(self, there: str) -> None:
-        """Remove it with all that is in it. Raises CommandFailed."""
+        """Remove a remote directory recursively. Raises CommandFailed."""
         self.shell('rm -rf -- "$1"', there)
 
     def read(self, file: str, most: int) -> str:
-        """The last bytes, at most so many, of a text there; "" without it, or without an answer."""
+        """The last `most` bytes of a remote file; empty if it cannot be read."""
         with contextlib.suppress(CommandFailed, TimedOut):
             return self.shell('tail -c "$1" -- "$2"', str(most), file).stdout
         return ""
 
     def resources(self) -> tuple[str, int]:
         """That host's /proc/meminfo, and how many processors it has. Raises CommandFailed, TimedOut."""
-        said = self.shell("nproc && cat /proc/meminfo").stdout
-        processors, _, meminfo = said.partition("\n")
+        output = self.shell("nproc && cat /proc/meminfo").stdout
+        processors, _, meminfo = output.partition("\n")
         return meminfo, int(processors)
 
     def append(self, file: str, text: str) -> None:
@@ -303,8 +303,8 @@ class SshConnection:
 
 
 @contextlib.contextmanager
-def for_a_while(uri: str) -> Iterator[SshConnection]:
-    """A connection of its own to that host, which reaches its libvirtd meanwhile. Raises HostLacks."""
+def temporary_connection(uri: str) -> Iterator[SshConnection]:
+    """A temporary SSH connection with the remote libvirtd forwarded. Raises HostLacks."""
     there = SshConnection(uri, Path(tempfile.mkdtemp(prefix="labctl-ssh-")))
     try:
         there.open(lasting=False)

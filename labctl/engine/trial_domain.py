@@ -1,6 +1,6 @@
-"""The trial guest (labctl.host.trial_guest) in a libvirt that is not the lab's own, as its machines will be.
+"""Runs the test VM (labctl.host.trial_guest) in a libvirtd outside the lab.
 
-Only that tells: the account of its QEMU may not open /dev/kvm, or not reach the lab's files.
+Only such a test shows whether that libvirtd's QEMU account can open /dev/kvm and read the lab's files.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60
 
 @dataclass(frozen=True)
 class GuestFiles:
-    """Where one guest runs. kernel, initramfs, serial: paths for its QEMU, which runs as this account.
+    """The files of a test VM, as paths for a QEMU that runs as `account`.
 
-    said: gives what it has written to its serial port.
+    said: returns the VM's serial output.
     """
 
     kernel: str
@@ -53,7 +53,7 @@ PrepareGuest = Callable[[Bootable, Account], AbstractContextManager[GuestFiles]]
 
 @contextlib.contextmanager
 def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
-    """For a libvirt of this host."""
+    """Prepare the test VM's files for a libvirtd on this host."""
     for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
         if folder.is_relative_to(vm_images()):
             folder.chmod(0o755)
@@ -69,7 +69,7 @@ def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
 
 @contextlib.contextmanager
 def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[GuestFiles]:
-    """For a libvirt of another host."""
+    """Prepare the test VM's files for a libvirtd on a remote host."""
     folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
     try:
         gid = ssh.make_folder(folder, account.gid)
@@ -87,13 +87,13 @@ def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[Gue
 
 
 def cache_file(uri: str) -> Path:
-    """Where this libvirt's answers are kept, apart from those of a QEMU that we start ourselves."""
+    """The cache file of test results for this libvirt URI."""
     name = hashlib.sha256(uri.encode()).hexdigest()[:8]
     return vm_images() / f"acceleration-{name}.json"
 
 
-class ByLibvirt:
-    """labctl.host.acceleration.Runner, by a libvirtd."""
+class LibvirtRunner:
+    """A labctl.host.acceleration.Runner that starts the test VM through libvirt."""
 
     unusable = ""  # only the trial tells
 
@@ -105,7 +105,7 @@ class ByLibvirt:
 
     @property
     def version(self) -> str:
-        """What its answer depends on besides the image."""
+        """The part of the cache key that identifies the hypervisor."""
         return f"{self._connection.getVersion()} {self._connection.getLibVersion()} {self._account.uid}"
 
     def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:

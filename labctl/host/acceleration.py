@@ -1,7 +1,7 @@
-"""How guests run here: on the processor (KVM) or emulated (TCG). Tried, since /dev/kvm promises nothing.
+"""Chooses between KVM and software emulation (TCG) by booting a test VM.
 
-Inside another virtual machine it may open and every guest may hang. The answer is kept until the
-host boots again, QEMU changes, or the image does.
+Under nested virtualization /dev/kvm may open although every guest hangs. The result is cached until the host
+reboots, or QEMU or the image changes.
 """
 
 from __future__ import annotations
@@ -36,15 +36,14 @@ class Acceleration:
 
 
 def cache_file() -> Path:
-    """Where the answer is kept."""
+    """The file in which test results are cached."""
     return vm_images() / "acceleration.json"
 
 
 class Runner(Protocol):
-    """Who starts the trial's guests.
+    """Starts test VMs.
 
-    version: what the answer depends on besides the image.  unusable: why KVM need not be tried, "" when it
-    is worth a trial.
+    version: the part of the cache key that identifies QEMU. unusable: why KVM need not be tested, or "".
     """
 
     @property
@@ -54,8 +53,8 @@ class Runner(Protocol):
     def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial: ...
 
 
-class ByUs:
-    """QEMU as labctl starts it. Raises HostLacks when there is none."""
+class QemuRunner:
+    """A Runner that starts QEMU directly. Raises HostLacks if QEMU is not installed."""
 
     def __init__(self, device: Path = KVM) -> None:
         self._program, self._device = emulator(), device
@@ -72,7 +71,7 @@ class ByUs:
         return attempt(self._program, kind, image, limit=limit)
 
 
-def by_trial(
+def detect(
     image: Bootable,
     *,
     cache: Path,
@@ -81,14 +80,12 @@ def by_trial(
     limits: Mapping[Kind, float] = LIMITS,
     by: Runner | None = None,
 ) -> Acceleration:
-    """The answer for this image, tried once per boot of the host, version of QEMU, and image.
+    """The acceleration for this image, tested once per host boot, QEMU version and image.
 
-    say gets a line before each trial; the reason, cached or not, is for the caller to say.
-    by: who starts the guests, when not labctl itself.
-    Raises HostLacks when there is no QEMU, or when no guest starts at all; Busy when another labctl
-    tries for too long.
+    say: receives a line before each test. by: starts the test VMs; the default runs QEMU directly.
+    Raises HostLacks if QEMU is missing or no VM starts, Busy if another labctl's test takes too long.
     """
-    by = by or ByUs(device)
+    by = by or QemuRunner(device)
     key = _key(image, by.version)
     known = _entries(cache).get(key)
     if known is not None:
@@ -103,12 +100,12 @@ def by_trial(
 
 
 def remembered(cache: Path) -> Acceleration | None:
-    """What was found last since this host has booted; None when nothing was tried."""
+    """The latest cached result since the host booted, or None."""
     return next(reversed(list(_entries(cache).values())), None)
 
 
 def unusable(device: Path = KVM) -> str:
-    """Why KVM need not be tried at all, as words; nothing when it is worth a trial."""
+    """The reason why KVM cannot work; empty if it is worth testing."""
     try:
         os.close(os.open(device, os.O_RDWR | os.O_CLOEXEC))
     except FileNotFoundError:
@@ -186,7 +183,7 @@ def _keep(cache: Path, key: str, found: Acceleration) -> None:
 
 @contextlib.contextmanager
 def _alone(cache: Path, *, timeout: float) -> Iterator[None]:
-    """One trial at a time: two would measure each other. The folder itself is the lock."""
+    """One trial at a time: two would measure each other. The directory itself is the lock."""
     cache.parent.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as lock:
         try:

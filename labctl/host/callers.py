@@ -1,4 +1,4 @@
-"""Who may use what the host offers of a lab: root, and the person who became root to call labctl."""
+"""The host users who may access a lab: root, and the user who ran labctl through sudo or similar."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Whether the guests fit into this host, before any of them starts; and what they get.
+"""Checks that the VMs fit the host's memory and disk, and sizes them, before any of them starts.
 
-The lab's file says what each wants. Where the host has less to spare, memory shrinks towards a floor on which
-a node still runs its cluster; below that, `up` stops with what would fit.
+If the host has less memory than the lab file asks for, the VMs shrink towards a minimum at which a node still
+runs its cluster. Below that, `up` fails and suggests a lab that would fit.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ MIN_NODES = 2
 
 @dataclass(frozen=True)
 class Guest:
-    """What a guest is to get. node: whether it is one; floor_mib: the least memory that it runs in."""
+    """The resources of a VM. node: False for the iSCSI target. floor_mib: its minimum memory."""
 
     name: str
     memory_mib: int
@@ -45,7 +45,7 @@ class Guest:
 
 @dataclass(frozen=True)
 class Host:
-    """What the host has: memory and free disk in MiB (of them available), processors that we may use."""
+    """The host's total and available memory, its free disk space, and its usable CPUs."""
 
     memory_mib: int
     available_mib: int
@@ -54,14 +54,14 @@ class Host:
 
     @property
     def spare_mib(self) -> int:
-        """Memory for guests: what is available without what the host keeps."""
+        """The memory available for VMs, after the host's reserve."""
         keeps = max(HOST_KEEPS_MIB, round(self.memory_mib * HOST_KEEPS_SHARE))
         return max(0, self.available_mib - keeps)
 
 
 @dataclass(frozen=True)
 class Fit:
-    """The guests with what they get. reason: sentences when that is less than asked for, else empty.
+    """The VMs with their assigned resources. reason: explains any reduction; empty if there is none.
 
     translations_mib: what the emulator of each keeps of translated code.
     """
@@ -77,10 +77,10 @@ def target_guest() -> Guest:
 
 
 def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib: int = 0) -> Fit:
-    """What each guest gets. guests: those to be started, without those that run already.
+    """Size the VMs that are about to be started.
 
-    kind: kvm or tcg.  disk: the folder of the lab, for words; disks_mib: what the shared disks may grow to.
-    Raises HostLacks when not even the floors fit, or the disk has too little room.
+    kind: kvm or tcg.  disk: the directory of the lab, for words; disks_mib: what the shared disks may grow
+    to. Raises HostLacks when not even the floors fit, or the disk has too little free space.
     """
     _require_disk(len(guests), host, disk, disks_mib)
     overhead = OVERHEAD_MIB[kind]
@@ -100,7 +100,7 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
                 kept=_gib(host.available_mib - host.spare_mib),
                 available=_gib(host.available_mib),
             ),
-            fix=_mend_memory(guests, host, overhead),
+            fix=_memory_fix(guests, host, overhead),
             code="host.not_enough_memory",
         )
     more = TRANSLATIONS_MOST_MIB - TRANSLATIONS_MIB if kind == "tcg" else 0
@@ -220,8 +220,8 @@ def _require_disk(guests: int, host: Host, folder: Path, disks_mib: int) -> None
         )
 
 
-def _mend_memory(guests: Sequence[Guest], host: Host, overhead: int) -> str:
-    """The largest smaller lab that fits, or another way."""
+def _memory_fix(guests: Sequence[Guest], host: Host, overhead: int) -> str:
+    """The fix for insufficient memory: the largest smaller lab that fits, or containers."""
     nodes = [guest for guest in guests if guest.node]
     others = [guest for guest in guests if not guest.node]
     for count in range(len(nodes) - 1, MIN_NODES - 1, -1):

@@ -12,8 +12,8 @@ from pathlib import Path
 
 CGROUP_ROOT = "/sys/fs/cgroup"
 
-# Words before a command that is in a mount namespace of its own, with CAP_SYS_ADMIN: it sees version 2 alone.
-# What is mounted there goes first, or a host with pure version 2 says that it is mounted already.
+# An argv prefix for a command that is in a mount namespace of its own, with CAP_SYS_ADMIN: it sees version 2
+# alone. What is mounted there goes first, or a host with pure version 2 says that it is mounted already.
 # A mount in the host's cgroup namespace sets the options of the whole hierarchy (apply_cgroup_root_flags() in
 # kernel/cgroup/cgroup.c), so the present ones are repeated: systemd relies on nsdelegate.
 _REMOUNT = """\

@@ -2,7 +2,7 @@
 
 They get a file of their own by CONTAINERS_CONF, and then podman reads no other.  What the host's files say
 about its programs has to come from here: a host may have an old crun in /usr/bin, where podman looks first,
-and the one that fits its podman in a folder that a drop-in names.
+and the one that fits its podman in a directory that a drop-in names.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ NETAVARK_WITH_NFTABLES = (1, 10)
 class Programs:
     """The programs that podman is to start; None for one that the host lacks.
 
-    helpers: the folders of podman's helpers, the one with the netavark to take first.
+    helpers: the directories of podman's helpers, the one with the netavark to take first.
     """
 
     runtime: Path | None
@@ -113,7 +113,7 @@ def candidates(name: str, named: Iterable[str] = ()) -> list[Path]:
 
 
 def newest(paths: Sequence[Path]) -> Path | None:
-    """The one with the highest version, the first of equals. Where there is only one, nobody asks it."""
+    """The path with the highest version; the first in a tie. A single path is returned without running it."""
     if len(paths) < 2:
         return next(iter(paths), None)
     return max(paths, key=lambda path: version(path) or ())

@@ -1,4 +1,4 @@
-"""Can this host run a lab: look at everything, say what is missing, and what fixes it.
+"""Checks whether this host can run a lab, and reports what is missing and how to fix it.
 
 Kernel features are tried, not looked up: in a throw-away mount, network and PID namespace,
 each trial bounded in time, so the host stays as it is.
@@ -42,16 +42,16 @@ _NFT = "table ip labctl { chain out { type nat hook postrouting priority 100; ma
 
 
 def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
-    """Everything worth knowing, most basic first. state: the folder of labs and images, made or not.
+    """All findings, most basic first. state: the state directory, which need not exist.
 
-    Never raises for what it finds; without root, what needs root is left out and said so.
+    Problems are returned, not raised. Without root, checks that require it are omitted.
     """
     findings = [_root(), _python()]
     findings += _programs()
     findings += _podman()
     if os.geteuid() == 0:
         findings += _kernel(state)
-    findings += _room(state, nodes)
+    findings += _resources(state, nodes)
     findings += _surroundings()
     findings += [Finding(name, True, Text("not needed"), required=False) for name in RETIRED]
     return findings
@@ -101,8 +101,8 @@ def try_out(argv: Sequence[str | Path], *, stdin: str | None = None) -> str | No
         return error.message
     if result.ok:
         return None
-    said = (result.stderr.strip() or result.stdout.strip()).splitlines()
-    return said[-1] if said else f"exit code {result.rc}"
+    output = (result.stderr.strip() or result.stdout.strip()).splitlines()
+    return output[-1] if output else f"exit code {result.rc}"
 
 
 def _search_path() -> dict[str, str]:
@@ -216,7 +216,7 @@ def _kernel(state: Path) -> Iterator[Finding]:
     )
 
 
-def _room(state: Path, nodes: int) -> Iterator[Finding]:
+def _resources(state: Path, nodes: int) -> Iterator[Finding]:
     yield needs.judge_disk(shutil.disk_usage(existing(state)).free, str(state))
     yield needs.judge_memory(available_memory(), nodes)
     yield needs.judge_nofile(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
@@ -253,7 +253,7 @@ def _surroundings() -> Iterator[Finding]:
 
 
 def existing(folder: Path) -> Path:
-    """The folder, or the nearest one above it that is there (the same file system, most likely)."""
+    """The directory, or the nearest one above it that is there (the same file system, most likely)."""
     return next(path for path in (folder, *folder.parents) if path.is_dir())
 
 

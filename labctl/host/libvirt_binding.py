@@ -2,7 +2,7 @@
 
 labctl mostly runs in a virtual environment, which does not see the distribution's packages, and the
 registry has the binding only as source, to be compiled against libvirt's headers. So the distribution's
-build is taken as well, file by file: a whole site folder on sys.path would shadow labctl's own versions
+build is taken as well, file by file: a whole site directory on sys.path would shadow labctl's own versions
 of other packages.
 """
 
@@ -51,7 +51,7 @@ def load(
     root: Path = Path("/"),
     suffixes: Sequence[str] = importlib.machinery.EXTENSION_SUFFIXES,
 ) -> ModuleType:
-    """The first of names, imported as usual, else from the distribution's folders below root.
+    """The first of names, imported as usual, else from the distribution's directories below root.
 
     names: the Python module and the extension module that it imports.  suffixes: see candidates().
     Raises HostLacks; its remedy is the command that installs what is missing.
@@ -74,13 +74,13 @@ def load(
             version=".".join(map(str, sys.version_info[:2])),
         ),
         details="\n".join(tried),
-        fix=_mend(names[0], root),
+        fix=_fix(names[0], root),
         code="host.libvirt_binding_missing",
     )
 
 
 def candidates(names: tuple[str, str], root: Path, suffixes: Sequence[str]) -> Iterator[tuple[Path, Path]]:
-    """Pairs of files (Python module, extension module) whose ABI tag is one of suffixes, the best tag first.
+    """Pairs of (Python module, extension module) files with an ABI tag in suffixes, best match first.
 
     suffixes: as in importlib.machinery.EXTENSION_SUFFIXES, such as ".cpython-311-x86_64-linux-gnu.so".
     """
@@ -109,8 +109,8 @@ def _load_file(name: str, path: Path) -> ModuleType:
     return module
 
 
-def _mend(name: str, root: Path) -> str:
-    """The distribution's package; where that is here, but for another Python, the build from source."""
+def _fix(name: str, root: Path) -> str:
+    """The fix: install the distribution's package, or build from source if that is for another Python."""
     there = any((folder / f"{name}.py").is_file() for site in SITE_FOLDERS for folder in root.glob(site))
     if there:
         return Text(

@@ -33,7 +33,7 @@ def container_limits() -> dict[str, tuple[int, int]]:
 
 
 def ulimit_options(limits: Mapping[str, tuple[int, int]]) -> list[str]:
-    """The same limits as options of `podman build` (podman-build(1), --ulimit).
+    """Convert the result of container_limits() to --ulimit options of podman-build(1).
 
     What is unlimited is left to podman, whose own limit can be set then.
     """

@@ -12,9 +12,9 @@ PRIVATE = ("--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--prop
 
 
 def unshare(*options: str) -> list[str]:
-    """The words before a command that is to have these namespaces (unshare(1), with long options).
+    """The argv prefix that runs a command in new namespaces. options: long options of unshare(1).
 
-    By our own starter only where it has to be: it takes 70 ms, unshare(1) takes 5.
+    labctl's own implementation is used only if necessary: it takes 70 ms to start, unshare(1) takes 5 ms.
     """
     if disarmed():
         return [sys.executable, "-I", "-S", str(Path(__file__).with_name("unshare.py")), *options, "--"]

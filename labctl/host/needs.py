@@ -1,6 +1,6 @@
-"""What a host must offer, as pure judgements: numbers and texts in, a Finding out.
+"""The host requirements, as pure functions from measured values to Findings.
 
-doctor.py does the looking; this module decides what is good enough, and what to say if not.
+doctor.py takes the measurements.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ INOTIFY_GOOD = {"max_user_watches": 524_288, "max_user_instances": 512}
 
 @dataclass(frozen=True)
 class Finding:
-    """One thing looked at.
+    """The result of one check of the host.
 
     id: stable, for scripts.  ok: True, False, or None for a warning.
     fix: the command or step that puts it right; repair: the command that doctor --fix runs for it
@@ -74,7 +74,7 @@ def parse_version(text: str) -> tuple[int, ...] | None:
 
 
 def judge_podman(output: str) -> Finding:
-    """From what `podman --version` printed."""
+    """Check the version in the output of `podman --version`."""
     version = parse_version(output)
     if version is None:
         problem = Text("podman does not report its version: {output!r}.", output=output.strip())
@@ -91,7 +91,7 @@ def judge_podman(output: str) -> Finding:
 
 
 def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
-    """mountable: a cgroup2 file system could be mounted in a private mount namespace."""
+    """Check cgroup support. mountable: cgroup2 could be mounted in a private mount namespace."""
     if mountable:
         if mode is Cgroups.UNIFIED:
             return Finding("cgroups", True, Text("cgroups: {mode}", mode=mode))
@@ -109,19 +109,19 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
 
 
 def judge_disk(free: int, folder: str) -> Finding:
-    """free: bytes left for the state folder."""
+    """Check free disk space. free: bytes available to the state directory."""
     good, enough = free >= DISK_GOOD, free >= DISK_NEEDED
-    words = {"free": free / GIB, "folder": folder, "wanted": (DISK_GOOD if enough else DISK_NEEDED) / GIB}
+    values = {"free": free / GIB, "folder": folder, "wanted": (DISK_GOOD if enough else DISK_NEEDED) / GIB}
     if good:
-        return Finding("disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **words))
-    little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **words)
-    short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **words)
+        return Finding("disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **values))
+    little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **values)
+    short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **values)
     fix = Text("free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl …")
     return Finding("disk", None, little, fix) if enough else Finding("disk", False, short, fix)
 
 
 def judge_memory(available: int, nodes: int) -> Finding:
-    """available: bytes that programs can still get (MemAvailable)."""
+    """Check memory. available: MemAvailable, in bytes."""
     needed = MEMORY_BASE + nodes * MEMORY_PER_NODE
     shown = Text(
         "{available:.1f} GiB of memory available; {nodes} nodes need about {needed:.1f} GiB",
@@ -136,7 +136,7 @@ def judge_memory(available: int, nodes: int) -> Finding:
 
 
 def judge_nofile(hard: int) -> Finding:
-    """hard: this process's hard limit of open files, -1 for none."""
+    """Check the open file limit. hard: this process's hard limit, -1 if unlimited."""
     ok = hard < 0 or hard >= NOFILE_NEEDED
     return Finding(
         "open-files",
@@ -147,7 +147,7 @@ def judge_nofile(hard: int) -> Finding:
 
 
 def judge_inotify(name: str, value: int) -> Finding:
-    """name: a key of INOTIFY_GOOD; value: what /proc/sys/fs/inotify/NAME says."""
+    """Check an inotify limit. name: a key of INOTIFY_GOOD. value: from /proc/sys/fs/inotify/NAME."""
     good = INOTIFY_GOOD[name]
     ok = True if value >= good else None
     fix = (
@@ -165,7 +165,7 @@ def judge_inotify(name: str, value: int) -> Finding:
 def judge_trial(
     finding_id: str, what: str, failure: str | None, fix: str, *, required: bool = True
 ) -> Finding:
-    """failure: None when the trial worked, else what it said."""
+    """The finding for a tested kernel feature. failure: the error output, or None on success."""
     if failure is None:
         return Finding(finding_id, True, Text("{what}: works", what=what), required=required)
     said = (

@@ -19,7 +19,7 @@ from labctl.text import ProgressCallback, Text
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
 GROUPS = ("python", "up", "debian", "vm", "iscsi", "test")
-# podman's helpers are not on PATH, and a user's PATH may lack the sbin folders.
+# podman's helpers are not on PATH, and a user's PATH may lack the sbin directories.
 MORE_PATH = (
     "/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/sbin",
     "/usr/local/libexec/podman", "/usr/local/lib/podman", "/usr/libexec/podman", "/usr/lib/podman",
@@ -36,7 +36,7 @@ _INSTALL: Mapping[str, tuple[str, ...]] = {
 _FAMILIES = (("apt", {"debian", "ubuntu"}), ("dnf", {"fedora", "rhel", "centos"}),
              ("zypper", {"suse", "opensuse"}), ("pacman", {"arch"}))  # fmt: skip
 _INSTALL_SECONDS = 1800.0
-# zypper gives up immediately when another one is running, but for this time-out: ZYppFactory.cc.
+# zypper gives up immediately when another one is running, but for this timeout: ZYppFactory.cc.
 _ENVIRONMENT = {"DEBIAN_FRONTEND": "noninteractive", "ZYPP_LOCK_TIMEOUT": "300"}
 _APT_LISTS = ("apt-get", "-q", "-o", "DPkg::Lock::Timeout=300", "update")
 
@@ -45,7 +45,7 @@ _APT_LISTS = ("apt-get", "-q", "-o", "DPkg::Lock::Timeout=300", "update")
 class Need:
     """One row of the table: any of these programs will do; a path is a file that must be there.
 
-    A path may be a pattern with * and ?, since distributions have different folders.
+    A path may be a pattern with * and ?, since distributions have different directories.
     """
 
     group: str

@@ -1,8 +1,7 @@
-"""One small guest, to see whether and how fast this host runs guests.
+"""Boots a small test VM to find out whether, and how fast, this host runs VMs.
 
-It is the lab's own kernel and initramfs without any disk or network. Its kernel writes to a serial
-port that is a file here; when it starts the initramfs's first program, the trial has succeeded. The guest is
-killed then, as in every other case.
+It uses the lab's kernel and initramfs, without disk or network, and writes its serial console to a file. The
+test succeeds when the kernel starts the initramfs's init. The VM is always killed afterwards.
 """
 
 from __future__ import annotations
@@ -47,9 +46,9 @@ class Bootable(Protocol):
 
 @dataclass(frozen=True)
 class Trial:
-    """boot_seconds: what the processor took for it up to the marker; None without one, and why, in words.
+    """boot_seconds: the CPU time until the marker appeared; None on failure, with the reason in `why`.
 
-    Not the time on the wall: a host that is busy just then would stay slow until it boots again.
+    Wall time is not used: a temporarily busy host would be cached as slow until it reboots.
     """
 
     boot_seconds: float | None
@@ -75,7 +74,7 @@ def version(program: Path) -> str:
 
 
 def command(program: Path, kind: Kind, image: Bootable, serial: Path) -> list[str]:
-    """The words that start the guest; it dies with the thread that started it (setpriv(1))."""
+    """The argv of the test VM, which is killed when the starting thread exits (setpriv(1))."""
     # fmt: off
     return [
         "setpriv", "--pdeathsig", "KILL", "--", str(program),
@@ -122,7 +121,7 @@ def _hung(serial: str, limit: float) -> str:
 
 
 def _ended(result: Result) -> str:
-    """What the emulator said, else the guest's own last line."""
+    """Describe an unexpected exit, with the last line from QEMU or else from the guest."""
     last = _last(result.stderr) or _last(result.stdout)
     exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc)
     return Joined(": ", filter(None, (exited, last)))

@@ -2,7 +2,7 @@
 
 QEMU's emulation hands its guests the host's counter (cpu_get_ticks() in system/cpu-timers.c). They measure
 its rate at boot against a timer, and on a busy host they measure wrongly: a machine's clock then runs too
-fast for good, and every time-out in it comes early. So they are told.
+fast permanently, and every timeout in it comes early. So they are told.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ READ_COUNTER = bytes.fromhex("0f31 48c1e220 4809d0 c3")
 MEASURED_SECONDS = 0.05
 
 
-def kernel_words() -> str:
-    """What tells an emulated machine's kernel the rate (kernel-parameters.txt); "" where it must measure."""
+def kernel_arguments() -> str:
+    """The kernel argument with the TSC frequency (kernel-parameters.txt); empty if it is unknown."""
     khz = counter_khz()
     return f"tsc_early_khz={khz}" if khz else ""
 

@@ -1,4 +1,4 @@
-"""What VM mode needs of the host: `labctl up --mode vm` stops without it, `labctl doctor` tells."""
+"""The host requirements of VM mode, which `up --mode vm` enforces and `doctor` reports."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def lacks() -> HostLacks | None:
 
 
 def require() -> None:
-    """Raises HostLacks with that."""
+    """Raise HostLacks if this host cannot run virtual machines."""
     if error := lacks():
         raise error
 
@@ -63,7 +63,7 @@ def findings(
 ) -> Iterator[Finding]:
     """Notes for doctor: none of them is required, since containers need none of this.
 
-    state: the folder of labs.  guests: what `up --mode vm` would start.  cache: acceleration's.
+    state: the directory of labs.  guests: what `up --mode vm` would start.  cache: acceleration's.
     """
     note = partial(Finding, required=False)
     if error := lacks():

@@ -1,7 +1,7 @@
-"""Getting a family's base image: local, pulled, or made from packages with mmdebstrap.
+"""Obtains a family's base image: from the store, from a registry, or built with mmdebstrap.
 
-One that is made from packages already has all of a node's: what the build would install on it is then
-written, hashed and stored once instead of twice.
+A base built from packages already includes the node's packages, so that they are written, hashed and stored
+once instead of twice.
 """
 
 from __future__ import annotations
@@ -196,7 +196,7 @@ def from_packages(
 def _make(
     store: ImageStore, family: Family, suite: str, archive: Path, on_line: ProgressCallback, *, bare: bool
 ) -> None:
-    """Write the file system to an archive, and its hash next to it; the folder is the archive's own."""
+    """Write the file system to an archive, and its hash next to it; the directory is the archive's own."""
     log = BuildLog(on_line)
     context, tree = archive.with_name("context"), archive.with_name("tree")
     context.mkdir()

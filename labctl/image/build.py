@@ -75,14 +75,14 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
     """The node image, built when it is not there or its inputs changed, or when force is set.
 
     on_line gets the build's lines as they come.  With auto, any failure moves on to the next family.
-    Raises HostLacks (no base, no room, no podman), BuildFailed, UsageError (unknown family), NotPermitted,
-    TimedOut.
+    Raises HostLacks (no base, no free space, no podman), BuildFailed, UsageError (unknown family),
+    NotPermitted, TimedOut.
     """
     candidates = [load_family(name) for name in _candidates(family)]
     store.prepare()
     if not force and (found := find_image(family, store=store)):
         return found
-    store.require_room()
+    store.require_free_space()
     with store.locked(on_line):
         # The build that held the lock may have made it.
         if not force and (found := find_image(family, store=store)):
@@ -134,9 +134,9 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
     shutil.rmtree(store.archives())
     image = _find(family, store)
     if image is None:
-        words = {"image": node_tag(family.name), "path": store.graph_root}
+        values = {"image": node_tag(family.name), "path": store.graph_root}
         raise LabError(
-            Text("The image {image} was built, but cannot be found in {path}.", **words),
+            Text("The image {image} was built, but cannot be found in {path}.", **values),
             code="image.build_failed",
         )
     return replace(image, seconds=time.monotonic() - start, rebuilt=True)

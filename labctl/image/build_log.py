@@ -1,4 +1,4 @@
-"""Why a build failed: the package and the list that names it, read from its output."""
+"""Finds the cause of a failed build in its output: the package, and the list that names it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from labctl.errors import ActionFailed, LabError
-from labctl.image.store import BUILD, BUILD_NEEDS, no_room
+from labctl.image.store import BUILD, BUILD_NEEDS, disk_full_error
 from labctl.text import ProgressCallback, Text, without_colours
 
 _GROUP = re.compile(r"^labctl: group ([\w-]+):(.*)")
@@ -41,13 +41,13 @@ class BuildFailed(ActionFailed):
 
 
 class BuildLog:
-    """Hands on a build's lines as they come, and remembers which list has named which package."""
+    """Forwards a build's output line by line, and records which package list names each package."""
 
     def __init__(self, on_line: ProgressCallback) -> None:
         self._on_line = on_line
         self.packages: list[str] = []
         self._groups: dict[str, str] = {}
-        self.no_room = False
+        self.disk_full = False
         self.unfetched = ""
         self._tail: list[str] = []
 
@@ -61,7 +61,7 @@ class BuildLog:
             self.packages = []
             self.unfetched = ""
         if "No space left on device" in text or "no space left on device" in text:
-            self.no_room = True
+            self.disk_full = True
         for pattern in _PACKAGE:
             if found := pattern.search(text):
                 self.packages += [name for name in found[1].split() if name not in self.packages]
@@ -72,12 +72,12 @@ class BuildLog:
     @property
     def tells_why(self) -> bool:
         """Whether error() can name the reason."""
-        return self.no_room or bool(self.packages or self.unfetched)
+        return self.disk_full or bool(self.packages or self.unfetched)
 
     def error(self, family: str, root: Path, details: str) -> LabError:
-        """The error for a build that failed after these lines. root: the store's folder."""
-        if self.no_room:
-            return no_room(root, BUILD_NEEDS, BUILD, details)
+        """The error for a build that failed after these lines. root: the store's directory."""
+        if self.disk_full:
+            return disk_full_error(root, BUILD_NEEDS, BUILD, details)
         group = next((self._groups[name] for name in self.packages if name in self._groups), "")
         where = Text(" in package group {group}", group=group) if group else ""
         names = ", ".join(self.packages)

@@ -75,6 +75,6 @@ def bundle_archive(store: ImageStore, tag: str) -> bytes:
         trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
         archive = Path(folder, "iscsi.tar")
-        argv = store.isolated("sh", "-c", script, "sh", tag, str(archive), *store.podman_words("image"))
+        argv = store.isolated("sh", "-c", script, "sh", tag, str(archive), *store.podman_argv("image"))
         run.run(argv, timeout=300, env=store.environment)
         return archive.read_bytes()

@@ -1,4 +1,4 @@
-"""Disks made of distributions' cloud images, kept like the packed ones: found, begun, finished.
+"""Creates and caches VM base disks from distributions' cloud images.
 
 What comes from the guest, its kernel above all, is taken by name and size out of the tar that it wrote
 (docs/adr/0017-vm-image-option.md).
@@ -20,7 +20,7 @@ from labctl.errors import CommandFailed
 from labctl.image.cloud_file import CloudFile, require_boot_code
 from labctl.image.cloud_seed import user_data
 from labctl.image.family import families
-from labctl.image.vm import CMDLINE, DISK_MIB, VmImage, clear_partial, complete, publish, require_room
+from labctl.image.vm import CMDLINE, DISK_MIB, VmImage, clear_partial, complete, publish, require_free_space
 from labctl.text import Text
 
 # Counted up when the preparation changes in what labctl itself does.
@@ -35,7 +35,7 @@ MIB_OUT = 256
 
 @dataclass(frozen=True)
 class Work:
-    """A preparation under way: a folder, which is renamed when it is complete, and what is in it."""
+    """The working directory of a preparation, which is renamed when it is complete."""
 
     folder: Path
 
@@ -57,7 +57,7 @@ class Work:
 
 
 def folder() -> Path:
-    """Where they are kept, all families' together: the family is known only when the image has booted."""
+    """The directory of prepared disks of all families, because only the first boot reveals the family."""
     return paths.vm_images() / "prepared"
 
 
@@ -68,7 +68,7 @@ def identity(file: CloudFile, archive: bytes) -> str:
 
 
 def find(name: str, source: Path) -> VmImage | None:
-    """The disk of this id, when it is there and whole."""
+    """The prepared disk with this id; None if it is missing or incomplete."""
     home = folder() / name
     disk, kernel, initramfs, about = (home / part for part in ("disk.img", "vmlinuz", "initramfs", _ABOUT))
     if not all(path.is_file() for path in (disk, kernel, initramfs, about)):
@@ -80,12 +80,12 @@ def find(name: str, source: Path) -> VmImage | None:
 def begin(name: str, file: CloudFile) -> Work:
     """A fresh copy of the image, as large as a node's disk. Only under the store's lock.
 
-    Raises HostLacks (no room, an image that only EFI starts), CommandFailed, TimedOut.
+    Raises HostLacks (no free space, an image that only EFI starts), CommandFailed, TimedOut.
     """
     home = folder()
     home.mkdir(parents=True, exist_ok=True, mode=0o755)
     clear_partial(home)
-    require_room(home)
+    require_free_space(home)
     work = Work(home / f".{name}.partial")
     work.folder.mkdir(mode=0o755)
     try:
@@ -102,7 +102,7 @@ def begin(name: str, file: CloudFile) -> Work:
 
 
 def finish(work: Work, name: str, source: Path) -> VmImage:
-    """Take what the guest has written, and give the disk its name. Raises CommandFailed."""
+    """Extract the guest's results and publish the disk under its id. Raises CommandFailed."""
     guest = taken(work.out, work.folder)
     about = {
         "family": guest["family"],
@@ -126,7 +126,7 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
 
 
 def taken(out: Path, target: Path) -> dict[str, str]:
-    """What the guest says about itself; its kernel and initramfs go to the folder target.
+    """Extract the guest's kernel and initramfs to `target`, and return its system information.
 
     The rest of the tar is ignored: a guest is not to be trusted.  Raises CommandFailed.
     """

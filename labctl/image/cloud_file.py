@@ -1,4 +1,4 @@
-"""Whether a file is a disk image that a lab can be made of: looked at before anything is started.
+"""Validates a cloud image file before anything is started.
 
 The file comes from somewhere else. So its first bytes decide its format, never QEMU's guess, and an
 image that refers to other files is refused: it could name the host's.
@@ -50,7 +50,7 @@ class CloudFile:
 
 
 def inspect(path: Path) -> CloudFile:
-    """The file, judged. Raises UsageError (no such file), BadFile (a wrong one), HostLacks (no qemu-img)."""
+    """Validate the file. Raises UsageError if missing, BadFile if invalid, HostLacks without qemu-img."""
     path = path.absolute()
     if not path.exists():
         raise UsageError(
@@ -71,9 +71,9 @@ def inspect(path: Path) -> CloudFile:
         raise BadFile(
             Text("{path} cannot be read.", path=path), details=str(error), code="cloud_image.unreadable"
         ) from None
-    form = told_format(start, path)
+    form = detect_format(start, path)
     if form == "qcow2":
-        require_alone(start, path)
+        require_self_contained(start, path)
     size = path.stat().st_size if form == "raw" else _qcow2(path)
     require_size(size, path)
     with path.open("rb") as file:
@@ -81,7 +81,7 @@ def inspect(path: Path) -> CloudFile:
     return CloudFile(path, form, size, digest)
 
 
-def told_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
+def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
     """The format by the first 512 bytes. Raises BadFile."""
     if start.startswith(QCOW2):
         return "qcow2"
@@ -101,7 +101,7 @@ def told_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
     )
 
 
-def require_alone(start: bytes, path: Path) -> None:
+def require_self_contained(start: bytes, path: Path) -> None:
     """Raises BadFile for a qcow2 that refers to another file, before qemu-img would open that one.
 
     docs/interop/qcow2.txt of QEMU: backing_file_offset, and bit 2 of the incompatible features (version 3).
@@ -124,7 +124,7 @@ def _refused(path: Path, words: str) -> BadFile:
 
 
 def require_size(size: int, path: Path) -> None:
-    """Raises BadFile for a disk on which no node fits, or that is larger than a node's."""
+    """Raise BadFile if the virtual size is too small for a node or larger than a node's disk."""
     if not LEAST_MIB * MIB <= size <= DISK_MIB * MIB:
         raise BadFile(
             Text(
@@ -165,8 +165,8 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
 
 
 def _qcow2(path: Path) -> int:
-    words = ("--output=json", "-f", "qcow2", str(path))
-    info = run.run(["qemu-img", "info", *words], timeout=CHECK_SECONDS, check=False)
+    arguments = ("--output=json", "-f", "qcow2", str(path))
+    info = run.run(["qemu-img", "info", *arguments], timeout=CHECK_SECONDS, check=False)
     if not info.ok:
         raise BadFile(
             Text("{path} is a damaged qcow2 image.", path=path),
@@ -176,7 +176,7 @@ def _qcow2(path: Path) -> int:
         )
     size = judge(json.loads(info.stdout), path)
     # A download that was cut short reads as zeros; only the check sees it. Exit code 3: leaks, no harm.
-    checked = run.run(["qemu-img", "check", *words], timeout=CHECK_SECONDS, check=False)
+    checked = run.run(["qemu-img", "check", *arguments], timeout=CHECK_SECONDS, check=False)
     if checked.rc not in (0, 3):
         raise BadFile(
             Text("{path} is damaged; the download may be incomplete.", path=path),
@@ -188,7 +188,7 @@ def _qcow2(path: Path) -> int:
 
 
 def require_boot_code(disk: Path, path: Path) -> None:
-    """Raises HostLacks for a raw disk whose first sector has no program: nothing starts it but EFI."""
+    """Raise HostLacks if a raw disk has no BIOS boot code in its first sector."""
     with disk.open("rb") as file:
         if any(file.read(440)):
             return

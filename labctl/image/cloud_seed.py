@@ -52,7 +52,7 @@ sh "$folder/prepare" "$folder" "$word" /dev/disk/by-id/virtio-{out} {family}
 
 
 def word(nonce: str) -> str:
-    """What every line for labctl on the console begins with."""
+    """The prefix of the console lines that are addressed to labctl."""
     return f"labctl-prepare-{nonce}"
 
 

@@ -1,6 +1,6 @@
 """From an image in the store to a virtual machine's disk: a layer with a kernel, then a packed file system.
 
-No loop device and no mount of the disk: mke2fs(8) -d writes a folder's content into the file itself.
+No loop device and no mount of the disk: mke2fs(8) -d writes a directory's content into the file itself.
 The machine boots directly from the kernel and initramfs that are copied out next to the disk.
 """
 
@@ -16,8 +16,8 @@ from labctl.text import ProgressCallback, Text
 BUILD_SECONDS = 1800.0
 PACK_SECONDS = 600.0
 
-# $1 the image, $2 a folder of additions, $3 the output folder, $4 the size in MiB, the rest: podman image.
-# The additions are a read-only overlay on the image, which ends with this mount namespace.
+# $1 the image, $2 a directory of additions, $3 the output directory, $4 the size in MiB, the rest: podman
+# image. The additions are a read-only overlay on the image, which ends with this mount namespace.
 # Of several kernels the last in the order of versions is taken.
 _PACK = """\
 set -eu
@@ -66,9 +66,9 @@ def add_layer(
 def pack(store: ImageStore, reference: str, folder: Path, *, size_mib: int, extra: Path) -> None:
     """Write the image's file system to folder/disk.img, and what boots it to vmlinuz and initramfs there.
 
-    The disk is raw and sparse, ext4 without partitions, with the label root.  extra: a folder whose content
-    is put on top of the image's.  Raises CommandFailed (no kernel in it, no room), TimedOut.
+    The disk is raw and sparse, ext4 without partitions, with the label root.  extra: a directory whose
+    content is put on top of the image's.  Raises CommandFailed (no kernel in it, no free space), TimedOut.
     """
-    words = ("sh", "-c", _PACK, "sh", reference, str(extra), str(folder), str(size_mib))
-    argv = store.isolated(*words, *store.podman_words("image"))
+    arguments = ("sh", "-c", _PACK, "sh", reference, str(extra), str(folder), str(size_mib))
+    argv = store.isolated(*arguments, *store.podman_argv("image"))
     run.run(argv, timeout=PACK_SECONDS, env=store.environment)

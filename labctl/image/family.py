@@ -83,7 +83,7 @@ class Family(FamilyFile):
 
 
 def sources() -> Path:
-    """The folder with Containerfile.node and images/: in the wheel, or the clone's top."""
+    """The directory with Containerfile.node and images/: in the wheel, or the clone's top."""
     return data_file("Containerfile.node").parent
 
 
@@ -179,11 +179,11 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         path = sources() / known[name] / FILE
         file = _read(path)
         if file.name != name:
-            words = {"path": path, "family": file.name, "name": name}
+            values = {"path": path, "family": file.name, "name": name}
             raise BadFile(
                 Text(
                     "{path} declares the family name {family!r}, but its directory is named {name!r}.",
-                    **words,
+                    **values,
                 ),
                 code="family.invalid_name",
             )

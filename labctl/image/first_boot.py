@@ -1,4 +1,4 @@
-"""One boot of a distribution's cloud image, in which it makes itself a node (images/vm/prepare).
+"""Boots a cloud image once, so that it installs the node software (images/vm/prepare).
 
 QEMU runs by itself, with its own user-mode network: nothing listens on the host, no bridge is needed.
 What the guest tells on its serial port, which is a file here, says how far it is and how it ended.
@@ -26,7 +26,7 @@ LAST_LINES = 20
 
 @dataclass(frozen=True)
 class Limits:
-    """Seconds: until the guest says anything, until its preparation begins, until it has ended."""
+    """Timeouts in seconds: until the first console output, the start of the preparation, and its end."""
 
     first: float
     begin: float
@@ -42,9 +42,9 @@ PROCESSORS: Mapping[Kind, str] = {"kvm": "host", "tcg": "Nehalem"}  # as labctl.
 
 
 class Console:
-    """What the guest has told so far. word: begins the lines that are for labctl.
+    """The guest's console output so far.
 
-    steps: those lines, without it.  Everything else is the distribution's.
+    word: the prefix of lines addressed to labctl. steps: those lines without the prefix.
     """
 
     def __init__(self, word: str) -> None:
@@ -54,7 +54,7 @@ class Console:
         self.steps: list[str] = []
 
     def feed(self, text: str) -> list[str]:
-        """More of the console; the lines that it completes, made harmless to a terminal."""
+        """Add console output. Returns the completed lines, without control characters."""
         *whole, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
         fresh = [line for raw in whole if (line := plain(raw).strip())]
         self.lines = [*self.lines, *fresh][-400:]
@@ -65,7 +65,7 @@ class Console:
 
     @property
     def spoke(self) -> bool:
-        """A kernel runs, or what it has started; a boot loader alone does not count."""
+        """Whether the kernel or user space has printed anything; boot loader output does not count."""
         return bool(self.steps) or any(
             mark in line for line in self.lines for mark in ("Linux version", "] ", "Welcome to", "login:")
         )
@@ -86,7 +86,7 @@ def plain(text: str) -> str:
 
 
 def kinds() -> Iterator[Kind]:
-    """What to try, in this order: KVM only where it opens and is not known to fail."""
+    """The accelerators to try, in order. KVM is included only if it opens and is not known to fail."""
     known = remembered_kind()
     if known != "tcg" and not unusable():
         yield "kvm"
@@ -102,8 +102,8 @@ def remembered_kind() -> Kind | None:
 
 # fmt: off
 def command(program: Path, kind: Kind, *, disk: Path, seed: Path, out: Path, serial: Path) -> list[str]:
-    """The words that start the guest; it dies with the thread that started it (setpriv(1))."""
-    words = [
+    """The argv of the VM, which is killed when the starting thread exits (setpriv(1))."""
+    argv = [
         "setpriv", "--pdeathsig", "KILL", "--", str(program),
         "-no-user-config", "-nodefaults", "-display", "none", "-no-reboot", "-sandbox", "on",
         "-machine", "pc", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", str(CPUS), "-m", str(MEMORY_MIB),
@@ -113,9 +113,9 @@ def command(program: Path, kind: Kind, *, disk: Path, seed: Path, out: Path, ser
         "-device", "scsi-hd,drive=system,serial=root,bootindex=1",
     ]
     for name, file, more in (("seed", seed, ",readonly=on"), ("out", out, "")):
-        words += ["-drive", f"if=none,id={name},format=raw{more},file={_value(file)}",
+        argv += ["-drive", f"if=none,id={name},format=raw{more},file={_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
-    return [*words, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
+    return [*argv, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
 # fmt: on
 
 
@@ -177,7 +177,7 @@ def boot(
 
 
 def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
-    """The same for a machine that has ended."""
+    """True if the VM completed its preparation before it exited; otherwise raises."""
     if _judge(console, kind, LIMITS[kind], 0.0):
         return True
     text = emulator_said.read_text(errors="replace").strip()

@@ -60,17 +60,17 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
             code="family.not_found",
         )
     if wanted not in ("auto", family):
-        words = {"source": source, "found": family, "wanted": wanted}
+        values = {"source": source, "found": family, "wanted": wanted}
         raise BadFile(
-            Text("{source} is an image of family {found}, not {wanted}.", **words),
+            Text("{source} is an image of family {found}, not {wanted}.", **values),
             fix=f"labctl build --family {wanted}",
             code="image.wrong_family",
         )
     rebuild = f"labctl build --family {family}"
     if described.get("Architecture") != architecture():
-        words = {"source": source, "found": described.get("Architecture"), "wanted": architecture()}
+        values = {"source": source, "found": described.get("Architecture"), "wanted": architecture()}
         raise BadFile(
-            Text("{source} is for the architecture {found!r}, but this host is {wanted!r}.", **words),
+            Text("{source} is for the architecture {found!r}, but this host is {wanted!r}.", **values),
             fix=rebuild,
             code="image.wrong_architecture",
         )

@@ -1,4 +1,4 @@
-"""An image as a folder that podman pulls: containers-transports(5), dir:path.
+"""An image as a directory that podman pulls: containers-transports(5), dir:path.
 
 `podman import` hashes the layer once more than that, and hashing is most of what storing an image costs.
 The documents are those of the OCI image specification (manifest.md, config.md).
@@ -22,7 +22,7 @@ def architecture() -> str:
 
 
 def write_image(folder: Path, layer: Path, digest: str) -> None:
-    """Make the folder an image of this tar archive, which moves there. digest: its SHA-256, in hex."""
+    """Make the directory an image of this tar archive, which moves there. digest: its SHA-256, in hex."""
     folder.mkdir()
     size = layer.stat().st_size
     layer.rename(folder / digest)

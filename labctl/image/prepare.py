@@ -19,7 +19,7 @@ from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
 from labctl.text import Joined, ProgressCallback, Text
 
-# Below the folder of prepared disks; the dot keeps it out of what is removed as unused.
+# Below the directory of prepared disks; the dot keeps it out of what is removed as unused.
 FAILED_CONSOLE = ".failed-console.log"
 
 
@@ -103,7 +103,7 @@ def _booted(
 
 
 def _clear(work: Work) -> None:
-    """Remove what was begun, but keep what the guest told."""
+    """Remove an unfinished preparation, but keep its console log."""
     with contextlib.suppress(OSError):
         work.serial.replace(work.folder.parent / FAILED_CONSOLE)
     shutil.rmtree(work.folder, ignore_errors=True)

@@ -27,7 +27,7 @@ NO_LABELS = ("--security-opt", "label=disable")
 
 @dataclass(frozen=True)
 class ImageStore:
-    """A folder with images. graph_root is what a lab names as its additional image store."""
+    """A directory with images. graph_root is what a lab names as its additional image store."""
 
     root: Path
 
@@ -40,7 +40,7 @@ class ImageStore:
         return self.root / "run"
 
     def prepare(self) -> None:
-        """Make the folders. Raises NotPermitted."""
+        """Make the directories. Raises NotPermitted."""
         try:
             self.run_root.mkdir(parents=True, exist_ok=True, mode=0o700)
             conf = self.root / "containers.conf"
@@ -58,15 +58,15 @@ class ImageStore:
             ) from None
 
     def isolated(self, *words: str) -> list[str]:
-        """A command that takes everything with it when it ends.
+        """Wrap a command so that its processes and mounts disappear when it exits.
 
         In a PID and mount namespace of its own, a build that is interrupted or killed leaves no
         process and no mount behind, only layers. setpriv(1) has it end with labctl, kill -9 included.
         """
         return ["setpriv", "--pdeathsig", "KILL", *unshare(*PRIVATE), *private_cgroup2_prefix(), *words]
 
-    def podman_words(self, *words: str) -> list[str]:
-        """podman for this store, to be run inside isolated()."""
+    def podman_argv(self, *words: str) -> list[str]:
+        """The argv of podman for this store, to be wrapped by isolated()."""
         # fmt: off
         return ["podman", "--root", str(self.graph_root), "--runroot", str(self.run_root),
                 "--storage-driver", "overlay", "--cgroup-manager", "cgroupfs", *words]
@@ -79,13 +79,13 @@ class ImageStore:
     def podman(self, *words: str, timeout: float, check: bool = True) -> run.Result:
         """Run podman for this store. Raises as labctl.run.run."""
         self.prepare()
-        argv = self.isolated(*self.podman_words(*words))
+        argv = self.isolated(*self.podman_argv(*words))
         return run.run(argv, timeout=timeout, check=check, env=self.environment)
 
     def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.Result:
         """Run podman for this store, its lines handed on as they come. Raises as labctl.run.stream."""
         self.prepare()
-        argv = self.isolated(*self.podman_words(*words))
+        argv = self.isolated(*self.podman_argv(*words))
         return run.stream(argv, timeout=timeout, on_line=on_line, env=self.environment)
 
     def build(
@@ -99,14 +99,14 @@ class ImageStore:
     ) -> run.Result:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
-        context: the folder that COPY takes files from.  The caller must hold the store's lock.
+        context: the directory that COPY takes files from.  The caller must hold the store's lock.
         """
         with tempfile.TemporaryDirectory(dir=self.run_root, prefix="context-") as own:
             file = Path(own, "Containerfile")
             file.write_text(text, encoding="utf-8")
             fixed = ("--isolation=chroot", "--network=host", "--layers", "--force-rm", *NO_LABELS)
-            words = ("build", *fixed, *options, "--file", str(file), "--tag", tag, str(context or own))
-            return self.podman_stream(*words, timeout=timeout, on_line=on_line)
+            arguments = ("build", *fixed, *options, "--file", str(file), "--tag", tag, str(context or own))
+            return self.podman_stream(*arguments, timeout=timeout, on_line=on_line)
 
     def inspect(self, reference: str) -> dict[str, Any] | None:
         """podman's description of an image in this store, None where there is no such image."""
@@ -135,8 +135,8 @@ class ImageStore:
 
     def names(self, pattern: str) -> list[str]:
         """The names of the images that fit a pattern (podman-images(1), the filter reference)."""
-        words = ("images", "--filter", f"reference={pattern}", "--format", "{{.Repository}}:{{.Tag}}")
-        return self.podman(*words, timeout=60).stdout.split()
+        arguments = ("images", "--filter", f"reference={pattern}", "--format", "{{.Repository}}:{{.Tag}}")
+        return self.podman(*arguments, timeout=60).stdout.split()
 
     def read_files(self, reference: str, first: str, second: str) -> tuple[str, str]:
         """The texts of two files inside an image. Raises CommandFailed where one is absent."""
@@ -145,14 +145,14 @@ class ImageStore:
             ' cat "$top$one" && printf "\\036" && cat "$top$two"; rc=$?;'
             ' "$@" unmount "$ref" >/dev/null; exit $rc'
         )
-        argv = self.isolated("sh", "-c", reader, "sh", reference, first, second, *self.podman_words("image"))
+        argv = self.isolated("sh", "-c", reader, "sh", reference, first, second, *self.podman_argv("image"))
         one, _, two = run.run(argv, timeout=60, env=self.environment).stdout.partition("\036")
         return one, two
 
-    def require_room(self, needed: int = BUILD_NEEDS) -> None:
+    def require_free_space(self, needed: int = BUILD_NEEDS) -> None:
         """Raises HostLacks where the store's disk has less than needed bytes free."""
         self.prepare()
-        require_room(self.root, needed, BUILD)
+        require_free_space(self.root, needed, BUILD)
 
     def locked(self, on_line: ProgressCallback, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
         """One build or transfer at a time: waits for the other to end, and says so. Raises TimedOut."""
@@ -173,7 +173,7 @@ class ImageStore:
         return folder
 
     def clear_leftovers(self) -> None:
-        """Remove what killed builds left: working containers, folders. The caller must hold the lock."""
+        """Remove what killed builds left: working containers, directories. The caller must hold the lock."""
         listed = self.podman("ps", "--all", "--external", "--quiet", timeout=60, check=False)
         left = listed.stdout.split()
         if left:
@@ -184,15 +184,15 @@ class ImageStore:
         (self.run_root / "base.tar").unlink(missing_ok=True)
 
 
-def require_room(folder: Path, needed: int, what: str) -> None:
-    """Raises HostLacks where the folder's disk has less than needed bytes free. what: takes so many."""
+def require_free_space(folder: Path, needed: int, what: str) -> None:
+    """Raise HostLacks if less than `needed` bytes are free. what: the operation, for the message."""
     free = shutil.disk_usage(folder).free
     if free < needed:
-        raise no_room(folder, needed, what, Text("{free:.1f} GiB is free.", free=free / 1024**3))
+        raise disk_full_error(folder, needed, what, Text("{free:.1f} GiB is free.", free=free / 1024**3))
 
 
-def no_room(folder: Path, needed: int, what: str, details: str) -> HostLacks:
-    """The error for a full disk, which names the folder and the room that is needed."""
+def disk_full_error(folder: Path, needed: int, what: str, details: str) -> HostLacks:
+    """The error for insufficient disk space, naming the directory and the required amount."""
     return HostLacks(
         Text(
             "{what} requires {needed:.0f} GiB of free space in {folder}.",

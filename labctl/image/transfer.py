@@ -86,7 +86,7 @@ def transfer(
             "env", *(f"{name}={value}" for name, value in variables.items()), marker,
             # The shell stays as PID 1: recent versions of timeout(1) fail in that role.
             "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(theirs),
-            "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_words(),
+            "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_argv(),
         )  # fmt: skip
         client = DockerClient(client_call=prefix, client_type="podman")
         copying = stack.enter_context(ThreadPool(1)).submit(call, client.image)
@@ -120,9 +120,9 @@ def drain(lines: object) -> None:
 
 def _failure(current: Transaction, code: int, messages: str) -> Exception:
     if code == DEADLINE_REACHED:
-        words = {"tool": "podman", "seconds": DEADLINE_SECONDS}
+        values = {"tool": "podman", "seconds": DEADLINE_SECONDS}
         return TimedOut(
-            Text("{tool} did not finish within {seconds:.0f} s.", **words), code="image.transfer_timed_out"
+            Text("{tool} did not finish within {seconds:.0f} s.", **values), code="image.transfer_timed_out"
         )
     for number in (errno.ENOSPC, errno.EDQUOT):
         if os.strerror(number).lower() in messages.lower():

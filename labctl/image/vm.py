@@ -43,7 +43,7 @@ _DISK, _KERNEL, _INITRAMFS = "disk.img", "vmlinuz", "initramfs"  # as labctl.ima
 
 @dataclass(frozen=True)
 class VmImage:
-    """A disk to lay overlays upon, and what starts it with CMDLINE.
+    """A base disk for the VMs' overlays, with its kernel and initramfs.
 
     id: 16 hex digits over everything it was made from.  disk: raw, sparse, DISK_MIB large, never written
     to.  All paths are absolute.  cmdline: the kernel's.  source: the cloud image's file that it was made of.
@@ -75,7 +75,7 @@ def build_vm_image(
     """The disk for this node image, made when it is not there or its inputs changed, or when force is set.
 
     on_line gets the build's lines as they come. Disks that no lab refers to are removed.
-    Raises HostLacks (no room, no mke2fs), ActionFailed (packages; forced, though labs use the disk),
+    Raises HostLacks (no free space, no mke2fs), ActionFailed (packages; forced, though labs use the disk),
     CommandFailed (packing), TimedOut.
     """
     found = None if force else find_vm_image(image, store=store)
@@ -89,7 +89,7 @@ def build_vm_image(
         )
     folder = paths.vm_images() / image.family
     folder.mkdir(parents=True, exist_ok=True, mode=0o755)
-    require_room(folder)
+    require_free_space(folder)
     with store.locked(on_line):
         # The one that was waited for may have made it.
         found = None if force else find_vm_image(image, store=store)
@@ -124,9 +124,9 @@ def build_vm_image(
     return made
 
 
-def require_room(folder: Path) -> None:
-    """Raises HostLacks where the folder's disk has no room for one more."""
-    images.require_room(folder, NEEDS, Text("Building the base disk for virtual machines"))
+def require_free_space(folder: Path) -> None:
+    """Raise HostLacks if there is not enough free space for another base disk."""
+    images.require_free_space(folder, NEEDS, Text("Building the base disk for virtual machines"))
 
 
 def image_id(node_image: str, source: Path, family: str) -> str:
@@ -154,7 +154,7 @@ def masked(source: Path) -> list[str]:
 
 
 def stage_additions(source: Path, family: str, target: Path) -> None:
-    """Write what is put on top of the image's file system to the folder target; folders become 0755.
+    """Write what is put on top of the image's file system to the directory target; directories become 0755.
 
     What masks.txt names becomes a link to /dev/null.
     """
@@ -170,7 +170,7 @@ def stage_additions(source: Path, family: str, target: Path) -> None:
 
 
 def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
-    """Make the folder, aside first: a build that is killed leaves none of this name."""
+    """Make the directory, aside first: a build that is killed leaves none of this name."""
     aside = folder.with_name(f".{folder.name}.partial")
     extra = aside / "extra"
     try:
@@ -215,7 +215,7 @@ def clear_partial(folder: Path) -> None:
 
 
 def in_use(labs: Path) -> set[Path]:
-    """The folders of the disks that labs use, or are about to use.
+    """The directories of the disks that labs use, or are about to use.
 
     A lab names its disk in lab.json (of 0.1.0: machines.json) when it has chosen it, and in vms/NODE/base,
     one line each; both also in its snapshots.

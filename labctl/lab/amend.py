@@ -1,4 +1,4 @@
-"""Changes a lab that runs to what its file says now, where that needs no new node."""
+"""Applies changes of the lab file to a running lab, as far as no node has to be recreated."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ COROSYNC: Final = "/etc/corosync/corosync.conf"
 
 
 def planned(changes: Changes | None, until: Until) -> list[Action]:
-    """The actions that amend() stands for, one for each part; a reason names the keys."""
+    """The actions that represent amend() in a plan: one per component, with the changed keys as reason."""
     if changes is None:
         return []
     return [
@@ -35,9 +35,9 @@ def planned(changes: Changes | None, until: Until) -> list[Action]:
 
 
 def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallback) -> set[str]:
-    """Change all parts; the keys of the description that had to stay as they were, which `note` receives.
+    """Apply the changes. Returns the keys that could not be applied, which are also reported to `note`.
 
-    before: the lab until now.  Raises LabError; the next `up` then does it again.
+    before: the lab before the change. Raises LabError; the next `up` then retries.
     """
     left: set[str] = set()
     for part, keys in changes.parts.items():
@@ -46,12 +46,12 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
         context.say(Text("applying changes to {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
         if part is Component.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
-            words = {"keys": ", ".join(keys)}
+            values = {"keys": ", ".join(keys)}
             note(
                 Text(
                     "corosync.conf was edited manually, so labctl leaves it unchanged and does not apply"
                     " {keys}",
-                    **words,
+                    **values,
                 )
             )
             left |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
@@ -62,7 +62,7 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
 
 
 def _of_clusters(context: Context, before: Lab) -> list[tuple[Context, Lab]]:
-    """Each cluster that there was before, with what it was; a new one is made as the file says now."""
+    """Each cluster that existed before the change, paired with its previous description."""
     old = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
     found = [(own, old.get(own.lab.nodes[0].cluster)) for own in context.clusters]
     return [(own, cluster) for own, cluster in found if cluster]
@@ -109,7 +109,7 @@ def _corosync(context: Context, _: Lab) -> None:
 
 
 def _is_edited(context: Context, before: Lab) -> bool:
-    """Whether the nodes have another corosync.conf than labctl's. One that is made again has the new one."""
+    """Whether a node's corosync.conf differs from both the old and the new generated file."""
     ours = {_conf(context, lab) for lab in (before, context.lab)}
     return any(context.engine.node(node.name).get(COROSYNC) not in ours for node in context.lab.nodes)
 
@@ -129,16 +129,16 @@ def _defaults(context: Context, before: Lab) -> None:
 
 
 def _set(context: Context, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
-    """Only what the file has changed: somebody may have set the others by hand."""
+    """Update only the attributes that changed in the file; users may have set others manually."""
     for name in sorted({**old, **new}):
         if old.get(name) != new.get(name):
             value = ["--update", new[name]] if name in new else ["--delete"]
-            words = ["crm_attribute", "--type", kind, "--name", name, *value]
-            member(context).run(words, timeout=SECONDS)
+            argv = ["crm_attribute", "--type", kind, "--name", name, *value]
+            member(context).run(argv, timeout=SECONDS)
 
 
 def _devices(context: Context, before: Lab) -> None:
-    """The fence devices as the file describes them; those of a lab without fencing only rest."""
+    """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
     lab = context.lab
     if not lab.fencing.enabled:
         return

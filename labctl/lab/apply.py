@@ -1,4 +1,4 @@
-"""Does what plan() says: stage after stage, nodes side by side, with a word about each step."""
+"""Executes the actions of plan(), stage by stage and on all nodes in parallel, reporting progress."""
 
 from __future__ import annotations
 
@@ -82,11 +82,11 @@ class Context:
 
     @property
     def clusters(self) -> tuple[Context, ...]:
-        """The same for each of the lab's clusters, whose nodes are then all there are."""
+        """One context per cluster, each limited to that cluster's nodes."""
         return tuple(self._of(cluster) for cluster in self.lab.clusters)
 
     def of_cluster(self, node: NodeSpec) -> Context:
-        """The same for the cluster of this member."""
+        """The context limited to this member's cluster."""
         return self._of(self.lab.cluster_of(node))
 
     def _of(self, cluster: Lab) -> Context:
@@ -118,7 +118,7 @@ class Context:
         return load_family(self.lab.family).paths
 
     def timeout(self, base: float) -> float:
-        """A time-out that grows with the number of nodes, which share the host's processors."""
+        """A timeout that grows with the number of nodes, which share the host's processors."""
         return (base + PER_NODE_SECONDS * len(self.lab.nodes)) * self.pace
 
 
@@ -137,7 +137,7 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         bubble.start(context.paths, settings)
         for user in settings.callers:
             lent_key.lend(context.paths, user)
-        hypervisor.bring([hardware.kernel, hardware.initramfs] if hardware else [])
+        hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
     living = {
         node.cluster: member.conf
         for node in reversed(context.lab.members)

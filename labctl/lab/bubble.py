@@ -1,4 +1,4 @@
-"""From the model to a bubble: what its processes are told, and podman's own configuration."""
+"""Derives a bubble's settings and its podman configuration from the lab model."""
 
 from __future__ import annotations
 
@@ -62,10 +62,10 @@ esac
 def prepare(
     lab: Lab, paths: LabPaths, images: Path, hardware: Hardware | None = None, pace: float = 1.0
 ) -> Settings:
-    """Write the configuration of the lab's podman and libvirt; what the bubble is to be started with.
+    """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
-    hardware: what its virtual machines are made of.  pace: of a lab without any.
-    Raises HostLacks without a libvirtd for them.
+    hardware: of the lab's VMs. pace: the timeout factor of a lab without VMs.
+    Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
     for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
@@ -86,7 +86,7 @@ def prepare(
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
         callers=callers(),
-        outside=outside.way_out(),
+        outside=outside.outbound_command(),
         forwards=[
             Forward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
             for node in lab.nodes
@@ -124,9 +124,9 @@ def _containers_conf(paths: LabPaths) -> str:
     chosen = programs()
     found = chosen.netavark_version()
     alone = found is not None and found >= NETAVARK_WITHOUT_FIREWALL
-    _stand_ins(paths).mkdir(mode=0o700, exist_ok=True)
+    _stub_directory(paths).mkdir(mode=0o700, exist_ok=True)
     for name in ("iptables", "ip6tables"):
-        path = _stand_ins(paths) / name
+        path = _stub_directory(paths) / name
         if alone:
             path.unlink(missing_ok=True)
         else:
@@ -142,8 +142,8 @@ def _containers_conf(paths: LabPaths) -> str:
     return text + CONTAINERS
 
 
-def _stand_ins(paths: LabPaths) -> Path:
-    """Programs for the lab's podman alone, before all others."""
+def _stub_directory(paths: LabPaths) -> Path:
+    """The directory of stub programs that comes first on the PATH of the lab's podman."""
     return paths.conf / "bin"
 
 
@@ -173,9 +173,9 @@ def _bridges(lab: Lab) -> list[Bridge]:
 
 
 def publishing_environment(paths: LabPaths) -> dict[str, str]:
-    """The same for a container with published ports, whose netavark has to make rules for them.
+    """Like podman_environment(), but with netavark's firewall enabled, which published ports require.
 
-    podman leaves a variable as it is that its configuration sets, too.
+    A variable in the environment takes precedence over the one in podman's configuration.
     """
     found = programs().netavark_version()
     firewall = "nftables" if found and found >= NETAVARK_WITH_NFTABLES else "iptables"
@@ -183,8 +183,8 @@ def publishing_environment(paths: LabPaths) -> dict[str, str]:
 
 
 def podman_environment(paths: LabPaths) -> dict[str, str]:
-    """What makes any podman command line use the lab's storage and networks."""
-    return {**_own_files(paths), "PATH": os.pathsep.join([str(_stand_ins(paths)), _path()])}
+    """The environment that makes the podman command use the lab's storage and networks."""
+    return {**_own_files(paths), "PATH": os.pathsep.join([str(_stub_directory(paths)), _path()])}
 
 
 def _own_files(paths: LabPaths) -> dict[str, str]:

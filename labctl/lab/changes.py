@@ -1,7 +1,7 @@
-"""What a changed file means for the lab that was made from it. Pure: no I/O.
+"""Classifies the differences between a lab and its changed lab file. Pure: no I/O.
 
-Most of it is changed while the lab runs (labctl.lab.amend), some by making nodes again (labctl.lab.plan), and
-some only a new lab can have: that stays as it is, and `up` names it each time.
+Most changes are applied to the running lab (labctl.lab.amend), and some by recreating nodes
+(labctl.lab.plan). The rest require a new lab; they are not applied, and every `up` reports them.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from labctl.description.model import Lab
 
 
 class Component(StrEnum):
-    """What of a running lab a key decides, in the order in which it is changed."""
+    """A part of a running lab that can be reconfigured, in the order in which changes are applied."""
 
     HOSTS = "hosts"
     PASSWORDS = "passwords"
@@ -60,11 +60,12 @@ _PLACES: Final = re.compile(
 
 @dataclass(frozen=True)
 class Changes:
-    """described: the new description, as far as the lab can have it.
+    """The differences between a lab and its lab file, with keys as the file names them.
 
-    parts: what is to be changed in the running lab, each with the keys that ask for it.
-    held: keys that stay as they were.  nodes: the keys for which a node may have to be made again.
-    Keys are the file's own.
+    described: the new description, without the changes that cannot be applied.
+    parts: the components to reconfigure, each with its changed keys.
+    held: keys whose change requires a new lab.
+    nodes: the changed keys of each node that may have to be recreated.
     """
 
     described: Lab
@@ -74,9 +75,9 @@ class Changes:
 
 
 def compare(before: Lab, now: Lab, *, made: Lab, whole: bool = False) -> Changes:
-    """What to do about a file that says something else than when the lab was made or last changed.
+    """Classify the changes from one description to the next.
 
-    made: the lab with what was open when it was made.  whole: nodes may come and go, too.
+    made: the lab with the values chosen at its creation. whole: nodes may also be added and removed.
     """
     found = differences(before, now)
     held = {key for key in found if not _can_change(key, before, now, made=made, whole=whole)}
@@ -156,7 +157,7 @@ def file_key(key: str) -> str:
 
 
 class _Named(dict[str, Any]):
-    """A list whose entries have names, by these: what moves within it has not changed."""
+    """A list of named entries, keyed by name so that reordering does not count as a change."""
 
 
 def differences(before: Lab, now: Lab) -> dict[str, tuple[Any, Any]]:

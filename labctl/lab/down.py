@@ -11,7 +11,7 @@ from labctl.bubble.settings import made_for_libvirt
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.errors import ActionFailed, LabError
 from labctl.host import processes
-from labctl.image.own import remove_unused
+from labctl.image.custom import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
 from labctl.lab.snapshots.copying import force_remove

@@ -1,4 +1,4 @@
-"""From a lab's folder to the engine that has its machines."""
+"""Creates the engine for a lab: containers, VMs, or both."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from labctl.paths import LabPaths
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     """The lab's engine. The bubble must run for its calls to succeed. Raises BadFile.
 
-    known: the lab, where its folder does not have it yet.
+    known: the lab, where its directory does not have it yet.
     """
     known = known or resolved.load(paths)
 

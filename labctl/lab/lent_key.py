@@ -1,4 +1,4 @@
-"""Copies of a lab's ssh key for users who call labctl by sudo: the lab's own folder is for root alone."""
+"""Copies of a lab's ssh key for users who call labctl by sudo: the lab's own directory is for root alone."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def lend(paths: LabPaths, user: int) -> Path:
 
 
 def take_back(paths: LabPaths) -> None:
-    """Remove all copies, and the folders above them when this was the last lab."""
+    """Remove all copies, and the directories above them when this was the last lab."""
     shutil.rmtree(paths.lent, ignore_errors=True)
     with contextlib.suppress(OSError):
         for folder in paths.lent.parents[:2]:

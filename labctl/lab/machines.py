@@ -1,6 +1,6 @@
-"""A lab's virtual machines: what they are made of, and how large they are, chosen when the lab is made.
+"""Chooses the base disk, accelerator and sizes of a lab's VMs when the lab is created.
 
-A host that has less free memory an hour later, or a newer base disk, must not make them again.
+They are fixed from then on: less free memory or a newer base disk must not cause VMs to be recreated.
 """
 
 from __future__ import annotations
@@ -25,24 +25,24 @@ if TYPE_CHECKING:
     from labctl.image.vm import VmImage
 
 FENCE_MONITOR_SECONDS = 60
-MONITOR_SECONDS = 20  # Pacemaker's own default of operations that say no time-out
+MONITOR_SECONDS = 20  # Pacemaker's own default of operations that say no timeout
 # QEMU's emulation translates a program's code again at every address that it is loaded to. Without random
 # addresses (kernel-parameters.txt) the second start of a program finds the first one's translation.
-EMULATED_WORDS = "norandmaps"
+EMULATED_KERNEL_ARGUMENTS = "norandmaps"
 
 
 def nodes(lab: Lab) -> list[NodeSpec]:
-    """Those that are virtual machines."""
+    """The nodes that are virtual machines."""
     return [node for node in lab.nodes if node.mode == "vm"]
 
 
 def names(lab: Lab) -> list[str]:
-    """Of all virtual machines: the nodes' and the target's; none in a lab of containers."""
+    """The names of all VMs, including the iSCSI target; empty for a lab of containers."""
     return [*(node.name for node in nodes(lab)), TARGET] if lab.has_machines else []
 
 
 def require_host(lab: Lab, hypervisor: Hypervisor) -> None:
-    """What choose() raises HostLacks for, as far as it is known before anything is built or tried."""
+    """Raise HostLacks for the problems of choose() that can be detected before anything is built."""
     from labctl.host import capacity, vm_needs
 
     vm_needs.require()
@@ -82,7 +82,7 @@ def choose(
     if base is None:
         say(Text("building the base disk for virtual machines (needed only once)"))
         base = build_vm_image(image, store=store, on_line=say)
-    fast = hypervisor.tried(base, say)
+    fast = hypervisor.detect_acceleration(base, say)
     if fast.kind != "kvm":
         say(fast.reason)
     guests, disks = _guests(lab)
@@ -90,12 +90,12 @@ def choose(
     fit = capacity.fit(guests, host, fast.kind, disk=hypervisor.paths.root, disks_mib=disks)
     if fit.reason:
         say(fit.reason)
-    words = "" if fast.kind == "kvm" else f"{EMULATED_WORDS} {hypervisor.clock_words()}"
+    arguments = "" if fast.kind == "kvm" else f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
     hardware = Hardware(
         disk=base.disk,
         kernel=base.kernel,
         initramfs=base.initramfs,
-        cmdline=f"{base.cmdline} {words}".strip(),
+        cmdline=f"{base.cmdline} {arguments}".strip(),
         kind=fast.kind,
         pace=pace(fast, len(guests), host.processors).factor,
         image=base.id,
@@ -114,7 +114,7 @@ def sizes(lab: Lab) -> dict[str, tuple[int, int]]:
 
 
 def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab:
-    """The lab with its machines' sizes, and its cluster's time-outs and load-threshold for their pace.
+    """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for their pace.
 
     factor: see labctl.engine.pace.  given: as sizes() has it; a node that is not there keeps its own.
     """
@@ -143,7 +143,7 @@ def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab
 
 
 def require_disk(lab: str, hardware: Hardware | None) -> None:
-    """Whether the base that the machines' disks lie upon is still there. Raises HostLacks."""
+    """Raise HostLacks if the VMs' base disk no longer exists."""
     if hardware and not hardware.disk.exists():
         raise HostLacks(
             Text("The VM base disk of lab {lab} is missing.", lab=lab),
@@ -156,9 +156,9 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
 def require_memory(
     lab: Lab, hardware: Hardware, engine: Engine, hypervisor: Hypervisor, *, runs: bool
 ) -> None:
-    """Whether the host has the memory for those machines of a lab that are off now.
+    """Raise HostLacks if the host lacks the memory to start the lab's stopped VMs.
 
-    runs: whether the lab's libvirt does.  Raises HostLacks.
+    runs: whether the lab's libvirtd is running.
     """
     from labctl.host import capacity
 

@@ -1,4 +1,4 @@
-"""Labs and snapshots of labctl 0.1.0: lab.json says how `up` was called, and the user's file the rest."""
+"""Converts the state of labctl 0.1.0, whose lab.json held only the options of `up`, to format 2."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ MACHINES = "machines.json"  # what the machines are made of
 
 
 def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
-    """What `up` had settled, as ResolvedLab takes it, from the document of lab.json and the files next to it.
+    """The fields of a ResolvedLab, from an old lab.json and the files next to it.
 
-    Raises BadFile, UsageError for the user's file; ValueError, TypeError, KeyError for a damaged one.
+    Raises BadFile or UsageError for the lab file; ValueError, TypeError or KeyError for damaged state.
     """
     asked = {key: raw[key] or None for key in ("file", "scenario", "nodes", "mode")}
     options = Options.model_validate({**asked, "overrides": raw["overrides"]})

@@ -1,4 +1,4 @@
-"""From what is wanted and what is there to what must be done. Pure: no I/O."""
+"""Computes the actions that take a lab from its observed state to its description. Pure: no I/O."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Do(StrEnum):
 
 
 class ClusterSetup(StrEnum):
-    """How a node comes to its cluster configuration."""
+    """How a node gets its cluster configuration."""
 
     NONE = "none"
     FIRST = "first"  # a new cluster: with the first CIB
@@ -123,7 +123,7 @@ def _for_target(storage: ObservedStorage) -> list[Action]:
 def _for_node(
     lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
 ) -> list[Action]:
-    """observed: of the node's own cluster."""
+    """The actions for a cluster member. observed: limited to the node's cluster."""
     setup = _cluster_setup(node, observed, until)
     if machine := _for_machine(lab, node, observed, changed, setup):
         return machine
@@ -150,7 +150,7 @@ def _for_node(
 def _for_other(
     lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
 ) -> list[Action]:
-    """For a machine that is no member."""
+    """The actions for a node that is not a cluster member."""
     if machine := _for_machine(lab, node, observed, changed, ClusterSetup.NONE):
         return machine
     if until is Until.NODES:
@@ -166,7 +166,7 @@ def _for_other(
 def _for_machine(
     lab: Lab, node: NodeSpec, observed: Observed, changed: tuple[str, ...], setup: ClusterSetup
 ) -> list[Action]:
-    """What it takes to have the machine there and answering; nothing when it is."""
+    """The actions that make the node exist, run and respond; empty if it does."""
     machine = observed.machines.get(node.name)
     if machine is None:
         return [Action(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
@@ -193,9 +193,9 @@ def _for_machine(
 
 
 def _cluster_setup(node: NodeSpec, observed: Observed, until: Until) -> ClusterSetup:
-    """A node joins the cluster that lives, if that counts it in; without any, all form a new one.
+    """A node joins the existing cluster if that lists it; if there is no cluster, all nodes form one.
 
-    A cluster that a learner built differently is theirs: nobody is pushed into it.
+    A cluster that a learner has built differently is left alone.
     """
     if until is Until.NODES:
         return ClusterSetup.NONE

@@ -1,4 +1,4 @@
-"""Decides what a new lab's file leaves open: the family's image, the storage driver, its virtual machines."""
+"""Resolves what a new lab file leaves open: the node image, the storage driver and the VM hardware."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from labctl.description.model import Lab
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.hypervisors import hypervisor_of, new_hypervisor
 from labctl.image.build import BuiltImage, build, find_image, stored_image
-from labctl.image.own import Wanted, own_image
+from labctl.image.custom import Wanted, custom_image
 from labctl.image.registry import pull_matching
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
@@ -35,14 +35,14 @@ def with_own_images(
         if extras.needs_image:
             wanted = Wanted(extras.image, extras.build, extras.context, extras.packages)
             if wanted not in found:
-                found[wanted] = own_image(wanted, base, store, progress.say, make=make)
+                found[wanted] = custom_image(wanted, base, store, progress.say, make=make)
                 if wanted.image and not found[wanted]:
-                    words = {"image": wanted.image, "base": base.tag}
+                    values = {"image": wanted.image, "base": base.tag}
                     progress.notes.append(
                         Text(
                             "The image {image} is ignored: it does not exist locally, or is not based on"
                             " {base}",
-                            **words,
+                            **values,
                         )
                     )
             extras = extras.model_copy(update={"image": found[wanted]})
@@ -51,7 +51,7 @@ def with_own_images(
 
 
 def hypervisor_for(asked: ResolvedLab, request: Request, paths: LabPaths, progress: Progress) -> Hypervisor:
-    """Where the lab's machines are, or are to be: that libvirt has been asked. Raises HostLacks."""
+    """The lab's hypervisor; for a new lab, after checking that it is usable. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
         return hypervisor_of(paths)
     hypervisor = new_hypervisor(paths, request.libvirt_uri)
@@ -85,7 +85,7 @@ def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage
 def resolve(
     asked: ResolvedLab, request: Request, hypervisor: Hypervisor, store: ImageStore, progress: Progress
 ) -> tuple[ResolvedLab, BuiltImage]:
-    """The lab with all decided that is still open, once for its life. What is missing is built.
+    """Choose all values that are still open, and build any missing image.
 
     Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
     """

@@ -1,6 +1,6 @@
-"""The resolved lab: its description with everything settled that the file left open.
+"""The resolved lab: its description plus every value that labctl chose for it.
 
-`up` keeps it in the lab's folder, and every other command reads it there: only `up` needs the user's file.
+`up` keeps it in the lab's directory, and every other command reads it there: only `up` needs the user's file.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ FORMAT = 2
 class ResolvedLab(Frozen):
     """described: what the options and the file said, for the next `up` to compare.
 
-    lab: the same with all settled: family, storage driver, the machines' sizes and the time-outs for them.
+    lab: the same with all settled: family, storage driver, the machines' sizes and the timeouts for them.
     until: how far `up` went.  image: id of the node image.  machines: what virtual machines are made of.
     container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. Stored only if it is not 1.
     changes: what `up` has found changed in the file; not kept.
@@ -48,7 +48,7 @@ class ResolvedLab(Frozen):
     changes: Changes | None = Field(default=None, exclude=True, repr=False)
 
     def without(self, before: ResolvedLab, keys: set[str]) -> ResolvedLab:
-        """The same with these keys of the description as they were before."""
+        """A copy in which these keys of the description have their values from `before`."""
         if not keys:
             return self
         pairs = {"described": (before.described, self.described), "lab": (before.lab, self.lab)}
@@ -81,7 +81,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
 
 
 def known(paths: LabPaths) -> ResolvedLab:
-    """The same; where no `up` has come that far, as labctl's own file describes a lab."""
+    """Like load(), but returns the built-in lab description if `up` has not saved a state yet."""
     found = load(paths)
     if found is None:
         lab = Options().describe(paths.lab)
@@ -90,13 +90,13 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
-    """Write it, whole or not at all; it holds the lab's passwords."""
+    """Write the state file atomically, readable only by root because it contains passwords."""
     files.write(paths.record, resolved.model_dump_json(indent=1) + "\n", mode=0o600)
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 
 def glance(paths: LabPaths) -> tuple[str, int, str] | None:
-    """Who made the lab, its number of nodes and its family, without any other file. Raises BadFile."""
+    """The labctl version, node count and family of a lab, read from lab.json alone. Raises BadFile."""
     raw = _read(paths.record, paths.lab)
     if raw is None:
         return None
@@ -130,7 +130,7 @@ def _read(path: Path, lab: str) -> dict[str, Any] | None:
 
 
 def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:
-    """Keep what was made of an older lab's files, unless somebody is changing the lab just now."""
+    """Save the converted state of an older lab, unless another process is changing the lab."""
     try:
         with lock.held(paths.lab, f"labctl, reading lab {paths.lab}"):
             if _read(paths.record, paths.lab) == raw:

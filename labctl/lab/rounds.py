@@ -67,7 +67,7 @@ def converge(
 
 def _apply(actions: list[Action], context: apply.Context, seen: Observed) -> None:
     logging_in = any(action.do is Do.LOG_IN for action in actions)
-    with waits.telling_of_target(context) if logging_in else contextlib.nullcontext():
+    with waits.with_target_diagnosis(context) if logging_in else contextlib.nullcontext():
         apply.apply(actions, context, seen.members)
 
 
@@ -119,7 +119,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
             lacking = any(seen.storage.lacking(context.lab, node.name) for node in context.lab.members)
             if not late and not lacking:
                 return seen
-            with waits.telling_of_target(context):
+            with waits.with_target_diagnosis(context):
                 apply.apply(late, context, seen.members)
                 waits.await_storage(context)
     return None

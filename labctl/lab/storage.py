@@ -1,4 +1,4 @@
-"""From what a lab asks for to the storage driver that it has."""
+"""Selects a lab's storage driver, starts its iSCSI target, and reports its state."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def serve(driver: Driver, engine: Engine, lab: Lab, paths: LabPaths, image: str)
 
 
 def look(engine: Engine, lab: Lab, until: Until, *, try_it: bool) -> StorageFacts:
-    """The lab's side of the shared disks. try_it: also write, read and send a stranger away."""
+    """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
     if not until.with_storage:
         return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
     if (used := driver(lab, until)) is None:

@@ -1,7 +1,7 @@
-"""Does a container start here?  `doctor` tries it before there is a lab, `up` when podman refused a node.
+"""Tests whether podman can start a container: for `doctor`, and for `up` after a node failed to start.
 
-It is started as a node is, from the host's own programs: that needs no image, and tells whether podman, its
-runtime, conmon and netavark fit each other, and which of them does not.
+The container is configured like a node but runs the host's programs, so it needs no image. The test shows
+whether podman, its runtime, conmon and netavark are compatible, and which of them is at fault.
 """
 
 from __future__ import annotations
@@ -52,14 +52,14 @@ class Program:
 
 @dataclass(frozen=True)
 class Verdict:
-    """What ran, and what went wrong. at_fault: one of parts, "" when all went well or it cannot be told."""
+    """The programs used and the error output. at_fault: a key of parts; empty on success or if unknown."""
 
     parts: Mapping[str, Program]
     at_fault: str = ""
     said: str = ""
 
     def error(self) -> HostLacks:
-        """For a container that did not start."""
+        """The error for a container that did not start."""
         if not self.at_fault:
             return HostLacks(
                 self.said, fix=Text("run podman info for details"), code="host.container_start_failed"
@@ -94,7 +94,7 @@ def _failed(reason: str, fix: str, **more: Any) -> Finding:
 
 
 def finding(state: Path) -> Finding:
-    """Start a container as `up` does, in a bubble of its own below this folder, and clear it all away."""
+    """Start a container as `up` does, in a bubble of its own below this directory, and clear it all away."""
     short = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if short else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
@@ -153,19 +153,19 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> Verdict:
 
 
 def _netavark() -> Program:
-    """For a podman whose /info does not name it."""
+    """netavark's version and path, for podman versions whose /info omits them."""
     chosen = programs()
     number = chosen.netavark_version()
     return Program("netavark", ".".join(map(str, number or ())), str(chosen.netavark or ""))
 
 
 def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
-    """What the runtime says of the container that podman has written for it, without podman and conmon."""
+    """The error output of running the container's bundle with the runtime alone; empty on success."""
     found = bubble.find(paths)
     if found is None:
         raise ActionFailed(Text("The lab's podman service has exited."), code="podman.unreachable")
     bundle = paths.storage / "overlay-containers" / identity / "userdata"
-    words = [
+    argv = [
         runtime.path,
         "--root",
         "/run/labctl-trial",
@@ -175,7 +175,7 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
         NAME,
     ]
     result = run(
-        [*found.enter("--mount", "--net", "--pid", "--cgroup"), *words],
+        [*found.enter("--mount", "--net", "--pid", "--cgroup"), *argv],
         timeout=SECONDS,
         check=False,
     )

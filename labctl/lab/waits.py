@@ -1,4 +1,4 @@
-"""Waiting for what `up` set going: nodes that boot, a cluster that forms, disks that arrive.
+"""Waits for nodes to boot, the cluster to form and shared disks to appear.
 
 Every wait has a deadline and tells what it last saw.
 """
@@ -100,13 +100,13 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
             )
         except ActionFailed as error:
             fix = f"labctl logs {node.name} --lab {context.lab.name}"
-            raise _with(error, last_words(context.engine, node.name), fix=fix) from None
+            raise _with(error, recent_log(context.engine, node.name), fix=fix) from None
 
     together(awaited, one)
 
 
 def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
-    """The same error with more details, and with what helps."""
+    """A copy of the error with additional details and this fix."""
     details = Joined("\n", filter(None, [error.details, *more]))
     return type(error)(error.message, details=details, fix=fix, code=error.code)
 
@@ -119,13 +119,13 @@ def gave_up(engine: Engine, name: str) -> bool:
 
 def stuck_at(console: str) -> str:
     """The line of a console by which its last boot has come to a stop; "" while it may still continue."""
-    said = console.rpartition(SWITCHED_ON)[2]
-    lines = [line.strip() for line in said.splitlines() if line.strip()]
+    output = console.rpartition(SWITCHED_ON)[2]
+    lines = [line.strip() for line in output.splitlines() if line.strip()]
     found = [match[0] for line in lines[-STUCK_LINES:] if (match := STUCK.search(line))]
     return found[-1].removeprefix("end ") if found else ""
 
 
-def last_words(engine: Engine, name: str) -> str:
+def recent_log(engine: Engine, name: str) -> str:
     """The last lines of a node's journal, or of its console when it has no journal yet."""
     try:
         text = engine.node(name).run(["journalctl", "--no-pager", "-n", "15"], timeout=15).stdout
@@ -151,7 +151,7 @@ def await_cluster(context: Context) -> None:
             elif time.monotonic() - off_since.setdefault(name, time.monotonic()) > limit:
                 raise ActionFailed(
                     Text("{node} went down while the cluster was forming and has not restarted.", node=name),
-                    details=last_words(context.engine, name),
+                    details=recent_log(context.engine, name),
                     fix=Text(
                         "check labctl logs {name} --lab {lab}, then run labctl up",
                         name=name,
@@ -197,7 +197,7 @@ def await_cluster(context: Context) -> None:
             Text(
                 "Last log lines of {node}:\n{lines}",
                 node=node.name,
-                lines=last_words(context.engine, node.name),
+                lines=recent_log(context.engine, node.name),
             )
             for node in context.lab.nodes
             if node.hostname in last
@@ -206,8 +206,8 @@ def await_cluster(context: Context) -> None:
 
 
 @contextlib.contextmanager
-def telling_of_target(context: Context) -> Iterator[None]:
-    """What fails for want of the disks tells, besides, when it is their target that does not answer."""
+def with_target_diagnosis(context: Context) -> Iterator[None]:
+    """Add the target's console output to errors in the block if the iSCSI target is not responding."""
     try:
         yield
     except ActionFailed as error:
@@ -251,7 +251,7 @@ def await_storage(context: Context) -> None:
                 code="storage.disks_missing",
             )
         except TimedOut as error:
-            said = driver.last_words(context.engine, node.name)
-            raise _with(error, said, fix=f"labctl validate --lab {context.lab.name}") from None
+            output = driver.recent_log(context.engine, node.name)
+            raise _with(error, output, fix=f"labctl validate --lab {context.lab.name}") from None
 
     together(context.lab.members, one)

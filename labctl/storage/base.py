@@ -27,7 +27,7 @@ class DriverChoice:
 
 @dataclass(frozen=True)
 class NodeDisks:
-    """What a node has of the lab's storage.
+    """A node's state regarding the shared disks.
 
     configured: it is set up to log in.  disks: names of those that it has (sdb, …).
     """

@@ -1,4 +1,4 @@
-"""Which storage driver a lab gets: what was asked for, or what the host can do, with the reason."""
+"""Chooses a lab's storage driver from the request and the host's capabilities, with a reason."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ending a node's access to the shared disks, for good, once its power is off.  Runs in the lab's daemon.
+"""Disconnects a powered-off node from the shared disks. Runs in the lab's daemon.
 
 A killed initiator leaves commands in flight: in the network, in the target's socket, in its queue.
 Fencing may report success only when none of them can reach a disk any more.
@@ -39,7 +39,7 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
 
 
 def cut_by_machine(engine: Engine, addresses: Sequence[str]) -> None:
-    """The same if the lab's target is a machine with a kernel of its own.
+    """Like cut(), for a lab whose iSCSI target is a virtual machine.
 
     Raises ActionFailed when a target that is on does not confirm it.
     """
@@ -81,7 +81,7 @@ def _frozen(process: Path) -> bool:
 
 
 def _ask(pid: int, addresses: Sequence[str]) -> str:
-    """Why not, "" when the target confirms."""
+    """Ask one target to disconnect the addresses. Returns the error; empty if it confirms."""
     enter = ["nsenter", "--target", str(pid), "--mount", "--net", "--uts", "--ipc", "--pid", "--"]
     try:
         done = run([*enter, PROGRAM, "cut", *addresses], timeout=CUT_SECONDS, check=False)

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:
     """Whether the configuration is what the model says. Raises ActionFailed for a damaged disk.
 
-    on_host: the disks are files in the lab's folder (Driver.disks_on_host), here and below.
+    on_host: the disks are files in the lab's directory (Driver.disks_on_host), here and below.
     """
     known = _configuration(paths)
     _check(lab, paths, known, on_host=on_host)
@@ -74,7 +74,7 @@ def changing(lab: Lab, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
 
 
 def leaving(lab: Lab, paths: LabPaths) -> list[str]:
-    """Names of the disks that the target has and the model no longer; their files stay."""
+    """The names of exported disks that the lab file no longer has. Their backing files are kept."""
     wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
     had = (_configuration(paths) or {}).get("storage_objects", ())
     return [entry["name"] for entry in had if entry["name"] not in wanted]
@@ -89,7 +89,7 @@ def _images(lab: Lab, paths: LabPaths) -> dict[Path, int]:
 
 
 def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
-    """Every disk that the target had must still be whole, and as large as it was.
+    """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
     Of disks in the target's own machine only the size can be checked from here.
     """

@@ -1,4 +1,4 @@
-"""What a storage driver is: who serves the lab's disks, and how a node comes to them.
+"""The interface of a storage driver, which exports the lab's disks and logs the nodes in.
 
 The drivers are next to this one: `lio`, `userspace`, `machines`, `mixed` (docs/adr/0010-storage-drivers.md).
 """
@@ -33,7 +33,7 @@ class Driver(ABC):
     """Serves the disks from the target's machine, and logs the nodes in.
 
     What is here fits drivers whose nodes log in by themselves, with programs that are called iscsiadm.
-    disks_on_host: the disks are files in the lab's folder; else the target's machine makes its own.
+    disks_on_host: the disks are files in the lab's directory; else the target's machine makes its own.
     """
 
     name: str
@@ -57,7 +57,7 @@ class Driver(ABC):
 
     @abstractmethod
     def appliance_files(self, paths: LabPaths) -> list[File]:
-        """What the target's machine needs beyond the node image and its mounted folders."""
+        """What the target's machine needs beyond the node image and its mounted directories."""
 
     @abstractmethod
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
@@ -65,7 +65,7 @@ class Driver(ABC):
 
     @abstractmethod
     def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
-        """Bring the running target to its configuration file. Raises ActionFailed, with its words."""
+        """Apply the configuration file to the running target. Raises ActionFailed."""
 
     def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:  # noqa: B027 (often nothing)
         """What a node that has just been switched on needs from outside. Raises ActionFailed."""
@@ -88,7 +88,7 @@ class Driver(ABC):
             raise _failed(what, node.name, lab, done)
 
     def show(self, engine: Engine, lab: Lab) -> TargetFacts:
-        """What the target says of itself; never raises for what it does."""
+        """Query the target's state. Errors are reported in the result, not raised."""
         iqn = lab.storage.target
         try:
             answer = engine.node(TARGET).run(["labctl-target", "show", "--json"], timeout=15)
@@ -105,12 +105,12 @@ class Driver(ABC):
             return TargetFacts(trouble=str(error))
 
     @abstractmethod
-    def last_words(self, engine: Engine, node: str) -> str:
-        """What a node last said about its session, for an error's details."""
+    def recent_log(self, engine: Engine, node: str) -> str:
+        """The node's latest log lines about its iSCSI session, for an error's details."""
 
     @abstractmethod
     def question(self, lab: Lab) -> str:
-        """A shell fragment that makes a node say what it has; answered() reads it."""
+        """A shell fragment that prints a node's storage state, which answered() parses."""
 
     def answered(self, lines: Sequence[str]) -> NodeDisks:
         """From the lines "storage configured" and "storage disk NAME" that the question printed."""
@@ -132,7 +132,7 @@ def record_file(lab: Lab) -> str:
 
 
 def login_record(lab: Lab) -> str:
-    """That record: log in at every boot, with the lab's CHAP."""
+    """The content of the iSCSI node record: automatic login, with the lab's CHAP credentials."""
     chap = lab.storage.chap
     return record_text(
         lab.storage.target,

@@ -27,7 +27,7 @@ from labctl.wait import wait_until
 
 
 class Lio(Driver):
-    """With the kernel's own target and initiator."""
+    """The driver that uses the host kernel's iSCSI target and initiator."""
 
     name = LIO
 
@@ -58,7 +58,7 @@ class Lio(Driver):
             made_folders=before.made_folders if before else Initiator().missing_folders(),
         )
         claim.save()
-        lio_host.keep_udev_away(lab.name, lab.storage.target, claim.port)
+        lio_host.add_udev_rule(lab.name, lab.storage.target, claim.port)
         lio_host.start_iscsid()
         paths.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
         access_plan(lab, paths, claim.port).save()
@@ -101,8 +101,8 @@ class Lio(Driver):
     def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
         _link(lab).detach(engine, node.name)
 
-    def last_words(self, engine: Engine, node: str) -> str:
-        """The host's sessions: a node knows nothing of its own."""
+    def recent_log(self, engine: Engine, node: str) -> str:
+        """The node's sessions as the host sees them; the node itself has no record of them."""
         del engine
         ours = [one for one in lio_kernel.sessions() if one.iface.endswith(f".{node}")]
         return (
@@ -110,7 +110,7 @@ class Lio(Driver):
         )
 
     def question(self, lab: Lab) -> str:
-        """Configured is a node that was handed its disks in its present boot."""
+        """A node counts as configured if it has received its disks since it last booted."""
         del lab
         file = lio_node.STATE_FILE
         return (
@@ -123,7 +123,7 @@ class Lio(Driver):
 
 
 def access_plan(lab: Lab, paths: LabPaths, port: int) -> AccessPlan:
-    """What linking the lab's nodes takes. port: of the portal on 127.0.0.1."""
+    """The settings for attaching the lab's nodes to its disks. port: of the portal on 127.0.0.1."""
     chap = lab.storage.chap
     return AccessPlan(
         lab=lab.name,
@@ -157,7 +157,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
     """
     claim = _claim(lab, paths)
     if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
-        return  # what is there belongs to a lab of the same name below another folder
+        return  # what is there belongs to a lab of the same name below another directory
     host = Initiator(sys=sys)
     problems: list[str] = []
     for iface in host.ifaces(lab):
@@ -181,7 +181,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
             fix=f"labctl down --lab {lab}",
             code="storage.cleanup_failed",
         )
-    lio_host.let_udev_near(lab)
+    lio_host.remove_udev_rule(lab)
     if claim is not None:
         _release(claim)
 
@@ -207,7 +207,7 @@ def _plan(paths: LabPaths) -> AccessPlan | None:
 
 
 def _link(lab: Lab) -> DiskAccess:
-    """The lab's link on the host. Raises ActionFailed before prepare()."""
+    """The lab's DiskAccess on the host. Raises ActionFailed before prepare()."""
     paths = lab_paths(lab.name)
     claim = _claim(lab.name, paths)
     if claim is None:

@@ -1,4 +1,4 @@
-"""A node and its disks under the lio driver: logged in and handed its devices, or cut off for good.
+"""Attaches nodes to their disks under the lio driver, and disconnects them.
 
 Used by `up` on the host, and by the lab's daemon, which can enter the host's network namespace.
 """
@@ -37,9 +37,9 @@ HELD_SECONDS = 180.0  # a login and a cut of the other one, each in its longest 
 
 
 class AccessPlan(Frozen):
-    """What has to be known about a lab to link its nodes.
+    """The settings for attaching a lab's nodes to its disks.
 
-    conf: the lab's folder for such files.  port: of the portal on 127.0.0.1.  names: of LUN 1, LUN 2, …
+    conf: the lab's directory for such files.  port: of the portal on 127.0.0.1.  names: of LUN 1, LUN 2, …
     initiators: node → name.  portal: what the nodes take for the target's address.
     """
 
@@ -64,11 +64,11 @@ class AccessPlan(Frozen):
 
 @dataclass(frozen=True)
 class DiskAccess:
-    """Logs nodes in and out. host: iscsiadm in the host's network namespace; patience: in s, for a cut."""
+    """Logs nodes in and out. host: runs iscsiadm in the host's network. cut_timeout: in seconds."""
 
     plan: AccessPlan
     host: Initiator
-    patience: float = 10.0
+    cut_timeout: float = 10.0
 
     def attach(self, engine: Engine, node: str) -> None:
         """Give a running node its disks; does nothing when it has them. After every start of the node.
@@ -143,7 +143,7 @@ class DiskAccess:
                 lio_kernel.set_recovery_timeout(session, seconds, self.host.sys)
 
     def cut(self, node: str) -> None:
-        """End a node's access to the disks for good, whatever state it is in. Before its power goes off.
+        """End a node's access to the disks permanently, whatever state it is in. Before its power goes off.
 
         First the kernel refuses all that the node, or memory that it left dirty, would still write; so
         nothing is flushed when its mounts go.  Then its session ends, and the target confirms that no
@@ -176,7 +176,7 @@ class DiskAccess:
             wait_until(
                 Text("the iSCSI target to close the session of {initiator}", initiator=initiator),
                 lambda: self._idle(initiator),
-                timeout=self.patience,
+                timeout=self.cut_timeout,
                 every=0.05,
             )
         except LabError as error:
@@ -260,7 +260,7 @@ class DiskAccess:
             engine.node(node).run(lio_node.argv(), stdin=text, timeout=lio_node.SECONDS)
 
     def _held(self, node: str, what: str) -> AbstractContextManager[object]:
-        """`up` and the lab's daemon may want the same at the same time. what: session or devices."""
+        """Lock a node's session or devices, which `up` and the lab's daemon may change concurrently."""
         lock = Path(self.plan.conf) / f"lio-{node}.{what}.lock"
         return files.locked(
             lock,
@@ -270,5 +270,5 @@ class DiskAccess:
 
 
 def through(plan: AccessPlan, network: int) -> DiskAccess:
-    """The link for a process that is not in the host's network namespace but has a descriptor of it."""
+    """A DiskAccess for a process outside the host's network namespace that holds a descriptor of it."""
     return DiskAccess(plan, Initiator(("nsenter", f"--net=/proc/self/fd/{network}", "--"), (network,)))

@@ -30,7 +30,7 @@ SETTLE_SECONDS = 0.3  # partitions come one message each
 class LioKeeper:
     """Keeps the nodes' sessions in step with their power.
 
-    conf: the lab's folder with the plan.  network: a descriptor of the host's network namespace.
+    conf: the lab's directory with the plan.  network: a descriptor of the host's network namespace.
     """
 
     def __init__(self, conf: Path, engine: Engine, network: int) -> None:
@@ -40,13 +40,13 @@ class LioKeeper:
         self._taken_away = False
 
     def cut(self, node: str) -> None:
-        """Before the power goes off. Raises ActionFailed when it may still write afterwards."""
+        """Disconnect a node before its power-off. Raises ActionFailed if it might still write."""
         link = self._link()
         if link is not None and node in link.plan.initiators:
             link.cut(node)
 
     def attach(self, node: str) -> None:
-        """After the power came on: until it is done, or the node is off again, or the time is over.
+        """Attach a node's disks after power-on; retry until it succeeds, the node is off, or time runs out.
 
         Never raises: the node runs, the log has the reason, and `up` tries again.
         """

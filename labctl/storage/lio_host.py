@@ -1,4 +1,4 @@
-"""What a host must offer for the lio driver, and the lab's claim on what every lab of a host would share.
+"""The host requirements of the lio driver, and a lab's reservation of host-wide iSCSI resources.
 
 The target's configfs, the initiator's records and its daemon are one per kernel.  Whoever serves a target
 has a claim in /run, from before the first object is made until the last is gone.
@@ -79,7 +79,7 @@ class HostFacts:
 
 
 def lacks(host: HostFacts) -> list[Lack]:
-    """All that keeps the host from running the driver, with the commands that fix it. Pure."""
+    """The driver's unmet requirements, each with its fix. Pure."""
     found: list[Lack] = []
     if not host.root:
         found.append(Lack(Text("labctl is not running as root"), Text("run ./lab or use sudo")))
@@ -141,7 +141,7 @@ def install_command() -> str:
 
 
 def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS) -> str:
-    """Who else holds the lab's target or its name in this kernel; "" when nobody does, or target is ""."""
+    """Describe the lab or foreign target that conflicts with this target; empty if there is none."""
     if not target:
         return ""
     others = [claim for claim in read_claims(claims) if (claim.lab, claim.root) != (lab, str(root))]
@@ -242,12 +242,12 @@ def iscsid_runs() -> bool:
 # -- the host's own interest in disks -------------------------------------------------------
 
 
-def keep_udev_away(lab: str, target: str, port: int, rules: Path = udev.RULES) -> None:
-    """Hide the content of this target's disks from the host, until let_udev_near()."""
+def add_udev_rule(lab: str, target: str, port: int, rules: Path = udev.RULES) -> None:
+    """Hide the content of this target's disks from the host, until remove_udev_rule()."""
     udev.add_rule(_rules_name(lab), RULE.format(lab=lab, target=target, port=port, cleared=_CLEARED), rules)
 
 
-def let_udev_near(lab: str, rules: Path = udev.RULES) -> None:
+def remove_udev_rule(lab: str, rules: Path = udev.RULES) -> None:
     udev.remove_rule(_rules_name(lab), rules)
 
 
@@ -261,9 +261,9 @@ def _rules_name(lab: str) -> str:
 class Claim(Frozen):
     """What a lab has, or may have, in the kernel.
 
-    root: the lab's folder.  serials: unit serial numbers of its storage objects.  port: of its portal on
-    127.0.0.1.  started_iscsid, made_fabric: the daemon, the iscsi folder in configfs were not there before.
-    made_folders: nor were these directories of open-iscsi's records.
+    root: the lab's directory.  serials: unit serial numbers of its storage objects.  port: of its portal on
+    127.0.0.1.  started_iscsid, made_fabric: the daemon, the iscsi directory in configfs were not there
+    before. made_folders: nor were these directories of open-iscsi's records.
     """
 
     lab: str

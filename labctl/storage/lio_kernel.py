@@ -1,7 +1,7 @@
 """What the kernel shows of iSCSI sessions (sysfs) and targets (configfs), and the few things written there.
 
-Paths can be given, so that tests look at a folder instead.  Attributes: drivers/scsi/scsi_transport_iscsi.c
-and drivers/target/iscsi/iscsi_target_configfs.c of Linux.
+Paths can be given, so that tests look at a directory instead.  Attributes:
+drivers/scsi/scsi_transport_iscsi.c and drivers/target/iscsi/iscsi_target_configfs.c of Linux.
 """
 
 from __future__ import annotations
@@ -249,12 +249,12 @@ def remove_stores(serials: Collection[str], sys: Path = SYS) -> list[str]:
 
 
 def has_fabric(sys: Path = SYS) -> bool:
-    """Whether configfs has the folder of iSCSI targets, which holds its module."""
+    """Whether configfs has the directory of iSCSI targets, which holds its module."""
     return (sys / CONFIGFS / "iscsi").is_dir()
 
 
 def remove_fabric(sys: Path = SYS) -> list[str]:
-    """Remove the folder of iSCSI targets unless there are other targets in it."""
+    """Remove the directory of iSCSI targets unless there are other targets in it."""
     folder = sys / CONFIGFS / "iscsi"
     if not has_fabric(sys) or any(
         entry.name.startswith(("iqn.", "eui.", "naa.")) for entry in _entries(folder)

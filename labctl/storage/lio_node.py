@@ -42,7 +42,7 @@ def argv() -> list[str]:
 
 
 def nothing() -> str:
-    """What takes all devices away."""
+    """The input that removes all devices."""
     return "\n"
 
 

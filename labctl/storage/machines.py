@@ -23,7 +23,7 @@ OWN_DISKS = "--own-disks"
 
 
 class VmLio(Driver):
-    """With a kernel for each machine."""
+    """The lio driver for virtual machines, each of which has its own kernel."""
 
     name = LIO
     disks_on_host = False
@@ -50,11 +50,11 @@ class VmLio(Driver):
         driver.log_in(machine, lab, _login_files(lab))
         machine.run(["systemctl", "reset-failed", driver.login_unit(lab)], timeout=30, check=False)
 
-    def last_words(self, engine: Engine, node: str) -> str:
+    def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
 
     def question(self, lab: Lab) -> str:
-        """A login at boot that failed counts as none: somebody must try again."""
+        """A failed login at boot counts as not configured, so that `up` retries it."""
         units, record = self.login_units(lab), driver.record_file(lab)
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
         status = f"systemctl show -P ExecMainStatus {driver.login_unit(lab)}"

@@ -14,28 +14,28 @@ from labctl.storage.userspace import Userspace
 
 
 class Mixed(VmLio):
-    """The machines' target, and for each node its own way to log in."""
+    """A VM as iSCSI target; each node logs in with the driver that suits its mode."""
 
     def __init__(self) -> None:
         self._containers = Userspace()
         self._machines = VmLio()
 
-    def _way_in(self, node: NodeSpec) -> Driver:
+    def _driver_for(self, node: NodeSpec) -> Driver:
         return self._containers if node.mode == "container" else self._machines
 
     def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
-        return self._way_in(node).node_files(lab, node, login=login)
+        return self._driver_for(node).node_files(lab, node, login=login)
 
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
-        self._way_in(node).log_in(engine, lab, node)
+        self._driver_for(node).log_in(engine, lab, node)
 
     def in_use(self, engine: Engine, lab: Lab, node: NodeSpec) -> list[str]:
-        return self._way_in(node).in_use(engine, lab, node)
+        return self._driver_for(node).in_use(engine, lab, node)
 
     def login_units(self, lab: Lab) -> str:
         # A container gives up after two minutes, as open-iscsi does; its target may still be booting then.
         return f"{super().login_units(lab)} 'labctl-iscsi-session@*'"
 
-    def last_words(self, engine: Engine, node: str) -> str:
-        both = (super().last_words(engine, node), self._containers.last_words(engine, node))
+    def recent_log(self, engine: Engine, node: str) -> str:
+        both = (super().recent_log(engine, node), self._containers.recent_log(engine, node))
         return "\n".join(dict.fromkeys(words for words in both if words))

@@ -1,4 +1,4 @@
-"""The proof that the shared disks are shared: one node writes, another reads, a stranger is refused.
+"""Tests the shared disks: one node writes, another reads, and an unauthorised initiator is rejected.
 
 On a target of the lab's own (saveconfig.CHECK), never on a disk that somebody may use.  Each step logs
 in from a node, over its own interface in the storage network, with qemu-io(1).
@@ -23,7 +23,7 @@ BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb
 
 
 def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
-    """Try it with the first two nodes that are on; never raises for what nodes do."""
+    """Run the test on the first two running nodes. Failures are reported in the result, not raised."""
     if target.trouble:
         return DataTestFacts(untried=Text("the iSCSI target is not responding; see the check storage.target"))
     machines = engine.observe()
@@ -67,7 +67,7 @@ def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
 
 
 def _image(lab: Lab, target: str, initiator: str) -> list[str]:
-    """qemu-io's words for the first disk of a target, under this initiator's name."""
+    """qemu-io's arguments for the first LUN of a target, under this initiator name."""
     options = {
         "driver": "raw",
         "file.driver": "iscsi",
@@ -77,22 +77,22 @@ def _image(lab: Lab, target: str, initiator: str) -> list[str]:
         "file.lun": "1",
         "file.initiator-name": initiator,
     }
-    words = []
+    arguments = []
     if (chap := lab.storage.chap) and target == lab.storage.target:
-        words = ["--object", f"secret,id=chap,data={chap.password}"]
+        arguments = ["--object", f"secret,id=chap,data={chap.password}"]
         options |= {"file.user": chap.userid, "file.password-secret": "chap"}
-    return [*words, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
+    return [*arguments, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
 
 
 def _io(node: Node, image: Sequence[str], commands: Sequence[str]) -> str:
-    """What went wrong, "" when nothing did."""
+    """Run qemu-io. Returns the error; empty on success."""
     argv = ["qemu-io", *(word for command in commands for word in ("-c", command)), *image]
     try:
         done = node.run(argv, timeout=STEP_SECONDS, check=False)
     except LabError as error:
         return error.message
-    said = (done.stdout + done.stderr).strip()
+    output = (done.stdout + done.stderr).strip()
     # qemu-io also ends with 0 when the pattern differs.
-    if done.ok and "failed" not in said:
+    if done.ok and "failed" not in output:
         return ""
-    return said.splitlines()[-1] if said else f"exit code {done.rc}"
+    return output.splitlines()[-1] if output else f"exit code {done.rc}"

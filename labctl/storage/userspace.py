@@ -43,7 +43,7 @@ UNIT_NAMES = {
 
 
 class Userspace(Driver):
-    """Without any help of the kernel's SCSI."""
+    """The driver that needs no SCSI support in the host kernel."""
 
     name = USERSPACE
 
@@ -61,7 +61,7 @@ class Userspace(Driver):
     def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
         driver.log_in(engine.node(node.name), lab, [_record(lab), _login_at_boot(lab)])
 
-    def last_words(self, engine: Engine, node: str) -> str:
+    def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "labctl-iscsi-session@*")
 
     def question(self, lab: Lab) -> str:

@@ -1,1 +1,1 @@
-"""YAML files that users write: values that know their file and line, and a model that checks them."""
+"""Reads user-written YAML files, keeps the file and line of each value, and validates them."""

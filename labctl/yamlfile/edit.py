@@ -1,4 +1,4 @@
-"""Trees of a YAML file with something changed; every value keeps its place in the file."""
+"""Edits YAML trees without losing the file and line of any value."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def keys(item: Item, *path: str) -> tuple[str, ...]:
 
 
 def put(item: Item, path: tuple[str, ...], value: Item | None) -> Item:
-    """The item with another value at a key path, or with none there. What is on the way is made."""
+    """A copy with the value at a key path replaced, or removed if None. Missing parents are created."""
     if not path:
         return value or item
     entries = dict(item.value) if isinstance(item.value, Mapping) else {}

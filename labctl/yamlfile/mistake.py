@@ -1,4 +1,4 @@
-"""What is wrong in a file, as data: where, which key, a code, and the words for it."""
+"""An error in a file, as data: location, key path, stable code and message."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from labctl.text import Joined, Text
 
 KeyPath = tuple[str | int, ...]
 Problem = tuple[KeyPath, str, str]
-"""A mistake whose place is still to be found: key path, code, text."""
+"""An error whose place is still to be found: key path, code, text."""
 
 
 @dataclass(frozen=True)
@@ -23,7 +23,7 @@ class Where:
 
 @dataclass(frozen=True)
 class Mistake:
-    """One thing that is wrong; `code` is stable, the text is for people."""
+    """One error in a file. `code` is stable; the text is for people."""
 
     where: Where
     path: KeyPath
@@ -32,7 +32,7 @@ class Mistake:
 
     @property
     def message(self) -> Text:
-        """All of it in one line: FILE:LINE: KEY: TEXT."""
+        """The error as one line: FILE:LINE: KEY: TEXT."""
         key = "".join(f"[{part}]" if isinstance(part, int) else f".{shown(part)}" for part in self.path)
         place = f"{self.where.file}:{self.where.line}"
         return Joined(": ", filter(None, (place, key.lstrip("."), self.text)))
@@ -42,7 +42,7 @@ class Mistake:
 
 
 def bad_file(mistakes: Iterable[Mistake], fix: str) -> BadFile:
-    """All mistakes as one error, in the order of the files' lines."""
+    """All errors as one error, in the order of the files' lines."""
     listed = sorted(set(mistakes), key=lambda one: (one.where.file, one.where.line, str(one)))
     files = ", ".join(dict.fromkeys(one.where.file for one in listed))
     return BadFile(
@@ -56,6 +56,6 @@ def bad_file(mistakes: Iterable[Mistake], fix: str) -> BadFile:
 
 
 def shown(text: str) -> str:
-    """Text of a file, fit for one line of a message."""
+    """Text from a file, made printable and shortened for use in a message."""
     safe = "".join(char if char.isprintable() else "?" for char in text)
     return safe if len(safe) <= 120 else safe[:117] + "..."

@@ -1,4 +1,4 @@
-"""The bytes of a YAML file to the tree of its values, however people save it."""
+"""Reads a YAML file in any common Unicode encoding into a tree of values."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ MAX_BYTES: Final = 1024 * 1024
 def read_tree(
     path: Path, *, most: int = MAX_BYTES, fill: Callable[[str], str] = str
 ) -> tuple[Item | None, list[Mistake]]:
-    """The mapping that a file is, None when it cannot be read, and all mistakes in it.
+    """The mapping that a file is, None when it cannot be read, and all errors in it.
 
     most: bytes of the file.  fill: see labctl.yamlfile.tree.parse.
     """

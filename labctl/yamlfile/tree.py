@@ -113,7 +113,7 @@ def keys_at(data: Data, *path: str | int) -> tuple[str, ...]:
 
 
 class _Stop(Exception):
-    """The file is beyond the bounds: reading ends here."""
+    """The file exceeds a limit, so reading stops."""
 
 
 class _Reader:
@@ -164,14 +164,14 @@ class _Reader:
     def alias(self, name: str, where: Where, path: KeyPath) -> Item:
         found = self.anchors.get(name)
         if found is None:
-            words = {"name": shown(name)}
+            values = {"name": shown(name)}
             self.wrong(
                 where,
                 path,
                 "alias",
-                Text("the alias *{name} refers to a value that contains the alias itself", **words)
+                Text("the alias *{name} refers to a value that contains the alias itself", **values)
                 if name in self.anchors
-                else Text("the alias *{name} refers to an anchor that is not defined above it", **words),
+                else Text("the alias *{name} refers to an anchor that is not defined above it", **values),
             )
         return found or Item(where, None)
 
@@ -256,7 +256,7 @@ class _Reader:
 def parse(text: str, file: str, fill: Callable[[str], str] = str) -> tuple[Item | None, list[Mistake]]:
     """The values of one document, None when it cannot be read to its end.
 
-    fill: replaces the variables in a value; its ValueError is a mistake.
+    fill: replaces the variables in a value; its ValueError is an error.
     """
     reader = _Reader(text, file, fill)
     try:

@@ -1,4 +1,4 @@
-"""A tree against a pydantic model: an instance, or every mistake with its place and cause."""
+"""Validates a YAML tree against a pydantic model, reporting every error with its location."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _TYPES: Final = {
 
 
 def load(path: Path, model: type[M]) -> M:
-    """The model that a file describes. Raises BadFile with every mistake."""
+    """The model that a file describes. Raises BadFile with every error."""
     root, mistakes = read_tree(path)
     found, wrong = validated(model, root) if root else (None, [])
     if found is None or mistakes:
@@ -50,7 +50,7 @@ def load(path: Path, model: type[M]) -> M:
 def validated(
     model: type[M], root: Item, *, refused: Mapping[str, str] | None = None
 ) -> tuple[M | None, list[Mistake]]:
-    """The model's instance, or None and every mistake.
+    """The model's instance, or None and every error.
 
     refused: what to say of unknown keys that somebody may have meant.
     """
@@ -137,7 +137,7 @@ def _mistake(
 
 
 def _rule(detail: ErrorDetails) -> str:
-    """The rule that a value breaks, in our words: a library's are for programmers."""
+    """The violated rule in plain words; pydantic's messages are written for programmers."""
     match detail["type"], detail.get("ctx", {}):
         case "value_error", {"error": error}:  # of our own validators
             return str(error) if not error.args else error.args[0]

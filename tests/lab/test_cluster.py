@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from labctl.bubble import start as bubble
-from labctl.bubble.outside import way_out
+from labctl.bubble.outside import outbound_command
 from labctl.engine.base import State
 from labctl.run import run, spawn
 from labctl.wait import wait_until
@@ -146,7 +146,7 @@ def outside_host(tmp_path: Path) -> Iterator[tuple[str, int]]:
 
 
 def test_nodes_reach_the_outside(calm: Driver, outside_host: tuple[str, int], tmp_path: Path) -> None:
-    if not way_out():
+    if not outbound_command():
         pytest.skip("this host has no default route, or no slirp4netns")
     serve = (
         "import socket; s = socket.create_server(('', 4711)); print('ready', flush=True);"

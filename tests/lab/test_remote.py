@@ -24,7 +24,7 @@ from labctl.engine import exports
 from labctl.engine.base import State
 from labctl.engine.hypervisor_remote import RemoteHypervisor
 from labctl.engine.libvirt import LibvirtEngine
-from labctl.engine.ssh import FOLDER, SshConnection, for_a_while
+from labctl.engine.ssh import FOLDER, SshConnection, temporary_connection
 from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.host.packages import find_program
 from labctl.paths import LabPaths
@@ -192,8 +192,8 @@ def test_a_connection_for_a_while_goes_with_a_labctl_that_is_killed(
     way: HostSsh, home: Path, tmp_path: Path
 ) -> None:
     script = (
-        "import sys, time\nfrom labctl.engine.ssh import for_a_while\n"
-        f"with for_a_while({way.uri('system', home / 'libvirt-sock')!r}) as remote:\n"
+        "import sys, time\nfrom labctl.engine.ssh import temporary_connection\n"
+        f"with temporary_connection({way.uri('system', home / 'libvirt-sock')!r}) as remote:\n"
         "    print(remote.folder, flush=True)\n    time.sleep(60)\n"
     )
     process = subprocess.Popen(
@@ -213,7 +213,7 @@ def test_a_connection_for_a_while_goes_with_a_labctl_that_is_killed(
     for left in folder.iterdir():
         left.unlink()
     folder.rmdir()
-    with for_a_while(way.uri("system", home / "libvirt-sock")) as remote:
+    with temporary_connection(way.uri("system", home / "libvirt-sock")) as remote:
         assert said_at(remote.libvirt) == b"libvirtd"
         assert remote.libvirt_address.startswith("qemu+unix:///system?socket=/")
     assert not remote.folder.exists()
@@ -322,7 +322,7 @@ def test_two_who_start_a_machine_at_once_leave_it_its_disks(
     monkeypatch.setattr(hypervisor, "add_to_console", lambda *_: sleep(0.2))  # by ssh
     monkeypatch.setattr(LibvirtEngine, "_domain", lambda *_: machine)
     monkeypatch.setattr(LibvirtEngine, "_state_of", lambda *_: State.ON if machine.qemu else State.OFF)
-    monkeypatch.setattr(LibvirtEngine, "_require_room", lambda *_: None)
+    monkeypatch.setattr(LibvirtEngine, "_require_free_space", lambda *_: None)
     with ThreadPoolExecutor(2) as pool:
         list(pool.map(lambda _: LibvirtEngine(hypervisor).start("node1"), range(2)))
     assert machine.qemu is not None

@@ -119,12 +119,12 @@ def test_a_missing_optional_package_is_not_blamed() -> None:
 def test_full_disk_is_noticed() -> None:
     watch = BuildLog(lambda _: None)
     watch.line("cannot copy extracted data: failed to write (No space left on device)")
-    assert watch.no_room
+    assert watch.disk_full
 
 
 def test_too_little_room_names_folder_and_size(tmp_path: Path) -> None:
     with raises_code("host.disk_full", HostLacks, naming=f"1048576 GiB .* {tmp_path / 'images'}") as caught:
-        ImageStore(tmp_path / "images").require_room(1048576 * 1024**3)
+        ImageStore(tmp_path / "images").require_free_space(1048576 * 1024**3)
     assert caught.value.exit_code == HOST_LACKS
     assert "LABCTL_STATE" in caught.value.fix
 

@@ -220,7 +220,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ImageStore:
         raise CommandFailed("mke2fs failed.")
 
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    monkeypatch.setattr(vm, "require_room", lambda _: None)
+    monkeypatch.setattr(vm, "require_free_space", lambda _: None)
     monkeypatch.setattr(vm, "add_layer", lambda *_, **__: None)
     monkeypatch.setattr(vm, "pack", pack)
     monkeypatch.setattr(shutil, "which", lambda _: "/sbin/mke2fs")

@@ -410,7 +410,7 @@ def test_whether_kvm_works_is_tried_by_that_libvirt(tmp_path: Path) -> None:
     there, image = Runner(), VmImage("an-image", "debian", Path("/d"), Path("/k"), Path("/i"))
     said: list[str] = []
     for _ in range(2):
-        found = acceleration.by_trial(image, cache=tmp_path / "cache.json", say=said.append, by=there)
+        found = acceleration.detect(image, cache=tmp_path / "cache.json", say=said.append, by=there)
         assert (found.kind, found.boot_seconds) == ("tcg", 3.5)
         assert "libvirt reported: no" in found.reason
     assert there.asked == ["kvm", "tcg"]
@@ -435,7 +435,7 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
     monkeypatch.setattr(trial_domain, "binding", lambda: api)
     monkeypatch.setattr(os, "chown", lambda *_: None)
     there = SimpleNamespace(createXML=lambda *_: SimpleNamespace(isActive=gone, destroy=gone))
-    trial = trial_domain.ByLibvirt(there, Account(os.getuid(), os.getgid(), ()), trial_domain.here)
+    trial = trial_domain.LibvirtRunner(there, Account(os.getuid(), os.getgid(), ()), trial_domain.here)
     image = VmImage("f00", "debian", folder / "disk.img", folder / "vmlinuz", folder / "initramfs")
     assert trial.attempt("kvm", image, 5.0) == Trial(None, "the test VM exited unexpectedly")
     assert [each.stat().st_mode & 0o777 for each in (folder, *folder.parents[:2])] == [0o755] * 3

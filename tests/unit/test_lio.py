@@ -346,7 +346,7 @@ def test_the_disks_are_offline_before_the_session_ends(tmp_path: Path) -> None:
     sys = tmp_path / "sys"
     make_session(sys, 1, iface_name("a", "node1"), ["sda", "sdb"])
     make_target(sys, busy=True)
-    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), patience=0.2).cut("node1")
+    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), cut_timeout=0.2).cut("node1")
     words, states = json.loads((tmp_path / "seen").read_text())
     assert (words[-1], states) == ("-u", ["offline", "offline"])
 
@@ -357,7 +357,7 @@ def test_a_disk_that_is_blocked_does_not_keep_the_session(tmp_path: Path) -> Non
     state.unlink()
     state.symlink_to("/proc/sys/kernel/ostype")  # as the kernel does while the target is away: no change
     make_target(sys, busy=True)
-    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), patience=0.2).cut("node1")
+    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), cut_timeout=0.2).cut("node1")
     assert json.loads((tmp_path / "seen").read_text())[0][-1] == "-u"
     assert not lio_kernel.sessions(sys)
 
@@ -366,7 +366,7 @@ def test_a_cut_that_the_target_does_not_confirm_is_an_error(tmp_path: Path) -> N
     sys = tmp_path / "sys"
     make_session(sys, 1, iface_name("a", "node1"), ["sda"])
     make_target(sys, busy=True)  # its info file keeps the ACL from being removed, as a hung session would
-    link = DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen", answers=False), patience=0.2)
+    link = DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen", answers=False), cut_timeout=0.2)
     with raises_code("storage.disconnect_unconfirmed", ActionFailed, naming="node1"):
         link.cut("node1")
 
@@ -375,7 +375,7 @@ def test_without_a_daemon_the_target_shuts_the_initiator_out(tmp_path: Path) -> 
     sys = tmp_path / "sys"
     make_session(sys, 1, iface_name("a", "node1"), ["sda"])
     make_target(sys)
-    link = DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen", answers=False), patience=0.2)
+    link = DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen", answers=False), cut_timeout=0.2)
     link.cut("node1")
     assert not lio_kernel.has_acl(TARGET, NODE1, sys)
 
@@ -384,7 +384,7 @@ def test_other_nodes_sessions_are_left_alone(tmp_path: Path) -> None:
     sys = tmp_path / "sys"
     root = make_session(sys, 1, iface_name("a", "node2"), ["sda"])
     make_target(sys)
-    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), patience=0.2).cut("node1")
+    DiskAccess(plan(tmp_path), Daemon(sys=sys, seen=tmp_path / "seen"), cut_timeout=0.2).cut("node1")
     assert [path.read_text().strip() for path in root.glob("target*/*/state")] == ["running"]
     assert lio_kernel.has_acl(TARGET, NODE1, sys)
 
@@ -537,17 +537,17 @@ def test_a_broken_document_is_refused_in_a_sentence(
 
 def test_udev_is_told_to_leave_the_disks_of_this_portal_alone(tmp_path: Path) -> None:
     rules = tmp_path / "udev/rules.d"
-    lio_host.keep_udev_away("a", "iqn.x", 4000, rules)
+    lio_host.add_udev_rule("a", "iqn.x", 4000, rules)
     assert not rules.exists()  # a host without udev
     rules.parent.mkdir()
-    lio_host.keep_udev_away("a", "iqn.x", 4000, rules)
+    lio_host.add_udev_rule("a", "iqn.x", 4000, rules)
     [rule] = rules.iterdir()
     text = rule.read_text()
     assert 'ENV{ID_PATH}!="ip-127.0.0.1:4000-iscsi-iqn.x-lun-*", GOTO="labctl_end"' in text
     assert 'ENV{ID_FS_TYPE}=""' in text
-    lio_host.let_udev_near("a", rules)
+    lio_host.remove_udev_rule("a", rules)
     assert not rule.exists()
-    lio_host.let_udev_near("a", rules)
+    lio_host.remove_udev_rule("a", rules)
 
 
 @pytest.mark.parametrize("family", ["centos", "debian", "debian13"])

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.errors import ActionFailed, BadFile
-from labctl.image.own import Wanted, own_image, remove_unused
+from labctl.image.custom import Wanted, custom_image, remove_unused
 
 BASE = SimpleNamespace(id="base", family="debian", tag="localhost/labctl/node:debian")
 
@@ -40,8 +40,8 @@ def store(tmp_path):
 
 def test_packages_are_installed_once(store) -> None:
     wanted = Wanted(packages=("curl", "haproxy"))
-    assert own_image(wanted, BASE, store, print, make=False) == ""
-    assert own_image(wanted, BASE, store, print) == own_image(wanted, BASE, store, print) == "id1"
+    assert custom_image(wanted, BASE, store, print, make=False) == ""
+    assert custom_image(wanted, BASE, store, print) == custom_image(wanted, BASE, store, print) == "id1"
     assert "install_packages curl haproxy" in store.built[0]
     assert len(store.built) == 1
 
@@ -51,10 +51,10 @@ def test_a_changed_folder_is_another_image(store, tmp_path) -> None:
     folder.mkdir()
     (folder / "Containerfile").write_text("FROM localhost/labctl/node:debian\n")
     wanted = Wanted(build=str(folder / "Containerfile"), context=str(folder), packages=("curl",))
-    first = own_image(wanted, BASE, store, print)
+    first = custom_image(wanted, BASE, store, print)
     assert "FROM id1" in store.built[1], "packages go on top"
     (folder / "agent").write_text("x")
-    assert own_image(wanted, BASE, store, print) != first
+    assert custom_image(wanted, BASE, store, print) != first
 
 
 def test_another_programs_image_has_no_effect(store, tmp_path) -> None:
@@ -66,18 +66,20 @@ def test_another_programs_image_has_no_effect(store, tmp_path) -> None:
         "nginx": {"Id": "n", "Labels": None},
         "mine:1": {"Id": "m", "Labels": {"labctl.family": "debian"}},
     }
-    found = [own_image(Wanted(image=name), BASE, store, print) for name in ("nginx", "mine:1", "nowhere/x:1")]
+    found = [
+        custom_image(Wanted(image=name), BASE, store, print) for name in ("nginx", "mine:1", "nowhere/x:1")
+    ]
     assert found == ["", "m", ""]
 
 
 def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None:
     with pytest.raises(BadFile) as caught:
-        own_image(Wanted(packages=("curl",)), BASE, Store(tmp_path, "centos"), print)
+        custom_image(Wanted(packages=("curl",)), BASE, Store(tmp_path, "centos"), print)
     assert BASE.tag in caught.value.fix
     store = Store(tmp_path)
     store.ok = False
     with pytest.raises(ActionFailed, match="no such package"):
-        own_image(Wanted(packages=("crul",)), BASE, store, print)
+        custom_image(Wanted(packages=("crul",)), BASE, store, print)
 
 
 def test_what_no_lab_needs_is_removed_with_its_steps(store, tmp_path) -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from labctl.errors import Busy, HostLacks
 from labctl.host import acceleration, packages, trial_guest
-from labctl.host.acceleration import Acceleration, by_trial, remembered
+from labctl.host.acceleration import Acceleration, detect, remembered
 
 # Its serial port is the file that -chardev names; how it behaves under KIND stands in the file KIND.
 EMULATOR = r"""#!/bin/sh
@@ -63,7 +63,7 @@ class Bench:
 
     def ask(self, image: Image = Image(), *, device: Path | None = None) -> Acceleration:
         limits: dict[trial_guest.Kind, float] = {"kvm": self._limit("kvm"), "tcg": self._limit("tcg")}
-        return by_trial(image, cache=self.cache, say=self.said.append,
+        return detect(image, cache=self.cache, say=self.said.append,
                             device=device or self.device, limits=limits)  # fmt: skip
 
     def _limit(self, kind: str) -> float:

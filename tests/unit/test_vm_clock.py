@@ -15,7 +15,7 @@ def test_it_is_the_same_however_short_the_look(monkeypatch: pytest.MonkeyPatch) 
         pytest.skip("this processor has no constant time stamp counter")
     monkeypatch.setattr(tsc, "MEASURED_SECONDS", 0.2)
     assert tsc.counter_khz() == pytest.approx(first, rel=1e-4)
-    assert tsc.kernel_words().startswith("tsc_early_khz=")
+    assert tsc.kernel_arguments().startswith("tsc_early_khz=")
 
 
 def test_a_counter_that_is_not_constant_is_not_told(tmp_path: Path) -> None:

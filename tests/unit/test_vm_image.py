@@ -16,12 +16,12 @@ from labctl.host.trial_guest import Kind
 from labctl.image import cloud, first_boot, prepare
 from labctl.image.cloud_file import (
     CloudFile,
+    detect_format,
     inspect,
     judge,
-    require_alone,
     require_boot_code,
+    require_self_contained,
     require_size,
-    told_format,
 )
 from labctl.image.cloud_seed import OUT_SERIAL, payload, releases, seed, user_data, word
 from labctl.image.family import families, sources
@@ -53,13 +53,13 @@ MIB = 1024**2
 )
 def test_what_is_no_disk_image_is_told_with_what_to_do(start: bytes, says: str) -> None:
     with pytest.raises(BadFile, match=says) as caught:
-        told_format(start, PATH)
+        detect_format(start, PATH)
     assert caught.value.fix
 
 
 def test_the_format_is_told_by_the_first_bytes() -> None:
-    assert told_format(b"QFI\xfb" + bytes(508), PATH) == "qcow2"
-    assert told_format(bytes(510) + b"\x55\xaa", PATH) == "raw"
+    assert detect_format(b"QFI\xfb" + bytes(508), PATH) == "qcow2"
+    assert detect_format(bytes(510) + b"\x55\xaa", PATH) == "raw"
 
 
 @pytest.mark.parametrize(
@@ -88,9 +88,9 @@ def test_what_refers_to_another_file_is_not_even_opened(backing: int, features: 
     def header(offset: int, bits: int) -> bytes:
         return struct.pack(">4sIQ", b"QFI\xfb", 3, offset).ljust(72, b"\0") + struct.pack(">Q", bits)
 
-    require_alone(header(0, 1), PATH)
+    require_self_contained(header(0, 1), PATH)
     with pytest.raises(BadFile, match=says):
-        require_alone(header(backing, features), PATH)
+        require_self_contained(header(backing, features), PATH)
 
 
 def test_a_disk_is_neither_tiny_nor_larger_than_a_nodes() -> None:

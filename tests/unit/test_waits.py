@@ -13,7 +13,7 @@ from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
-from labctl.lab.waits import await_boot, gave_up, stuck_at, telling_of_target
+from labctl.lab.waits import await_boot, gave_up, stuck_at, with_target_diagnosis
 from labctl.probe.facts import TargetFacts
 from labctl.run import Result
 from labctl.wait import pauses
@@ -139,7 +139,7 @@ def context(trouble: str) -> Context:
 
 
 def test_a_target_that_does_not_boot_shows_its_console() -> None:
-    with pytest.raises(TimedOut) as told, telling_of_target(context("it does not answer")):
+    with pytest.raises(TimedOut) as told, with_target_diagnosis(context("it does not answer")):
         raise TimedOut("node1 has no disks.", details="missing: sdb", fix="labctl validate")
     assert told.value.details.splitlines() == [
         "missing: sdb",
@@ -150,7 +150,7 @@ def test_a_target_that_does_not_boot_shows_its_console() -> None:
 
 
 def test_a_target_that_answers_is_not_blamed() -> None:
-    with pytest.raises(ActionFailed) as told, telling_of_target(context("")):
+    with pytest.raises(ActionFailed) as told, with_target_diagnosis(context("")):
         raise ActionFailed("node1 could not log in.", fix="labctl validate")
     assert (told.value.details, told.value.fix) == ("", "labctl validate")
 

@@ -1,1 +1,1 @@
-"""Reading a lab's file: YAML with line numbers, variables, merging, the form, what contradicts what."""
+"""Reading a lab file: variables, merging, schema validation, defaults and consistency checks."""

@@ -1,7 +1,7 @@
-"""What a lab's file leaves open, chosen from the rest of it: names, subnets, addresses, who does what.
+"""Chooses the values that a lab file omits: names, subnets, addresses and the roles of networks.
 
-A lab that exists was made with these choices: the same file must lead to the same ones in every release,
-and a node or a network more at the end of the file must not move those before it.
+Existing labs depend on these choices. The same file must give the same values in every release, and appending
+a node or a network must not change the values of earlier ones.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ FIRST_NODE, NEXT_NODE = 110, 10
 
 
 def completed(form: F) -> F:
-    """The form with nothing open. Only an address stays so when its subnet is full."""
+    """The form with all omitted values chosen. An address stays unset only if its subnet is full."""
     networks = dict(form.networks)
     # A service that names no network is where all others are, which need not be Compose's default.
     named = {name: service for name, service in form.services.items() if service.networks}
@@ -100,7 +100,7 @@ def _with_subnets(networks: Mapping[str, NetworkForm]) -> dict[str, NetworkForm]
 def _with_roles(
     lab: LabSections, project: str, nodes: list[str], shared: list[str], networks: Mapping[str, NetworkForm]
 ) -> LabSections:
-    """Which network serves what, who serves time, and the cluster's name. project: Compose's own name."""
+    """Choose the networks' roles, the time server and the cluster name. project: Compose's project name."""
     outside = [name for name in shared if not networks[name].internal]
     inside = [name for name in shared if networks[name].internal]
     links = lab.cluster.links or tuple((inside or shared)[:1])
@@ -136,7 +136,7 @@ def _interfaces(service: ServiceForm) -> Iterator[str]:
 
 
 class _Addresses:
-    """The addresses of a file's networks: what the file gives away is taken."""
+    """Allocates addresses in the lab's networks, avoiding those that the file assigns."""
 
     def __init__(
         self, networks: Mapping[str, NetworkForm], services: Mapping[str, ServiceForm], lab: LabSections

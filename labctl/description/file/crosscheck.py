@@ -1,6 +1,6 @@
-"""What no single value of a lab's file can show: clashes, and names that lead nowhere.
+"""Consistency checks across the values of a lab file: duplicates, overlaps and undefined references.
 
-Works on as much of the file as could be read, so that one mistake does not hide another.
+They run on as much of the file as could be read, so that one error does not hide another.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ BRIDGE_LETTERS = 12
 
 
 def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:
-    """All clashes in a file.
+    """All inconsistencies in a file.
 
     form: as much of it as could be read, completed.  data: all of it, for the names in it.
     wanted: the number of nodes that the lab is to have, whatever the file has.
@@ -51,7 +51,7 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
 
 
 def _count(nodes: Collection[str] | None, others: int, networks: Collection[str]) -> Iterator[Problem]:
-    """nodes: the clusters' members.  others: how many machines are none."""
+    """Check the numbers of networks and nodes. nodes: cluster members. others: the count of non-members."""
     if len(networks) > MAX_NETWORKS:
         found = Text(
             "a lab can have at most {most} networks, but this one has {count}",
@@ -68,7 +68,7 @@ def _count(nodes: Collection[str] | None, others: int, networks: Collection[str]
 
 
 def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
-    """Who belongs to which cluster; their sizes only when every service could be read."""
+    """Check cluster membership; cluster sizes only if every service could be read."""
     sizes: dict[str, list[str]] = {}
     for name, service in form.services.items():
         if service.x_lab.role == "member":
@@ -191,22 +191,22 @@ def _addresses(form: ComposePart) -> Iterator[Problem]:
         if network not in form.networks:
             continue
         config = form.networks[network].ipam.config[0]
-        words = {"address": address, "subnet": config.subnet, "network": network}
+        values = {"address": address, "subnet": config.subnet, "network": network}
         if address not in config.subnet:
             yield (
                 path,
                 "outside-subnet",
-                Text("{address} is outside subnet {subnet} of network {network}", **words),
+                Text("{address} is outside subnet {subnet} of network {network}", **values),
             )
         elif address == config.subnet.network_address:
-            yield path, "reserved-address", Text("{address} is the network address of {subnet}", **words)
+            yield path, "reserved-address", Text("{address} is the network address of {subnet}", **values)
         elif address == config.subnet.broadcast_address:
-            yield path, "reserved-address", Text("{address} is the broadcast address of {subnet}", **words)
+            yield path, "reserved-address", Text("{address} is the broadcast address of {subnet}", **values)
         elif config.gateway is None and address == config.subnet[1]:
             yield (
                 path,
                 "reserved-address",
-                Text("{address} is reserved for the bridge of network {network}", **words),
+                Text("{address} is reserved for the bridge of network {network}", **values),
             )
 
 

@@ -34,9 +34,9 @@ _ESCAPES: Final = {**dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)), 
 def read_dotenv(
     path: Path, environment: Mapping[str, str], *, raw: bool = False
 ) -> tuple[dict[str, str], list[Mistake]]:
-    """The variables of a file, none when it is not there, and every mistake in it.
+    """The variables of a file, none when it is not there, and every error in it.
 
-    The mistake of a value has the variable's name as its path.
+    The error of a value has the variable's name as its path.
     environment: for the variables in values, before those of the file itself.
     raw: values are taken as they are, with their quotes and dollars.
     """
@@ -52,7 +52,7 @@ def read_dotenv(
 
 
 def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[str, str], list[Mistake]]:
-    """The same of a text."""
+    """Parse the text of a .env file; see read_dotenv()."""
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     values: dict[str, str] = {}
     mistakes = []

@@ -1,4 +1,4 @@
-"""What a service asks for beyond labctl's node image, with paths and variables filled in."""
+"""A service's additions to the standard node: volumes, variables, sysctls, packages and image."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ DOCKERFILES: Final = ("Containerfile", "Dockerfile")
 
 
 @dataclass(frozen=True)
-class Surroundings:
-    """folder: what relative paths begin at.  say: see load_lab."""
+class Project:
+    """The context for resolving a service's paths and variables. folder: base of relative paths."""
 
     folder: Path
     environment: Mapping[str, str]
     say: ProgressCallback
 
     def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
-        """Of one node. packages: those that every node gets."""
+        """The extras of one node. packages: those that every node gets."""
         # Without a value it is the caller's variable, or none: compose-spec, 05-services.md, environment.
         known = {name: self.environment.get(name) if value is None else value
                  for name, value in service.environment.items()}  # fmt: skip
@@ -76,20 +76,20 @@ class Surroundings:
         if volume.type == "bind":
             path = self._path(source)
             source = str(path)
-            words = {"node": node, "path": path}
+            values = {"node": node, "path": path}
             if not path.exists():
                 self.say(
                     Text(
                         "services.{node}.volumes: {path} does not exist and will be created as an empty"
                         " directory",
-                        **words,
+                        **values,
                     )
                 )
             if any(path.is_relative_to(own) for own in OF_LAB):
                 raise BadFile(
                     Text(
                         "services.{node}.volumes: the host path {path} cannot be mounted into a node.",
-                        **words,
+                        **values,
                     ),
                     fix=Text("use a path outside {folders}", folders=", ".join(OF_LAB)),
                     code="lab_file.invalid_volume",
@@ -104,11 +104,11 @@ class Surroundings:
         if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
             return str(path)
         if path and path.name != OURS:
-            words = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
+            values = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
             self.say(
                 Text(
                     "services.{node}.build is ignored because {path} does not contain the line {base}",
-                    **words,
+                    **values,
                 )
             )
         return ""

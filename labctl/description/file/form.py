@@ -1,8 +1,7 @@
-"""The form of a lab's file: the part of the Compose Specification that labctl reads, and x-lab.
+"""The schema of a lab file: the supported part of the Compose Specification, and x-lab.
 
-Keys of the specification that labctl does not need are allowed, and so
-do x- extensions where the specification allows them; any other key is a mistake.
-https://github.com/compose-spec/compose-spec/blob/main/spec.md
+Other keys of the specification are accepted and ignored, as are x- extensions where it allows them. Any other
+key is an error. https://github.com/compose-spec/compose-spec/blob/main/spec.md
 """
 
 from __future__ import annotations
@@ -12,9 +11,9 @@ from typing import Annotated, Any, Final
 
 from pydantic import BeforeValidator, ConfigDict, Field
 
+from labctl.description.file.compose_section import ComposeSection, words
 from labctl.description.file.mounts import EnvFiles, Environment, Sysctls, Volumes
 from labctl.description.file.ports import Published
-from labctl.description.file.standard import Standard, words
 from labctl.description.sections import LabSections, Mode, Role, Section, left_open
 from labctl.description.values import (
     OPEN_ADDRESS,
@@ -39,7 +38,7 @@ REFUSED: Final = dict.fromkeys(
 )
 
 
-class AttachmentForm(Standard):
+class AttachmentForm(ComposeSection):
     """A service's interface in a network."""
 
     unused = words("aliases ipv6_address link_local_ips mac_address")
@@ -72,7 +71,7 @@ def _context(value: object) -> object:
     return {"context": value} if isinstance(value, str) else value
 
 
-class BuildForm(Standard):
+class BuildForm(ComposeSection):
     """services.NAME.build: an image of one's own, made from labctl's."""
 
     unused = words(
@@ -88,7 +87,7 @@ class BuildForm(Standard):
 Build = Annotated[BuildForm, BeforeValidator(_context, json_schema_input_type=str | BuildForm)]
 
 
-class ServiceForm(Standard):
+class ServiceForm(ComposeSection):
     """A service: one node."""
 
     unused = words(
@@ -123,7 +122,7 @@ class ServiceForm(Standard):
     x_lab: NodeForm = Field(default_factory=NodeForm, alias="x-lab")
 
 
-class SubnetForm(Standard):
+class SubnetForm(ComposeSection):
     """networks.NAME.ipam.config[0]."""
 
     unused = words("aux_addresses ip_range")
@@ -139,7 +138,7 @@ def _ipv4(value: object) -> object:
     return [one for one in value if not (isinstance(one, dict) and ":" in str(one.get("subnet")))]
 
 
-class IpamForm(Standard):
+class IpamForm(ComposeSection):
     """networks.NAME.ipam."""
 
     quiet = words("driver options")
@@ -149,7 +148,7 @@ class IpamForm(Standard):
     )
 
 
-class NetworkForm(Standard):
+class NetworkForm(ComposeSection):
     """A network with its one IPv4 subnet."""
 
     unused = words("enable_ipv6 external")
@@ -159,7 +158,7 @@ class NetworkForm(Standard):
     ipam: IpamForm = Field(default_factory=IpamForm)
 
 
-class ComposeForm(Standard):
+class ComposeForm(ComposeSection):
     """The whole file."""
 
     unused = words("configs models secrets")
@@ -182,7 +181,7 @@ class ComposePart(ComposeForm):
 def lab_schema() -> dict[str, Any]:
     """JSON Schema (draft 2020-12) of a complete compose.yaml as labctl reads it, for editors.
 
-    An override file holds only what it changes, so its missing keys are no mistakes.
+    An override file holds only what it changes, so its missing keys are no errors.
     """
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",

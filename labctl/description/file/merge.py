@@ -32,12 +32,12 @@ SUBNETS: Final = "networks.ipam.config"
 
 
 def without_resets(item: Item) -> Item:
-    """A file read alone: what is marked `!reset` is not there."""
+    """The item without the keys that are tagged `!reset`."""
     return merge(replace(item, value={}), item, []) if isinstance(item.value, Mapping) else item
 
 
 def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -> Item:
-    """`over` merged into `base`.  If their kinds clash, that is added to mistakes and the base stays."""
+    """`over` merged into `base`.  If their kinds clash, that is added to errors and the base stays."""
     rule = _rule(path)
     if over.mark == "override":
         return without_resets(replace(over, mark=""))
@@ -76,7 +76,7 @@ def _port(entry: Data) -> object:
 
 
 def _target(entry: Data) -> object:
-    """Where in the node a volume is."""
+    """The mount target of a volume entry."""
     if isinstance(entry, dict):
         return entry.get("target")
     parts = str(entry).split(":")
@@ -95,7 +95,7 @@ UNIQUE: Final[Mapping[str, Callable[[Data], object]]] = {
 
 
 def _appended(base: Item, over: Item, rule: str) -> Item:
-    """Two sequences in a row; what is in the first already takes its place there."""
+    """Concatenate two sequences; an entry with the same identity replaces the earlier one."""
     key_of = UNIQUE.get(rule, lambda entry: entry)
     entries: dict[str, Item] = {}
     for part in (base, over):

@@ -1,4 +1,4 @@
-"""services.NAME: what a node gets beyond its image: volumes, variables, kernel settings."""
+"""The volumes, environment, env_file and sysctls keys of a service."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from typing import Annotated, Final, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from labctl.description.file.standard import Standard
-from labctl.description.file.standard import words as keys
+from labctl.description.file.compose_section import ComposeSection
+from labctl.description.file.compose_section import words as keys
 from labctl.description.values import Flag, HostPath
 from labctl.text import Text
 
@@ -19,7 +19,7 @@ _SHORT: Final = re.compile(r"(?:(?P<source>[^:]+):)?(?P<target>/[^:]*)(?::(?P<op
 OWN: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (a node's own)
 
 
-class VolumeForm(Standard):
+class VolumeForm(ComposeSection):
     """A volume: a path of the host (bind), one of podman's by its name, or memory (tmpfs)."""
 
     quiet = keys("bind consistency tmpfs volume")
@@ -68,7 +68,7 @@ def _word(value: object) -> object:
     return str(value) if isinstance(value, int | float) else value
 
 
-class EnvFileForm(Standard):
+class EnvFileForm(ComposeSection):
     """A file of variables. format: raw takes each line as it is."""
 
     path: HostPath
@@ -85,9 +85,9 @@ def _env_files(value: object) -> object:
 def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:
     for name in value:
         if not re.fullmatch(r"net\.[\w./-]+|fs\.mqueue\.\w+|kernel\.(msg\w+|sem|shm\w+)", name):
-            words = {"name": name, "own": "net.*, fs.mqueue.*, kernel.shm*"}
+            values = {"name": name, "own": "net.*, fs.mqueue.*, kernel.shm*"}
             raise ValueError(
-                Text("the sysctl {name} would affect the host; only {own} can be set per node", **words)
+                Text("the sysctl {name} would affect the host; only {own} can be set per node", **values)
             )
     return value
 

@@ -1,4 +1,4 @@
-"""--nodes N on a lab's file: what it says of the members after the first N does not count."""
+"""Applies --nodes N to a lab file by dropping the members after the first N."""
 
 from __future__ import annotations
 

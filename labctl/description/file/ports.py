@@ -1,4 +1,4 @@
-"""services.NAME.ports: TCP ports of this host that lead to a node."""
+"""services.NAME.ports: TCP ports of the host that are forwarded to a node."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ from typing import Annotated, Final, Literal
 
 from pydantic import BeforeValidator, model_validator
 
-from labctl.description.file.standard import Standard, words
+from labctl.description.file.compose_section import ComposeSection, words
 from labctl.description.values import ANY_PORTS, Port
 from labctl.text import Text
 
 LOCAL: Final = "127.0.0.1"
 
 
-class PortForm(Standard):
+class PortForm(ComposeSection):
     """A forwarded TCP port; `published` is a port or a range, of which the first free one is taken.
 
     host_ip: "" where the file names none.

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from difflib import get_close_matches
 from typing import Final
 
-from labctl.description.file.standard import words
+from labctl.description.file.compose_section import words
 from labctl.text import Text
 from labctl.yamlfile.mistake import KeyPath, Problem
 
@@ -73,7 +73,7 @@ KNOWN: Final = frozenset({*_CHOICES, *_FORMS}) | words(
 
 
 def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
-    """Slips in names, and words that are none of those that a property takes."""
+    """Misspelled property names, and values that are not among a property's choices."""
     for name, value in properties.items():
         path: KeyPath = (*PLACE, name)
         if name not in KNOWN and (near := _meant(name)):
@@ -96,7 +96,7 @@ def replaced_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
 
 
 def unknown_properties(properties: Iterable[str]) -> list[str]:
-    """Names that are like none of Pacemaker's: the cluster keeps them, and may not act on them."""
+    """Names that resemble no Pacemaker property. The cluster stores them, but may ignore them."""
     return [name for name in properties if name not in KNOWN and not _meant(name)]
 
 

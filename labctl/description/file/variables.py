@@ -1,4 +1,4 @@
-"""Where the ${VARIABLES} of a lab's file come from."""
+"""Where the ${VARIABLES} of a lab file come from."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ HANDED: Final = "LABCTL_FILE_"
 
 
 def of_process(environment: Mapping[str, str]) -> dict[str, str]:
-    """The environment as the user had it."""
+    """The user's environment, including the variables that ./lab has passed through sudo."""
     handed = {name: value for name, value in environment.items() if name.startswith(HANDED)}
     return {**environment, **{name.removeprefix(HANDED): value for name, value in handed.items()}}
 
 
 class Variables(Mapping[str, str]):
-    """The process's environment, then the .env file, as Compose has it; then what earlier calls were given.
+    """Looks up a variable in the environment, then in .env as Compose does, then in remembered values.
 
-    used: what of the environment a file has asked for, for the next call to remember.
+    used: the environment variables that a file has referred to, to be remembered for the next call.
     """
 
     def __init__(
@@ -38,7 +38,7 @@ class Variables(Mapping[str, str]):
 
     @cached_property
     def _dotenv(self) -> dict[str, str]:
-        """Read when it is needed: one of another program's must not stop a lab that has no variables."""
+        """Read lazily: another program's .env must not break a lab that uses no variables."""
         values, mistakes = read_dotenv(self._folder / ".env", self._environment)
         self.mistakes = [one for one in mistakes if not one.path]
         self._failed = {one.path[0]: one for one in mistakes if one.path}

@@ -1,6 +1,6 @@
-"""Networks that an override moves: the addresses of the files below it move along.
+"""Drops inherited addresses that an override has invalidated by changing a subnet.
 
-They are taken away here, and labctl.description.file.complete gives new ones.
+labctl.description.file.complete then assigns new ones.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from labctl.yamlfile.tree import Item
 
 
 def without_outdated(root: Item) -> Item:
-    """The merged files without each address outside its subnet that another file gives than the subnet.
+    """The merged tree without the addresses that a different file has put outside their subnet.
 
-    What one file says of both is a mistake, and stays.
+    If one file defines both the address and the subnet, the address stays and is reported as an error.
     """
     subnets = {name: _subnet(root, name) for name in keys(root, "networks")}
     for path, network, decided in list(_paths(root)):
@@ -29,7 +29,7 @@ def without_outdated(root: Item) -> Item:
 
 
 def _paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
-    """Where addresses are: the key path, the network, and what says that it is this one."""
+    """For each address: its key path, its network, and the items that select that network."""
     for service in keys(root, "services"):
         for network in keys(root, "services", service, "networks"):
             yield ("services", service, "networks", network, "ipv4_address"), network, []
@@ -52,5 +52,5 @@ def _subnet(root: Item, network: str) -> Item | None:
 def _is_outside(address: Item, subnet: Item) -> bool:
     try:
         return IPv4Address(str(address.value)) not in IPv4Network(str(subnet.value))
-    except ValueError:  # a mistake, which is reported later
+    except ValueError:  # an error, which is reported later
         return False

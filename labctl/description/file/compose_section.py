@@ -1,4 +1,4 @@
-"""A mapping of the Compose Specification as labctl reads it: some keys it needs, others it lets be."""
+"""The base class for mappings of the Compose Specification, of which labctl reads only some keys."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ def words(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-class Standard(BaseModel):
-    """Keys of the specification that labctl does not read are allowed and dropped; so are x- extensions.
+class ComposeSection(BaseModel):
+    """Drops x- extensions and the keys of the specification that labctl does not read.
 
-    unused: what a node does without; `up` names them.  quiet: what it has anyway, or other tools read.
+    unused: ignored keys that `up` reports. quiet: keys that are ignored without a notice.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

@@ -1,4 +1,4 @@
-"""What `up` says of a file without mistakes: keys that have no effect, and what is other than in Compose."""
+"""Notices about a valid lab file: ignored keys, and differences from Compose's behaviour."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from labctl.description.file.compose_section import ComposeSection
 from labctl.description.file.form import (
     AttachmentForm,
     ComposeForm,
@@ -16,14 +17,13 @@ from labctl.description.file.form import (
 )
 from labctl.description.file.ports import LOCAL
 from labctl.description.file.properties import PLACE, replaced_values, unknown_properties
-from labctl.description.file.standard import Standard
 from labctl.text import Text
 from labctl.yamlfile.mistake import KeyPath, shown
 from labctl.yamlfile.tree import Item
 
 EACH: Final = "*"
 # Where each form is, by its key path; EACH stands for any name or position.
-FORMS: Final[Mapping[KeyPath, type[Standard]]] = {
+FORMS: Final[Mapping[KeyPath, type[ComposeSection]]] = {
     (): ComposeForm,
     ("services", EACH): ServiceForm,
     ("services", EACH, "networks", EACH): AttachmentForm,
@@ -34,7 +34,7 @@ FORMS: Final[Mapping[KeyPath, type[Standard]]] = {
 
 
 def is_read(path: KeyPath) -> bool:
-    """Whether labctl reads what is at this place: in other keys nothing can be wrong for a lab."""
+    """Whether labctl reads the value at this path. Errors in other values do not matter."""
     for depth, key in enumerate(path):
         form = next((form for place, form in FORMS.items() if _fits(place, path[:depth])), None)
         if form is ServiceForm and key == "image":  # most name another program's, which only has no effect
@@ -48,8 +48,8 @@ def _fits(place: KeyPath, path: KeyPath) -> bool:
     return len(place) == len(path) and all(a in (EACH, b) for a, b in zip(place, path, strict=True))
 
 
-def remarks(root: Item, form: ComposeForm, *, own: Sequence[Path]) -> Iterator[str]:
-    """One line each. own: files and folders of labctl, whose keys for other tools need no word."""
+def notices(root: Item, form: ComposeForm, *, own: Sequence[Path]) -> Iterator[str]:
+    """One line per notice. own: labctl's built-in files, whose ignored keys are not reported."""
     unused: dict[str, list[str]] = {}
     for place, kind in FORMS.items():
         for path, item in _found(root, place):

@@ -1,4 +1,4 @@
-"""Node images of the user's own: labctl's with more packages, or one that was made from it."""
+"""Custom node images: labctl's image with additional packages, or a user's image based on it."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ RUN . /usr/lib/labctl/family.sh && begin && install_packages {packages} && tidy 
 
 @dataclass(frozen=True)
 class Wanted:
-    """image: a name.  build: a Containerfile, in the folder context.  packages: on top of either."""
+    """image: a name.  build: a Containerfile, in the directory context.  packages: on top of either."""
 
     image: str = ""
     build: str = ""
@@ -36,7 +36,7 @@ class Wanted:
     packages: tuple[str, ...] = ()
 
 
-def own_image(
+def custom_image(
     wanted: Wanted, base: BuiltImage, store: ImageStore, say: ProgressCallback, *, make: bool = True
 ) -> str:
     """The image's id; "" where there is none, or labctl's own will do. make: build what is missing.
@@ -78,7 +78,7 @@ def remove_unused(store: ImageStore, records: Sequence[str]) -> None:
 
 
 def _content(folder: Path) -> list[str]:
-    """What tells whether anything in a folder has changed, without reading all of it."""
+    """A fingerprint of a directory's files that does not require reading them."""
     files = sorted(path for path in folder.rglob("*") if path.is_file())
     return [f"{path.relative_to(folder)} {path.stat().st_size} {path.stat().st_mtime_ns}" for path in files]
 

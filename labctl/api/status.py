@@ -126,11 +126,11 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
             **status_document(known.lab, off, {}), problems=[], events=[] if events else None, faults=[]
         )
     with lab.engine() as engine:
-        seen = examine(engine, known, try_it=False, since=HISTORY_SECONDS if events else 0)
+        seen = examine(engine, known, active_tests=False, since=HISTORY_SECONDS if events else 0)
     disks = storage.status(known.lab, seen.storage, seen.facts)
     return Status(
         **status_document(known.lab, seen.machines, seen.facts, disks),
-        problems=[Check.of(each) for each in seen.wrong],
+        problems=[Check.of(each) for each in seen.failures],
         events=[ClusterEvent.of(each) for each in seen.events] if events else None,
         faults=active_faults(lab),
         forwards=[ForwardedPort.of(*each) for each in bubble.forwards(lab.paths)],

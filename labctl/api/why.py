@@ -13,7 +13,7 @@ from labctl.api.result import Message, Result
 from labctl.checks import explain
 from labctl.description.model import Lab as Description
 from labctl.errors import unknown
-from labctl.lab.examine import Examined, examine
+from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.paths import for_lab
 from labctl.text import Text
 
@@ -52,7 +52,10 @@ def why(lab: LabHandle, name: str) -> Explanation:
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:
-        seen = examine(engine, known, try_it=False, since=HISTORY_SECONDS)
+        if any(name in (node.name, node.hostname, *node.aliases) for node in known.lab.nodes):
+            seen = examine(engine, known, active_tests=False, since=HISTORY_SECONDS)
+        else:
+            seen = examine_resources(engine, known, since=HISTORY_SECONDS)
     answer = _explain(known.lab, seen, name)
     if answer is None:
         names = [each for cluster in known.lab.clusters for each in explain.names(cluster, seen.facts)]

@@ -50,7 +50,9 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
         )
     say(Text("checking lab health"))
     failures = [
-        one for one in examine(members.engine, record, try_it=False).wrong if one.id not in TOLERATED_FAILURES
+        one
+        for one in examine(members.engine, record, active_tests=False).failures
+        if one.id not in TOLERATED_FAILURES
     ]
     if failures:
         raise ActionFailed(

@@ -1,8 +1,9 @@
-"""The one look at a lab: `up`, `status` and `validate` judge by the same facts and the same checks."""
+"""Collects a lab's facts and runs its checks, the same way for `up`, `status` and `validate`."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from concurrent.futures import wait
 from dataclasses import dataclass
 
 from labctl.checks import lab_checks
@@ -12,15 +13,18 @@ from labctl.lab import storage
 from labctl.lab.resolved import ResolvedLab
 from labctl.probe.facts import TIMED_OUT, Event, Facts, NodeFacts, StorageFacts, history
 from labctl.probe.gather import gather, why_no_outside
+from labctl.storage.base import NONE
 from labctl.text import Text
 from labctl.threads import ThreadPool
 
 PROBE_SECONDS = 10.0
+DNS_ANSWER_SECONDS = 0.05  # enough for most name servers
+NOT_REQUESTED = Text("this test was not requested")
 
 
 @dataclass(frozen=True)
 class Examined:
-    """One moment of a lab, and what is to be said about it."""
+    """The state of a lab, and the results of its checks."""
 
     machines: Mapping[str, Machine]
     facts: Facts
@@ -29,41 +33,54 @@ class Examined:
     events: tuple[Event, ...] = ()
 
     @property
-    def wrong(self) -> tuple[CheckResult, ...]:
+    def failures(self) -> tuple[CheckResult, ...]:
         return tuple(result for result in self.results if result.failed)
 
 
 def examine(
-    engine: Engine, known: ResolvedLab, *, try_it: bool, question: str = "", since: float = 0.0
+    engine: Engine, known: ResolvedLab, *, active_tests: bool, question: str = "", since: float = 0.0
 ) -> Examined:
-    """Ask every node and the target, and judge the answers.
+    """Query every node and the target, and run the checks.
 
-    try_it: also ask the world outside, write to the shared disks and send a stranger to them. An answer that
-    came too late, as on a busy host, is asked for once more.
+    active_tests: also query an external DNS server, write to the shared disks, and try an unauthorised login.
+    If a tool then times out, as on a busy host, everything is examined once more.
     question, since: see labctl.probe.gather.
     """
-    found = _look(engine, known, try_it=try_it, question=question, since=since)
-    if try_it and any(TIMED_OUT in result.message for result in found.wrong):
-        found = _look(engine, known, try_it=True, question=question, since=since)
+    found = _examine(engine, known, active_tests, question, since)
+    if active_tests and any(TIMED_OUT in result.message for result in found.failures):
+        found = _examine(engine, known, active_tests, question, since)
     return found
 
 
-def _look(engine: Engine, known: ResolvedLab, *, try_it: bool, question: str, since: float) -> Examined:
+def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
+    """Only the facts and events that explain where resources run. No checks are run."""
+    machines = engine.observe()
+    facts = gather(
+        engine, known.lab, timeout=PROBE_SECONDS, since=since, resources_only=True, machines=machines
+    )
+    return Examined(machines, facts, StorageFacts(NONE), (), _events(facts))
+
+
+def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
     lab, until = known.lab, known.until
-    no_outside = why_no_outside() if try_it else Text("it was not asked for")
-    with ThreadPool(1) as alongside:
-        looked = alongside.submit(storage.look, engine, lab, until, try_it=try_it)
+    with ThreadPool(2) as pool:
+        disks = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
+        host_offline = pool.submit(why_no_outside if active_tests else lambda: NOT_REQUESTED)
         machines = engine.observe()
-        facts = gather(
-            engine,
-            lab,
-            timeout=PROBE_SECONDS,
-            outside=not no_outside,
-            pcsd=True,
-            question=question,
-            since=since,
-        )
-        seen = looked.result()
+
+        def probe(*, outside: bool) -> Facts:
+            return gather(
+                engine, lab, timeout=PROBE_SECONDS, outside=outside, pcsd=True, question=question,
+                since=since, machines=machines,
+            )  # fmt: skip
+
+        # An offline host finds out by a timeout, which the probe need not wait for.
+        outside = bool(wait([host_offline], DNS_ANSWER_SECONDS).done) and not host_offline.result()
+        facts = probe(outside=outside)
+        no_outside = host_offline.result()
+        if not outside and not no_outside:
+            facts = probe(outside=True)
+        seen = disks.result()
     results = lab_checks.validate(lab, facts, stage=until.value, no_outside=no_outside, storage=seen)
     return Examined(machines, facts, seen, tuple(results), _events(facts) if since else ())
 

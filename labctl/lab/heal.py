@@ -59,19 +59,19 @@ def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list
     seen: the current state, if the caller has just examined it.
     """
     done: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
-    seen = seen or examine(context.engine, context.known, try_it=True)
-    if repair and any(RESTORED.get(one.id) is Do.RESTORE_FENCING for one in seen.wrong):
+    seen = seen or examine(context.engine, context.known, active_tests=True)
+    if repair and any(RESTORED.get(one.id) is Do.RESTORE_FENCING for one in seen.failures):
         # A fence device that moves to a node that has just come back is stopped for a moment.
         _await_idle(context)
-        seen = examine(context.engine, context.known, try_it=True)
+        seen = examine(context.engine, context.known, active_tests=True)
     for _ in range(ROUNDS):
-        planned = {_key(one): one for one in repairs(seen.wrong)} if repair else {}
+        planned = {_key(one): one for one in repairs(seen.failures)} if repair else {}
         untried = {key: one for key, one in planned.items() if key not in done}
         if not untried:
             break
         perform(list(untried.values()), context)
         done |= untried
-        seen = examine(context.engine, context.known, try_it=True)
+        seen = examine(context.engine, context.known, active_tests=True)
     return list(done.values()), seen
 
 

@@ -110,7 +110,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
     if request.check and not is_new:
         with progress.during(Text("checks")):
             repaired, healed = heal(context, None if actions else examined, repair=request.repair)
-        views, wrong = [best_view(cluster, healed.facts) for cluster in lab.clusters], healed.wrong
+        views, wrong = [best_view(cluster, healed.facts) for cluster in lab.clusters], healed.failures
     actions += repaired
     refused = (
         before is None
@@ -149,12 +149,12 @@ def _dry_run(
         seen = Observed(image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None))
         return lab, plan(lab, seen, asked.until, changed), ()
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
-    examined = examine(engine, known, try_it=False, question=driver.question(lab) if driver else "")
+    examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
     seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     if actions := plan(lab, seen, asked.until, changed):
         return lab, actions, ()
-    planned = repairs(examined.wrong) if request.repair else []
-    return lab, planned, () if planned else examined.wrong
+    planned = repairs(examined.failures) if request.repair else []
+    return lab, planned, () if planned else examined.failures
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
@@ -199,7 +199,7 @@ def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined
         if context.pace > EMULATED:
             progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
         question = context.driver.question(context.lab) if context.driver else ""
-        return examine(context.engine, context.known, try_it=True, question=question)
+        return examine(context.engine, context.known, active_tests=True, question=question)
 
 
 def _secrets(lab: Lab, paths: LabPaths) -> secrets.Secrets:

@@ -22,9 +22,9 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
     """The results of all checks. Waits for a pcsd that is still starting. Raises BadFile, ActionFailed."""
     known = resolved.known(paths)
     with closing(engine_of(paths, known)) as engine:
-        seen = examine(engine, known, try_it=True)
+        seen = examine(engine, known, active_tests=True)
         if _awaited_pcsd(engine, seen.facts):
-            seen = examine(engine, known, try_it=True)
+            seen = examine(engine, known, active_tests=True)
         return [*seen.results, *Logins(known.lab, paths, bubble, engine, seen.facts).check()]
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.description.model import Lab, NodeSpec
-from labctl.engine.base import TIMEOUT_CODES, Engine, State
+from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
 from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
@@ -17,10 +17,11 @@ from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.text import Joined, Text
 from labctl.threads import ThreadPool
 
-# Families call the two last ones by either name; the node shows those that it has.
+# Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = ("corosync", "corosync-qdevice", "pacemaker", "pcsd", "sshd", "ssh", "chronyd", "chrony")
 HOST_DNS_TIMEOUT = 0.3
-MAX_PCSD_PEERS = 8  # that one node asks: in a large lab each pcsd is asked by that many, not by all
+MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
+RESOURCES_ONLY = {"resources_only": True, "names": [], "ping": [], "disks": [], "bmcs": []}
 NOT_ON = {
     State.MISSING: Text("there is no such machine"),
     State.OFF: Text("it is switched off"),
@@ -40,21 +41,24 @@ def gather(
     pcsd: bool = False,
     question: str = "",
     since: float = 0.0,
+    resources_only: bool = False,
+    machines: Mapping[str, Machine] | None = None,
 ) -> dict[str, NodeFacts | ProbeFailure]:
-    """Facts of the named nodes (all when None), in the lab's order; never raises for a node's state.
+    """Facts of the named nodes (None: all), in the lab's order. Never raises for a node's state.
 
-    timeout: seconds for each node's probe; 8 or more, since a tool in a node that hangs is given
-    up after 5 (it then counts as silent, and the rest of the facts are there).
-    hardware: also ask the BMCs, and look at the shared disks, a block of each.
-    outside: also ask whether a name server outside answers the nodes; only worth it where
-    why_no_outside() is empty.
-    pcsd: also have each node ask the others' pcsd, and corosync-qnetd where the lab has one.
-    question: a shell fragment for the members to run as well; its lines are in NodeFacts.answers.
-    since: also ask for the scheduler's scores, and for the journals of so many seconds.
+    timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds, and then
+    returns the other facts.
+    hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
+    outside: also query an external DNS server; useful only if why_no_outside() is empty.
+    pcsd: also have each node contact the others' pcsd, and corosync-qnetd if the lab has one.
+    question: a shell fragment that the members also run; its output is in NodeFacts.answers.
+    since: also collect the scheduler's scores, and this many seconds of the journals.
+    resources_only: collect only Pacemaker's status and configuration, and what `since` adds.
+    machines: engine.observe(), if the caller has just called it.
     """
     wanted = [node for node in lab.nodes if nodes is None or node.name in set(nodes)]
     try:
-        machines = engine.observe()
+        machines = engine.observe() if machines is None else machines
     except LabError as error:
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}
     states = dict.fromkeys((node.name for node in lab.nodes), State.MISSING)
@@ -69,6 +73,7 @@ def gather(
             "question": question if node.is_member else "",
             "since": since,
             "pace": engine.pace,
+            **(RESOURCES_ONLY if resources_only else {}),
         }
         for node in wanted
         if states[node.name] is State.ON
@@ -96,10 +101,9 @@ def request(
     outside: bool = False,
     hardware: bool = True,
 ) -> dict[str, Any]:
-    """The probe's argument for one node: what to ask, whom to reach, which BMCs are this node's to ask.
+    """The probe's argument for one node: its units, and the names, addresses and BMCs to test.
 
-    on: the nodes that are on.  Each member's BMC is asked once, by the next node of its cluster that is on:
-    as fencing does.
+    on: the nodes that are on. Each member's BMC is queried once, by the next running node of its cluster.
     """
     names = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
     own = {nic.network for nic in node.interfaces}
@@ -115,6 +119,7 @@ def request(
             if nic.network in own
         ],
         "outside": outside,
+        "blocks": not hardware,
         "disks": [disk.name for disk in lab.storage.disks if hardware and node.is_member],
         "bmcs": [
             {
@@ -125,13 +130,13 @@ def request(
                 "password": lab.fencing.password,
             }
             for other in lab.members
-            if hardware and lab.fencing.enabled and _asker(lab.cluster_of(other), other, on) == node.name
+            if hardware and lab.fencing.enabled and _bmc_client(lab.cluster_of(other), other, on) == node.name
         ],
     }
 
 
 def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
-    """Why nodes cannot be expected to reach the outside: the host itself does not; "" when it does."""
+    """Why the host itself cannot reach external networks; "" if it can."""
     try:
         rows = [line.split() for line in routes.read_text().splitlines()[1:]]
     except OSError:
@@ -139,7 +144,7 @@ def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
     if not any(row[1] == "00000000" for row in rows if len(row) > 1):
         return Text("this host has no default route")
     if not nameserver_answers(HOST_DNS_TIMEOUT):
-        return Text("no name server answers this host")
+        return Text("this host cannot reach a DNS server")
     return ""
 
 
@@ -149,18 +154,20 @@ def script_source() -> str:
 
 
 def _pcsds(node: NodeSpec, on: list[NodeSpec]) -> list[str]:
-    """Its own and those of the next nodes that are on."""
-    place = next((place for place, other in enumerate(on) if other.name == node.name), 0)
-    return [other.hostname for other in [*on[place:], *on[:place]][:MAX_PCSD_PEERS]]
+    """The host names of this node and of the next nodes that are on."""
+    position = next((position for position, other in enumerate(on) if other.name == node.name), 0)
+    return [other.hostname for other in [*on[position:], *on[:position]][:MAX_PCSD_PEERS]]
 
 
 def _qnetds(lab: Lab) -> list[str]:
     return [str(node.address(lab.cluster.links[0])) for node in lab.others if node.role == "qnetd"]
 
 
-def _asker(cluster: Lab, target: NodeSpec, on: list[NodeSpec]) -> str:
-    place = next(place for place, node in enumerate(cluster.nodes, start=1) if node.name == target.name)
-    after = [*cluster.nodes[place:], *cluster.nodes[:place]]
+def _bmc_client(cluster: Lab, target: NodeSpec, on: list[NodeSpec]) -> str:
+    position = next(
+        position for position, node in enumerate(cluster.nodes, start=1) if node.name == target.name
+    )
+    after = [*cluster.nodes[position:], *cluster.nodes[:position]]
     names = {node.name for node in on} - {target.name}
     return next((node.name for node in after if node.name in names), "")
 
@@ -179,9 +186,13 @@ def _probe(
     if not result.ok:
         last = (result.stderr.strip() or "no output").splitlines()[-1]
         reason = (
-            Text("the probe did not end within {seconds:.0f} s: {said}", seconds=timeout, said=last)
+            Text(
+                "collecting its state did not finish within {seconds:.0f} s: {said}",
+                seconds=timeout,
+                said=last,
+            )
             if result.rc in TIMEOUT_CODES
-            else Text("the probe failed (exit code {rc}): {said}", rc=result.rc, said=last)
+            else Text("collecting its state failed (exit code {rc}): {said}", rc=result.rc, said=last)
         )
         return ProbeFailure(name, State.ON.value, reason)
     try:
@@ -191,5 +202,5 @@ def _probe(
         return parse_node(answer, clock=clock)
     except (ValueError, KeyError, TypeError, IndexError) as error:
         return ProbeFailure(
-            name, State.ON.value, Text("the probe's answer makes no sense: {error!r}", error=error)
+            name, State.ON.value, Text("it returned invalid state data: {error!r}", error=error)
         )

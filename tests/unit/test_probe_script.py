@@ -183,8 +183,8 @@ def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: Lab) -> None:
     [
         (Result(("python3",), 127, "", "python3: not found"), "exit code 127): python3: not found"),
         (Result(("python3",), 124, "", ""), "within 8 s"),
-        (Result(("python3",), 0, "not JSON", ""), "makes no sense"),
-        (Result(("python3",), 0, "[]", ""), "makes no sense"),
+        (Result(("python3",), 0, "not JSON", ""), "invalid state data"),
+        (Result(("python3",), 0, "[]", ""), "invalid state data"),
         (Result(("python3",), 0, '{"format": 99, "started": 0, "ended": 0}', ""), "format is 99"),
     ],
 )
@@ -209,3 +209,15 @@ def test_errors_of_the_engine_are_failures_too(lab: Lab) -> None:
     assert gather(engine, lab, ["node1"], timeout=8) == {
         "node1": ProbeFailure("node1", "", "The lab's podman service does not answer.")
     }
+
+
+def requests_of(engine: FakeEngine) -> list[dict]:
+    return [json.loads(call.arguments[0][-1]) for call in engine.calls if call.method == "run"]
+
+
+def test_explaining_resources_contacts_no_disk_bmc_or_other_node(lab: Lab) -> None:
+    engine = answers()
+    gather(engine, lab, ["node1"], timeout=8, since=60, resources_only=True)
+    [asked] = requests_of(engine)
+    assert set(script.commands(asked)) == {"cmap", "crm_mon", "cib", "controller", "journal", "scores"}
+    assert not asked["ping"] + asked["names"] + asked["pcsd"]

@@ -18,11 +18,15 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Collection, Mapping, Sequence
-from typing import Any
+
+TYPE_CHECKING = False  # importing typing would add a tenth to the probe's CPU time
+if TYPE_CHECKING:
+    from collections.abc import Collection, Mapping, Sequence
+    from typing import Any
 
 FORMAT = 1
 COMMAND_TIMEOUT = 5.0
+POLL = 0.005
 PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
 NAME_SERVER_TIMEOUT = 1.0
 PCSD_TIMEOUT = 3.0
@@ -40,8 +44,9 @@ EVENTS = (
 WRITTEN = (
     "/run", "/var", "/var/lib", "/var/lib/corosync", "/var/lib/pacemaker", "/var/lib/pcsd", "/var/log",
 )  # fmt: skip
-CMAP_KEYS = ("nodelist.", "totem.", "quorum.", "runtime.members.")
+CMAP_KEYS = ("nodelist.", "totem.cluster", "quorum.")  # prefixes; each key costs corosync two requests
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
+OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
 
 
 def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
@@ -55,16 +60,19 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         "filter": ["nft", "list", "ruleset"],
         "addresses": ["ip", "-j", "address"],
         "routes": ["ip", "-j", "-4", "route"],
-        "blocks": ["lsblk", "-J", "-b", "-o", "NAME,TYPE,SIZE,MOUNTPOINT,SERIAL,WWN"],
         "tracking": ["chronyc", "-c", "tracking"],
         "sources": ["chronyc", "-c", "-n", "sources"],
         "links": ["corosync-cfgtool", "-s"],
         "quorum": ["corosync-quorumtool", "-s"],
-        "cmap": ["corosync-cmapctl"],
+        "cmap": ["corosync-cmapctl", *CMAP_KEYS],
         "crm_mon": ["crm_mon", "--output-as=xml", "-r"],
         "cib": ["cibadmin", "--query", "--scope=configuration"],
         "controller": ["crmadmin", f"--timeout={2 * pace:.0f}s", "-S", socket.gethostname()],
     }
+    if request.get("resources_only"):
+        found = {name: found[name] for name in OF_RESOURCES}
+    if request.get("blocks"):  # with more columns, lsblk would read from every disk
+        found["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
     if not request.get("member", True):
         found = {name: words for name, words in found.items() if name not in OF_MEMBERS}
     elif request.get("since"):  # seconds ago: what has happened since, and what the scheduler thinks now
@@ -74,10 +82,8 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         found["scores"] = ["crm_simulate", "-sL", "--output-as=xml"]
     if request.get("question"):
         found["question"] = ["sh", "-c", request["question"]]
-    if os.path.isdir("/sys/class/iscsi_session"):  # noqa: PTH112 - pathlib would double the start-up time
-        found["iscsi"] = ["iscsiadm", "-m", "session"]
     for disk in request["disks"]:
-        if os.path.exists(f"/dev/{disk}"):  # noqa: PTH110
+        if os.path.exists(f"/dev/{disk}"):  # noqa: PTH110 - pathlib is slow to import
             # Bypass all caches: a disk whose target is unreachable must not look healthy.
             found[f"read:{disk}"] = [
                 "dd",
@@ -89,13 +95,13 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
             ]
     for bmc in request["bmcs"]:
         where = ["-I", "lanplus", "-H", bmc["address"], "-p", str(bmc["port"]), "-U", bmc["user"], "-E"]
-        patience = ["-N", f"{pace:.0f}", "-R", "2"]
-        found[f"bmc:{bmc['node']}"] = ["ipmitool", *where, *patience, "chassis", "power", "status"]
+        timeout = ["-N", f"{pace:.0f}", "-R", "2"]
+        found[f"bmc:{bmc['node']}"] = ["ipmitool", *where, *timeout, "chassis", "power", "status"]
     return found
 
 
 def run_all(
-    programs: Mapping[str, Sequence[str]], environment: Mapping[str, str], timeout: float
+    programs: Mapping[str, Sequence[str]], environment: Mapping[str, str], timeout: float, poll: float = POLL
 ) -> dict[str, dict[str, Any]]:
     """Run all programs together; {"rc", "out", "err"} of each. If rc is None, err says why it did not run.
 
@@ -117,7 +123,9 @@ def run_all(
             results[name] = {"rc": None, "out": "", "err": f"{words[0]}: {error.strerror}"}
     for name, process, out, err in running:
         try:
-            rc = process.wait(max(0.01, deadline - time.monotonic()))
+            while process.poll() is None and time.monotonic() < deadline:
+                time.sleep(poll)  # wait() would sleep for up to 50 ms
+            rc = process.wait(0.01)
             results[name] = {"rc": rc, "out": _read(out), "err": _read(err)[-2000:]}
         except subprocess.TimeoutExpired:
             process.kill()
@@ -190,8 +198,8 @@ def resolve(names: Sequence[str]) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {name: [] for name in names}
 
     def one(name: str) -> None:
-        with contextlib.suppress(OSError):
-            answers = socket.getaddrinfo(name, None, socket.AF_INET, socket.SOCK_STREAM)
+        with contextlib.suppress(OSError):  # bytes, because a str would load the IDNA codec
+            answers = socket.getaddrinfo(name.encode(), None, socket.AF_INET, socket.SOCK_STREAM)
             found[name] = sorted({str(answer[4][0]) for answer in answers})
 
     # An unknown name takes as long as the name server needs.
@@ -229,17 +237,17 @@ def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-
 
     def one(host: str) -> None:
         try:
-            place, cookie = asked[host]["dest_list"][0], f"Cookie: token={asked[host]['token']}"
+            peer, cookie = asked[host]["dest_list"][0], f"Cookie: token={asked[host]['token']}"
             words = "\r\n".join(("GET /remote/check_auth HTTP/1.0", f"Host: {host}", cookie, "", ""))
-            where = (place["addr"], int(place["port"]))
+            where = (peer["addr"].encode(), int(peer["port"]))
             with socket.create_connection(where, timeout) as plain, context.wrap_socket(plain) as secure:
                 secure.sendall(words.encode())
                 status = secure.recv(64).decode("latin-1").split()
-            code = status[1] if len(status) > 1 else "nothing"
-            found[host] = {"200": "", "401": "token"}.get(code, f"it answers {code}")
+            code = status[1] if len(status) > 1 else "missing"
+            found[host] = {"200": "", "401": "token"}.get(code, f"HTTP status {code}")
         except ConnectionRefusedError:
             found[host] = "address"
-        except (OSError, ValueError, KeyError, TypeError, IndexError) as error:
+        except (OSError, ValueError, KeyError, TypeError, IndexError, AttributeError) as error:
             found[host] = getattr(error, "strerror", None) or str(error) or type(error).__name__
 
     threads = [threading.Thread(target=one, args=(host,), daemon=True) for host in asked]
@@ -263,9 +271,9 @@ def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
         with socket.create_connection((address, port), timeout) as link:
             link.settimeout(timeout)
             link.sendall(struct.pack(">HI", 0, len(body)) + body)
-            return "" if link.recv(2) == b"\0\1" else "it speaks another protocol"
+            return "" if link.recv(2) == b"\0\1" else "another service listens on that port"
     except ConnectionRefusedError:
-        return "nothing listens there"
+        return "connection refused"
     except OSError as error:
         return str(error) or type(error).__name__
 
@@ -300,32 +308,20 @@ def disks(names: Sequence[str]) -> list[dict[str, Any]]:
     return found
 
 
-def sessions(folder: str = "/run/labctl-iscsi/sessions") -> list[Any]:
-    """The sessions of the initiator in user space, from its state files."""
-    found = []
-    with contextlib.suppress(OSError):
-        for entry in sorted(os.listdir(folder)):  # noqa: PTH208
-            if entry.endswith(".json"):
-                with contextlib.suppress(ValueError):
-                    found.append(json.loads("\n".join(_lines(f"{folder}/{entry}"))))
-    return found
-
-
-def look(request: Mapping[str, Any]) -> dict[str, Any]:
+def collect(request: Mapping[str, Any]) -> dict[str, Any]:
     """The whole document."""
     pace = request.get("pace", 1.0)  # tools on a slow machine get more time
     # This comes first: gather compares the node's clock with its own before and after.
     started = time.time()
-    side: dict[str, Any] = {"reach": {}, "names": {}, "outside": None, "fqdn": "", "pcsd": {}, "qnetd": {}}
-    patience = NAME_SERVER_TIMEOUT * pace
+    side: dict[str, Any] = {"reach": {}, "names": {}, "outside": None, "pcsd": {}, "qnetd": {}}
+    timeout = NAME_SERVER_TIMEOUT * pace
     threads = [
         threading.Thread(target=lambda: side.update(reach=ping(request["ping"], PING_TIMEOUT * pace))),
         # In parallel to the programs, since name servers can be slow.
         threading.Thread(target=lambda: side.update(names=resolve(request["names"]))),
-        threading.Thread(target=lambda: side.update(fqdn=socket.getfqdn())),
     ]
     if request["outside"]:
-        threads.append(threading.Thread(target=lambda: side.update(outside=nameserver_answers(patience))))
+        threads.append(threading.Thread(target=lambda: side.update(outside=nameserver_answers(timeout))))
     if request.get("pcsd"):
         asked = threading.Thread(target=lambda: side.update(pcsd=pcsd(request["pcsd"], PCSD_TIMEOUT * pace)))
         threads.append(asked)
@@ -336,30 +332,24 @@ def look(request: Mapping[str, Any]) -> dict[str, Any]:
         thread.start()
     bmc_password = request["bmcs"][0]["password"] if request["bmcs"] else ""
     environment = {**ENVIRONMENT, "IPMI_PASSWORD": bmc_password}
-    outputs = run_all(commands(request), environment, COMMAND_TIMEOUT * pace)
-    if "cmap" in outputs:
-        kept = [line for line in outputs["cmap"]["out"].splitlines() if line.startswith(CMAP_KEYS)]
-        outputs["cmap"]["out"] = "\n".join(kept)
+    outputs = run_all(commands(request), environment, COMMAND_TIMEOUT * pace, POLL * pace)
     if "journal" in outputs:
-        told = [
+        events = [
             line for line in outputs["journal"]["out"].splitlines() if any(map(line.__contains__, EVENTS))
         ]
-        outputs["journal"]["out"] = "\n".join(told)
+        outputs["journal"]["out"] = "\n".join(events)
     root = os.statvfs("/")
     document = {
         "format": FORMAT,
         "hostname": socket.gethostname(),
-        "boot_id": "".join(_lines("/proc/sys/kernel/random/boot_id")),
         "uptime": _age_of_pid1(),
         "monotonic": time.clock_gettime(time.CLOCK_MONOTONIC),
-        "os": _lines("/etc/os-release"),
         "mounts": _mounts(),
         "root": {"total": root.f_blocks * root.f_frsize, "free": root.f_bavail * root.f_frsize},
         "full": full({point for point, *_ in _mounts()}),
         "pcs_hosts": pcs_hosts(),
         "at_boot": at_boot(),
         "disks": disks(request["disks"]),
-        "sessions": sessions(),
         "corosync_conf": os.path.exists("/etc/corosync/corosync.conf"),  # noqa: PTH110
         "conf": "".join(f"{line}\n" for line in _lines("/etc/corosync/corosync.conf")),
         "commands": outputs,
@@ -380,11 +370,11 @@ def _age_of_pid1() -> float:
 def full(mounts: Collection[str]) -> list[str]:
     """Those of WRITTEN with less than a hundredth free."""
     found = []
-    for place in WRITTEN:
-        if place in mounts:
-            seen = os.statvfs(place)
+    for path in WRITTEN:
+        if path in mounts:
+            seen = os.statvfs(path)
             if seen.f_bavail * 100 < seen.f_blocks:
-                found.append(place)
+                found.append(path)
     return found
 
 
@@ -417,7 +407,7 @@ def _read(descriptor: int) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(json.dumps(look(json.loads(sys.argv[1]))))
+    sys.stdout.write(json.dumps(collect(json.loads(sys.argv[1]))))
     sys.stdout.flush()
     # Do not wait for threads that have no answer yet.
     os._exit(0)

@@ -60,7 +60,7 @@ class StorageFacts:
     driver: str
     reason: str = ""
     target: TargetFacts = TargetFacts()
-    trial: DataTestFacts = DataTestFacts(untried=Text("it was not asked for"))
+    trial: DataTestFacts = DataTestFacts(untried=Text("this test was not requested"))
 
 
 def parse_disks(documents: Sequence[Mapping[str, Any]], reads: Mapping[str, str]) -> dict[str, DiskFacts]:

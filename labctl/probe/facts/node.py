@@ -74,7 +74,7 @@ class NodeFacts:
     jobs: units that systemd is still starting or stopping (systemctl(1), list-jobs).
     names: name → its IPv4 addresses.  reach: address → whether it answered an echo.
     disk_free: bytes of the root file system.  full: mount points of others without room.
-    blocks: name → size in bytes.
+    blocks: name → size in bytes; only from gather(hardware=False).
     mounts: mount point → (type, source).  power: node → what its BMC said ("on", "off") when
     this node asked it, or the reason why there is no answer, after "no answer: ".
     outside: whether a name server outside answered, None when nobody asked.

@@ -1,8 +1,8 @@
-"""The one place that knows rich: tables, colour and progress where there is a terminal.
+"""Terminal output: tables, colour and progress. Only this module and streams.py import rich.
 
 Results go to stdout, progress and errors to stderr.  NO_COLOR is honoured by rich itself;
-where there is no terminal every word is a plain line.  Rich takes a quarter of a short command's
-time to load, so it is read by the first word that needs it; plain lines and JSON do not.
+without a terminal, output is plain lines.  Importing rich takes a quarter of a short command's
+time, so it is imported on first use; plain lines and JSON do not need it.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ GOOD = frozenset({"on", "up", "online", "yes", "started", "enabled", "running"})
 BAD = frozenset({"off", "offline", "missing", "frozen", "no", "disabled", "unclean", "degraded", "failed",
                  "standby", "maintenance", "pending", "stopped"})  # fmt: skip
 
-CONTROLS = dict.fromkeys(b"\a\b\v\f\r")  # what would spoil a line; rich removes the same
+CONTROLS = dict.fromkeys(b"\a\b\v\f\r")  # control characters that rich removes, too
 
 Line = Sequence[tuple[str, str]]
 """Texts with their styles."""
@@ -104,7 +104,7 @@ def node_line(node: str, text: str, is_error: bool) -> None:
 
 
 def prose(text: str, *, under: int = 0) -> None:
-    """Styled for people: on a terminal its lines wrap between words and continue at column `under`."""
+    """Running text: on a terminal its lines wrap between words and continue at column `under`."""
     text = translate(text)
     line(fold(text, _out().width, under) if _out().is_terminal else text)
 
@@ -127,7 +127,7 @@ def cut(parts: Line, columns: int) -> str:
 
 
 def fold(text: str, width: int, under: int = 0, begun: int = 0) -> str:
-    """Styled broken between words into lines of this width; a command in `backticks` stays whole.
+    """Text broken between words into lines of this width; a command in `backticks` stays whole.
 
     under: spaces before each continuation line; begun: columns that the first one has taken already.
     """
@@ -204,7 +204,7 @@ def table(columns: Sequence[str], rows: Sequence[Sequence[str]], *, title: str =
 def checks(results: Sequence[Any], *, every: bool = False) -> None:
     """Check results (id, node, status, message, hint), failed ones with their hint.
 
-    What is the same for all nodes is one line, unless every is set.
+    A check with the same status on all nodes takes one line, unless every is set.
     """
     by_id: dict[str, list[Any]] = {}
     for result in results:
@@ -247,7 +247,7 @@ def _check(result: Any, where: str, words: str) -> None:
 
 
 class Steps:
-    """Progress of a long action: the stage and its latest word, with the seconds it has taken."""
+    """Progress of a long action: the stage, its latest message and the elapsed time."""
 
     def __init__(self, what: str, *, quiet: bool = False) -> None:
         self._what = what
@@ -309,7 +309,7 @@ def _status_line(words: str, measured: Measured | None) -> Styled | Table:
 
 @contextlib.contextmanager
 def watch() -> Iterator[Callable[[Sequence[str], Sequence[Sequence[str]], str], None]]:
-    """Show one table that changes in place; on no terminal, tables one after the other."""
+    """Show one table that changes in place; without a terminal, print each new table."""
     if not _out().is_terminal:
         yield lambda columns, rows, title: table(columns, rows, title=title)
         return

@@ -29,7 +29,7 @@ class Cancellation:
 
     def __init__(self) -> None:
         self._event = threading.Event()
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()  # cancel() may be called by a signal handler
         self._callbacks: list[Callable[[], object]] = []
 
     @property

@@ -89,7 +89,7 @@ class CommandFailed(ActionFailed):
 
 
 class TimedOut(ActionFailed):
-    """A wait reached its deadline; the message says what for, the details what was last seen."""
+    """A deadline passed. The details hold the last observed state."""
 
     code = "timed_out"
 
@@ -109,14 +109,14 @@ class UsageError(LabError):
 
 
 class BadFile(LabError):
-    """A lab or course file is wrong; the details name file, line and key."""
+    """A lab or course file is invalid; the details name file, line and key."""
 
     exit_code = BAD_FILE
     code = "bad_file"
 
 
 class HostLacks(LabError):
-    """The host lacks what this needs: a program, a kernel feature, disk space, a free port."""
+    """The host lacks a requirement: a program, a kernel feature, disk space, a free port."""
 
     exit_code = HOST_LACKS
     code = "host_lacks"
@@ -130,7 +130,7 @@ class Busy(LabError):
 
 
 class NotPermitted(LabError):
-    """This needs rights that the caller lacks."""
+    """The caller lacks the required privileges."""
 
     exit_code = NOT_PERMITTED
     code = "not_permitted"
@@ -146,23 +146,23 @@ def exit_code(error: BaseException) -> int:
 
 
 def is_full(error: BaseException) -> bool:
-    """Whether this is what a full disk, or a full quota, makes of a write."""
+    """Whether a write failed because the disk or the quota is full."""
     return isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT)
 
 
 def nearest(word: str, known: Iterable[str]) -> str:
-    """The known word that somebody may have meant by this one, "" when none is near."""
+    """The most similar known word, or an empty string."""
     return next(iter(difflib.get_close_matches(word[:200], list(known), n=1, cutoff=0.6)), "")
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """The question behind an unknown word, "" when no known one is near."""
+    """A suggestion to append to a message, or an empty string if no known word is similar."""
     near = nearest(word, known)
     return Text(" (did you mean {near}?)", near=near) if near else ""
 
 
 def unknown(
-    kind: str,
+    kind: Text,
     name: str,
     known: Iterable[str],
     *,
@@ -172,7 +172,7 @@ def unknown(
 ) -> UsageError:
     """The error for a name that does not exist.
 
-    kind: of thing that it should name.  known: the names that exist.  also: others that may be meant.
+    kind: e.g. "node".  known: the valid names.  also: further candidates for the suggestion.
     """
     listed = list(known)
     near = did_you_mean(name, [*listed, *also])

@@ -16,13 +16,13 @@ WRITE_SECONDS = 60.0
 
 @contextlib.contextmanager
 def locked(
-    path: Path, what: str, *, timeout: float, on_wait: Callable[[], object] = lambda: None, mode: int = 0o600
+    path: Path, what: Text, *, timeout: float, on_wait: Callable[[], object] = lambda: None, mode: int = 0o600
 ) -> Iterator[int]:
     """Run the block alone among all processes and threads that lock this path; yields the open file.
 
     path: a folder, or a file, which is created if missing; the holder may remove it.
     what: completes the sentence "waited for …".  timeout: seconds.
-    on_wait: called if somebody else has the lock.  mode: of a file that is created.
+    on_wait: called if the lock is taken.  mode: of a file that is created.
     The kernel releases the lock when the holder ends, however it ends (flock(2)).  Raises TimedOut.
     """
     file = -1
@@ -44,7 +44,7 @@ def locked(
 
 
 def _try_lock(path: Path, mode: int) -> int:
-    """The open file, locked; -1 if somebody else has the lock."""
+    """The open file, locked; -1 if the lock is taken."""
     while True:
         flags = os.O_RDONLY if path.is_dir() else os.O_RDWR | os.O_CREAT
         file = os.open(path, flags | os.O_CLOEXEC, mode)
@@ -68,10 +68,10 @@ def replacing(path: Path, *, mode: int = 0o644) -> Iterator[IO[bytes]]:
     The new file has these permissions from the start, and the owner of the one that it replaces.
     """
     new = path.with_name(f".{path.name}.new")
-    other = Text("the other writer of {path}", path=path)
+    other = Text("another process to finish writing {path}", path=path)
     with locked(new, other, timeout=WRITE_SECONDS, mode=mode) as number:
         try:
-            os.ftruncate(number, 0)  # there is something in it if its writer was killed
+            os.ftruncate(number, 0)  # a killed writer may have left content
             os.fchmod(number, os.fstat(number).st_mode & mode)
             with contextlib.suppress(FileNotFoundError, PermissionError):
                 old = path.stat()

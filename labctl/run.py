@@ -1,6 +1,6 @@
 """The one place that starts programs.
 
-Every command is a list of words (never a shell line), has a time-out, a fixed
+Every command is an argv list (never a shell line), and has a timeout, a fixed
 locale and a closed stdin.  A non-zero exit is data for a check and an exception
 for an action: `run(..., check=False)` or the default.
 """
@@ -28,16 +28,16 @@ log = logging.getLogger(__name__)
 Process = subprocess.Popen[str]
 """What spawn() returns."""
 
-SIGNALLED = 128  # what a shell adds to the number of the signal that has ended a command
+SIGNALLED = 128  # a shell reports signal N as this plus N
 # A shell that runs its arguments when its input ends without a line.
-AT_THE_END = 'read -r _ && exit; for each; do eval "$each" & done; wait'
+ON_END_OF_INPUT = 'read -r _ && exit; for each; do eval "$each" & done; wait'
 CLEANUP_SECONDS = 30.0
 CLEAN_LOCALE = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
 
 
 @dataclass(frozen=True)
 class Result:
-    """What a command left: its words, exit code and decoded output."""
+    """A finished command: its argv, exit code and decoded output."""
 
     argv: tuple[str, ...]
     rc: int
@@ -70,35 +70,35 @@ def run(
     cwd: Path | None = None,
     pass_fds: Sequence[int] = (),
 ) -> Result:
-    """Run a command to its end and return what it left.
+    """Run a command and wait for its result.
 
     timeout: seconds; the whole process group is killed when it runs out.  stdin: a text, or a file to read.
     Raises HostLacks when there is no such program, TimedOut at the deadline and
     CommandFailed for a non-zero exit unless check is False.
     """
-    words = _words(argv)
-    log.debug("run: %s", shlex.join(words))
+    args = _strings(argv)
+    log.debug("run: %s", shlex.join(args))
     cancel = cancellation()
     cancel.check()
     text = stdin if isinstance(stdin, str) else None
     with stdin.open("rb") if isinstance(stdin, Path) else contextlib.nullcontext() as file:
         source = file or (subprocess.PIPE if text is not None else subprocess.DEVNULL)
-        process = _start(words, stdin=source, env=env, cwd=cwd, pass_fds=pass_fds)
+        process = _start(args, stdin=source, env=env, cwd=cwd, pass_fds=pass_fds)
     try:
         with cancel.on_cancel(lambda: kill_group(process)):
             out, err = process.communicate(text, timeout=timeout)
         cancel.check()
     except subprocess.TimeoutExpired:
         kill_group(process)
-        out, err = _last_words(process)
+        out, err = _remaining_output(process)
         raise TimedOut(
-            Text("{tool} did not finish within {seconds:.0f} s.", tool=words[0], seconds=timeout),
-            details=Result(words, -1, out, err).describe(),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
+            details=Result(args, -1, out, err).describe(),
         ) from None
     except BaseException:
         kill_group(process)
         raise
-    result = Result(words, process.returncode, out, err)
+    result = Result(args, process.returncode, out, err)
     return result.required() if check else result
 
 
@@ -113,19 +113,19 @@ def stream(
 ) -> Result:
     """Like run(), but hands every line of output (both streams) to on_line as it comes.
 
-    on_error: gets the lines of standard error instead.  timeout: None where the user ends the command.
+    on_error: gets the lines of standard error instead.  timeout: None if the user stops the command.
     The result's stdout holds the last 400 lines.  Never raises for a non-zero exit.
     """
-    words = _words(argv)
-    log.debug("stream: %s", shlex.join(words))
-    process = _start(words, stdin=subprocess.DEVNULL, env=env, cwd=cwd, merge=on_error is None)
-    errors = threading.Thread(target=_hand_on, args=(process.stderr, on_error), daemon=True)
+    args = _strings(argv)
+    log.debug("stream: %s", shlex.join(args))
+    process = _start(args, stdin=subprocess.DEVNULL, env=env, cwd=cwd, merge=on_error is None)
+    errors = threading.Thread(target=_forward_lines, args=(process.stderr, on_error), daemon=True)
     if on_error:
         errors.start()
     tail: list[str] = []
     late = threading.Event()
 
-    def end() -> None:  # reading lines has no time-out of its own
+    def end() -> None:  # reading lines has no timeout of its own
         late.set()
         kill_group(process)
 
@@ -151,10 +151,10 @@ def stream(
     cancellation().check()
     if late.is_set():
         raise TimedOut(
-            Text("{tool} did not finish within {seconds:.0f} s.", tool=words[0], seconds=timeout),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
             details="\n".join(tail[-20:]),
         )
-    return Result(words, process.returncode, "\n".join(tail), "")
+    return Result(args, process.returncode, "\n".join(tail), "")
 
 
 @dataclass
@@ -177,7 +177,7 @@ def attach(
     silent: give it an empty standard input that closes when this process ends.
     cleanup: requested after Ctrl-C or if a signal ended the command, which may be the client of another.
     """
-    words, cleanup = _words(argv), cleanup or CleanupHandle()
+    args, cleanup = _strings(argv), cleanup or CleanupHandle()
 
     def interrupted(*_: object) -> None:
         cleanup.requested = True
@@ -187,13 +187,13 @@ def attach(
             stack.callback(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, interrupted))
         try:
             process = subprocess.Popen(
-                words,
+                args,
                 env=_environment(env, clean=False),
                 stdin=subprocess.PIPE if silent else None,
                 text=True,
             )
         except FileNotFoundError:
-            raise _no_program(words[0]) from None
+            raise _no_program(args[0]) from None
         if process.stdin:
             stack.callback(process.stdin.close)
         try:
@@ -216,15 +216,15 @@ def shell_code(returncode: int) -> int:
 
 def within(argv: Sequence[str | Path], terminal: int) -> Process:
     """Start a command in a session of its own, whose terminal is this one."""
-    words = ("setsid", "--ctty", *_words(argv))  # setsid(1): it becomes the command
+    args = ("setsid", "--ctty", *_strings(argv))  # setsid(1): it becomes the command
     try:
-        return subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, text=True)
+        return subprocess.Popen(args, stdin=terminal, stdout=terminal, stderr=terminal, text=True)
     except FileNotFoundError:
-        raise _no_program(words[0]) from None
+        raise _no_program(args[0]) from None
 
 
 def hung_up(process: Process) -> int:
-    """The exit code of a command whose terminal has gone; killed if it does not care."""
+    """The exit code of a command whose terminal was closed. It is killed if it keeps running."""
     try:
         ended = process.wait(timeout=CLEANUP_SECONDS)
     except subprocess.TimeoutExpired:
@@ -234,13 +234,13 @@ def hung_up(process: Process) -> int:
 
 
 @contextlib.contextmanager
-def cleanup_on_exit(*endings: Sequence[str]) -> Iterator[CleanupHandle]:
-    """Run these commands, side by side, when the block is left by an exception or by the end of this process.
+def cleanup_on_exit(*commands: Sequence[str]) -> Iterator[CleanupHandle]:
+    """Run these commands in parallel when the block is left by an exception or by the end of this process.
 
-    That may be killed: a shell in a session of its own waits for the end of a pipe, which the kernel closes.
+    This also works after SIGKILL: a shell in its own session waits for the kernel to close a pipe.
     """
     reader, writer = os.pipe()
-    waiting = ["sh", "-c", AT_THE_END, "sh", *map(shlex.join, endings)]
+    waiting = ["sh", "-c", ON_END_OF_INPUT, "sh", *map(shlex.join, commands)]
     process = spawn(waiting, log_file=Path(os.devnull), stdin=reader)
     os.close(reader)
     cleanup = CleanupHandle()
@@ -263,12 +263,12 @@ def spawn(
     stdin: int = subprocess.DEVNULL,
 ) -> Process:
     """Start a daemon in its own session: no terminal, output to log_file."""
-    words = _words(argv)
-    log.debug("spawn: %s", shlex.join(words))
+    args = _strings(argv)
+    log.debug("spawn: %s", shlex.join(args))
     with log_file.open("a") as out:
         try:
             return subprocess.Popen(
-                words,
+                args,
                 stdin=stdin,
                 stdout=out,
                 stderr=subprocess.STDOUT,
@@ -279,7 +279,7 @@ def spawn(
                 text=True,
             )
         except FileNotFoundError:
-            raise _no_program(words[0]) from None
+            raise _no_program(args[0]) from None
 
 
 def kill_group(process: subprocess.Popen[str]) -> None:
@@ -288,8 +288,8 @@ def kill_group(process: subprocess.Popen[str]) -> None:
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def _last_words(process: subprocess.Popen[str]) -> tuple[str, str]:
-    """What a killed command had said; nothing when a disk holds it, or a daemon of its own its output."""
+def _remaining_output(process: subprocess.Popen[str]) -> tuple[str, str]:
+    """The output of a killed command; empty if it hangs in I/O or a daemon keeps its pipes open."""
     try:
         return process.communicate(timeout=5)
     except subprocess.TimeoutExpired:
@@ -299,14 +299,14 @@ def _last_words(process: subprocess.Popen[str]) -> tuple[str, str]:
         return "", ""
 
 
-def _hand_on(stream: IO[str], on_line: ProgressCallback) -> None:
-    """Give each line of one stream away, while another thread reads the other."""
-    with stream, contextlib.suppress(OSError):  # nobody reads what is said any more
+def _forward_lines(stream: IO[str], on_line: ProgressCallback) -> None:
+    """Pass on each line of one stream, while another thread reads the other."""
+    with stream, contextlib.suppress(OSError):  # the reader has gone
         for line in stream:
             on_line(line.rstrip("\n"))
 
 
-def _words(argv: Sequence[str | Path]) -> tuple[str, ...]:
+def _strings(argv: Sequence[str | Path]) -> tuple[str, ...]:
     return tuple(str(word) for word in argv)
 
 
@@ -324,7 +324,7 @@ def _no_program(name: str) -> HostLacks:
 
 
 def _start(
-    words: tuple[str, ...],
+    args: tuple[str, ...],
     *,
     stdin: int | IO[bytes],
     env: Mapping[str, str] | None,
@@ -334,7 +334,7 @@ def _start(
 ) -> subprocess.Popen[str]:
     try:
         return subprocess.Popen(
-            words,
+            args,
             stdin=stdin,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT if merge else subprocess.PIPE,
@@ -346,4 +346,4 @@ def _start(
             errors="replace",
         )
     except FileNotFoundError:
-        raise _no_program(words[0]) from None
+        raise _no_program(args[0]) from None

@@ -108,7 +108,7 @@ def _join(between: str, parts: Iterable[str], end: str) -> str:
 
 
 class MappedText(Text):
-    """A text with something done to it in whichever language it is shown, such as names filled in."""
+    """A text with a function applied after translation, e.g. to fill in variables."""
 
     __slots__ = ("change", "text")
     text: str
@@ -156,9 +156,9 @@ class Measured(Joined):
         return "/".join(map(str, numbers))
 
 
-def without_colours(words: str) -> str:
+def without_colours(text: str) -> str:
     """Without a terminal's escape sequences (ECMA-48, 5.3 and 5.4)."""
-    return SEQUENCE.sub("", words)
+    return SEQUENCE.sub("", text)
 
 
 def translate(value: Any, language: Language) -> Any:
@@ -167,7 +167,7 @@ def translate(value: Any, language: Language) -> Any:
 
 
 def recognised(words: str, templates: Iterable[str]) -> str:
-    """English words that were stored, or that a library made, as a Text where one of the templates fits."""
+    """A stored or third-party English string as a Text, if it matches one of the templates."""
     if isinstance(words, Text):
         return words
     for template in templates:

@@ -31,10 +31,9 @@ def wait_until(
     """Call condition until it returns something true; return that.
 
     what: completes the sentence "waited for …".  timeout, every: seconds.
-    at_most: let the pauses between two calls grow with the time waited, up to this; for conditions that
-    cost whoever is waited for.
-    last_seen: what to show when the time is over.  Raises TimedOut.
-    Exceptions of condition are not swallowed: a condition that may fail says so itself.
+    at_most: let the pauses grow up to this many seconds, for a condition that is expensive to check.
+    last_seen, fix, code: for the TimedOut that is raised at the deadline.
+    Exceptions of the condition are passed on. Cancelling the operation interrupts the wait.
     """
     retrying = tenacity.Retrying(
         stop=tenacity.stop_after_delay(timeout),
@@ -43,7 +42,7 @@ def wait_until(
         retry=tenacity.retry_if_result(lambda value: not value),
     )
     try:
-        return cast("T", retrying(condition))  # it tries again as long as that is nothing
+        return cast("T", retrying(condition))  # it retries until the result is true
     except tenacity.RetryError:
         raise TimedOut(
             Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=timeout, awaited=what),

@@ -284,6 +284,8 @@ class Lab(LabHandle):
 
         result = run_drill(self, name, **options)
         if result.interrupted:  # the drill has cleaned up; Ctrl-C must still stop the caller
+            with self.context.active():
+                self.context.cancel.check()
             raise KeyboardInterrupt
         return result
 

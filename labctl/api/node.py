@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from labctl import run
 from labctl.api.handle import LabHandle, operation
 from labctl.context import Context
-from labctl.engine.base import State
+from labctl.engine.base import TIMEOUT_CODES, State
 from labctl.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
 from labctl.run import Result
@@ -101,7 +101,10 @@ class Node:
             self._require_on()
             with self._lab.engine() as engine:
                 limit = timeout / engine.pace
-                return engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
+                done = engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
+            if done.rc in TIMEOUT_CODES:
+                raise TimedOut(done.stderr)
+            return done
         client = transport.command(self._spec, command, stdin=stdin is not None)
         with run.cleanup_on_exit(transport.command(self._spec, kill, stdin=False)):
             return run.run(client, timeout=timeout, check=False, stdin=stdin)

@@ -9,11 +9,11 @@ from typing import Literal, get_args
 
 from pydantic import Field
 
-from labctl.acceptance.selection import select
 from labctl.api.families import valid_family
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.context import Interrupted
+from labctl.description.model import Lab as Description
 from labctl.errors import BadFile, HostLacks, LabError, unknown
 from labctl.host import packages
 from labctl.lab import down, resolved, storage
@@ -119,7 +119,7 @@ def up(
         check=True,
         repair=not exercise,
         lock_timeout=lock_timeout,
-        select=select,
+        select=_select,
     )
     _require_programs()
     progress = Progress(lab.context.say, lab.context.stage)
@@ -132,6 +132,12 @@ def up(
             down.take_down(lab.name, say=lab.context.say)
         raise
     return _result(outcome, progress, request.until, exercise)
+
+
+def _select(description: Description, request: Request, progress: Progress) -> Description:
+    from labctl.acceptance.selection import select  # slow to import, and needed only for a new lab
+
+    return select(description, request, progress)
 
 
 def active_exercise(lab: LabHandle) -> str:

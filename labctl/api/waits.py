@@ -108,7 +108,7 @@ class _Snapshot:
 
 
 def _wait(
-    lab: LabHandle, what: str, attempt: Callable[[_Snapshot], T], timeout: float | None
+    lab: LabHandle, what: Text, attempt: Callable[[_Snapshot], T], timeout: float | None
 ) -> tuple[T, float]:
     """Repeat the attempt until it no longer raises _NotYet; its result, and the seconds that took."""
     lab.require_running()

@@ -49,17 +49,19 @@ def down(
         console.document(result.document())
     elif keep:
         done = (
-            Text("Lab {labs} is off ({seconds:.1f} s).", **values)
+            Text("Powered off lab {labs} ({seconds:.1f} s).", **values)
             if result.switched_off
             else Text("Lab {lab} is not running.", lab=lab)
         )
         console.line(
             Text(
-                "{done} Continue: {command}", done=done, command=f"labctl up{'' if every else lab_flag(lab)}"
+                "{done} To start it again: {command}",
+                done=done,
+                command=f"labctl up{'' if every else lab_flag(lab)}",
             )
         )
     elif result.removed:
-        console.line(Text("Lab {labs} is gone ({seconds:.1f} s).", **values))
+        console.line(Text("Removed lab {labs} ({seconds:.1f} s).", **values))
     elif every:
         console.line(Text("There was no lab to remove."))
     else:

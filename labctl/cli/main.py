@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import gc
 import os
 import shlex
 import signal
@@ -111,10 +112,13 @@ def _top(
 
 def main() -> NoReturn:
     """Run labctl and exit with the documented code."""
+    gc.set_threshold(100_000)  # imports free nothing, and collecting took a quarter of a short command
     signal.signal(signal.SIGTERM, _interrupt)
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:  # else the caller has it ignored
         signal.signal(signal.SIGINT, _interrupt)
-    sys.exit(run(sys.argv[1:]))
+    code = run(sys.argv[1:])
+    gc.freeze()  # skips the collections at exit
+    sys.exit(code)
 
 
 def _interrupt(*_: object) -> None:

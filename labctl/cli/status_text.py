@@ -36,7 +36,11 @@ def storage_lines(storage: StorageStatus) -> list[str]:
     lines: list[str] = [
         Text("shared disks: {iqn} at {portal}", iqn=target.iqn, portal=target.portal)
         if target.answers
-        else Text("shared disks: {iqn} at {portal}, does not answer", iqn=target.iqn, portal=target.portal),
+        else Text(
+            "shared disks: {iqn} at {portal}; the iSCSI target is not responding",
+            iqn=target.iqn,
+            portal=target.portal,
+        ),
         Text("  driver {driver}: {reason}", driver=storage.driver, reason=storage.reason),
         Text("  {there} of {count} nodes logged in; missing: {absent}", absent=", ".join(absent), **counts)
         if absent
@@ -79,7 +83,7 @@ def _with_cluster(lab: str, cluster: ClusterStatus, nodes: Sequence[NodeStatus])
         if cluster.configured:
             return Text("{lab} · the cluster is not running", lab=lab)
         if cluster.configured is None:
-            return Text("{lab} · no node answers", lab=lab)
+            return Text("{lab} · no node is responding", lab=lab)
         return Text("{lab} · no cluster", lab=lab)
     values = {
         "lab": lab,
@@ -104,7 +108,7 @@ def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
         for each in cluster.resources
     )
     if cluster.fencing == "enabled" and not has_device:
-        return Text("enabled, but without a device")
+        return Text("enabled, but no fence device is running")
     return STATES[cluster.fencing]
 
 

@@ -149,11 +149,11 @@ def _print_ports(result: UpResult) -> None:
     for each in result.summary.forwards:
         values = {"address": each.address, "inside": each.port, "port": each.host_port}
         if each.requested is None:
-            console.note(Text("{address}:{inside} is at port {port} of 127.0.0.1.", **values))
+            console.note(Text("127.0.0.1:{port} is forwarded to {address}:{inside}", **values))
         elif each.host_port != each.requested:
             console.note(
                 Text(
-                    "Port {asked} of 127.0.0.1 is taken; {address}:{inside} is at {port}.",
+                    "Host port {asked} is in use, so 127.0.0.1:{port} is forwarded to {address}:{inside}.",
                     asked=each.requested,
                     **values,
                 )

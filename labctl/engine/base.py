@@ -1,4 +1,4 @@
-"""What makes and powers nodes (Engine), and what acts inside one (Node).
+"""The interfaces for creating and powering nodes (Engine), and for acting inside one (Node).
 
 Everything above talks to these two protocols; podman and libvirt are modules
 next to this one, held to one contract suite (tests/rig/engine_contract.py).
@@ -27,7 +27,7 @@ TIMEOUT_CODES = (124, 137)  # a run that was cut off: timeout(1) ran out, and th
 
 
 class State(StrEnum):
-    """The state of a node's machine, as its power lamp would show it."""
+    """The power state of a node's container or VM."""
 
     MISSING = "missing"
     OFF = "off"
@@ -37,7 +37,7 @@ class State(StrEnum):
 
 @dataclass(frozen=True)
 class Machine:
-    """One node's machine as observed; spec_hash tells which description made it.
+    """One node's machine as observed; spec_hash identifies the description that it was created from.
 
     ended: the exit code of a container that is off, 0 for a machine.  From 128 on it was switched off,
     or rebooted; below, its init gave up.
@@ -74,7 +74,7 @@ def at_boot(unit: str, folder: str = VENDOR_UNITS) -> File:
 class Appliance:
     """A machine of the lab that is no node: one program on the node image, without systemd.
 
-    network, address, prefix: its one leg.  mounts: (folder on the host, folder inside).
+    network, address, prefix: its only interface.  mounts: (folder on the host, folder inside).
     The lab's daemon starts it again when its program ends with another exit code than 0.
     """
 
@@ -87,7 +87,7 @@ class Appliance:
     prefix: int = 24
 
     def spec_hash(self, image: str) -> str:
-        """16 hex digits over all that, when changed, asks for another machine."""
+        """A hash of all settings whose change requires recreating the machine."""
         facts = json.dumps([asdict(self), image], sort_keys=True)
         return hashlib.sha256(facts.encode()).hexdigest()[:16]
 
@@ -148,7 +148,7 @@ class Engine(Protocol):
         ...
 
     def stop(self, name: str, *, timeout: float) -> None:
-        """Shut down in order, switch off by force after timeout seconds."""
+        """Shut down cleanly, and force the power off after timeout seconds."""
         ...
 
     def remove(self, name: str) -> None:
@@ -156,7 +156,7 @@ class Engine(Protocol):
         ...
 
     def is_on(self, name: str) -> bool:
-        """The power lamp: True for a frozen node, too."""
+        """Whether the node has power; True for a frozen node, too."""
         ...
 
     def power_off(self, name: str) -> None:
@@ -180,7 +180,7 @@ class Engine(Protocol):
         ...
 
     def writable_layer(self, name: str) -> Path | None:
-        """The host's folder with the files that a container has written, to read only; else None."""
+        """The host's directory of the files that a container has written (do not modify); else None."""
         ...
 
     def console(self, name: str) -> str:
@@ -188,5 +188,5 @@ class Engine(Protocol):
         ...
 
     def close(self) -> None:
-        """Give back connections."""
+        """Close the connections."""
         ...

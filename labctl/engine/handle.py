@@ -1,4 +1,4 @@
-"""What the handles into a container and into a virtual machine have alike."""
+"""The common part of the node handles for containers and virtual machines."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from labctl.text import Text
 
 
 class Files(Protocol):
-    """What a handle asks of its engine."""
+    """The engine methods that a handle uses."""
 
     def put(self, name: str, files: Sequence[File]) -> None: ...
     def get(self, name: str, path: str) -> bytes: ...
@@ -22,7 +22,7 @@ EngineT = TypeVar("EngineT", bound=Files)
 
 
 class Handle(Generic[EngineT]):
-    """Name and files of one machine; how a command goes in is the engine's own."""
+    """Name and files of one machine; each engine adds its own run()."""
 
     def __init__(self, engine: EngineT, name: str) -> None:
         self._engine = engine
@@ -39,13 +39,13 @@ class Handle(Generic[EngineT]):
         return self._engine.get(self._name, path)
 
     def limited(self, argv: Sequence[str], limit: float) -> list[str]:
-        """The words that make the machine itself end the command after limit seconds."""
+        """The argv wrapped so that the node itself kills the command after `limit` seconds."""
         return ["timeout", "-k", "2", f"{limit:.1f}", *argv]
 
     def judged(
         self, argv: Sequence[str], rc: int, out: str, err: str, *, limit: float, check: bool
     ) -> Result:
-        """What a command left. With check: raises TimedOut at the limit, CommandFailed for a failure."""
+        """The command's result. With check: raises TimedOut at the limit, CommandFailed for a failure."""
         result = Result((f"[{self._name}]", *argv), rc, out, err)
         if check and rc in TIMEOUT_CODES:
             raise TimedOut(

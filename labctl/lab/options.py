@@ -1,4 +1,4 @@
-"""What `up` is asked for on the command line, and the lab that the user's file then describes."""
+"""The options of `up` that describe a lab, and loading the lab file with them."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ Storage = Literal["auto", "lio", "userspace", "none"]
 
 
 class Options(Frozen):
-    """The options of `up` that describe a lab; None, or nothing: as the file says. Paths are absolute.
+    """The options of `up` that describe a lab; unset ones come from the lab file. Paths are absolute.
 
-    variables: of the environment, as earlier calls had them; the files take them where there are none now.
+    variables: environment variables of earlier calls, used by the files if they are no longer set.
     """
 
     file: Path | None = None
@@ -51,7 +51,7 @@ class Options(Frozen):
 
     @property
     def redescribes(self) -> bool:
-        """Whether the lab is to be described by something else than before."""
+        """Whether these options name a lab file or scenario."""
         return bool(self.file or self.scenario)
 
     def describe(self, lab: str, say: ProgressCallback = lambda _: None) -> Lab:
@@ -81,7 +81,7 @@ class Options(Frozen):
 
 
 def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
-    """The lab without what its virtual machines cannot have, which is named."""
+    """The lab without the settings that its VMs do not support; these are reported."""
     nodes = []
     for node in lab.nodes:
         fit = node.extras.for_machine() if node.mode == "vm" else node.extras

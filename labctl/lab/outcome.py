@@ -1,4 +1,4 @@
-"""What one call of `up` did, and what it leaves to say."""
+"""The outcome of one call of `up`."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from labctl.lab.plan import Action
 
 @dataclass(frozen=True)
 class Outcome:
-    """actions is empty when the lab was there already.
+    """actions is empty if the lab needed no change.
 
-    disks_refused: the lab was to have shared disks, and this host cannot give it any.
-    wrong: what `validate` finds, and was not repaired.  fencing: what the cluster itself says of it, None
-    without one.  held: keys of its file that only a new lab can have.
+    disks_refused: shared disks were requested, but this host cannot provide them.
+    wrong: failed checks that were not repaired.  fencing: whether it is enabled; None without a cluster.
+    held: changed keys of the lab file that require recreating the lab.
     """
 
     lab: Lab

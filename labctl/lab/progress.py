@@ -1,4 +1,4 @@
-"""How a long action of the lab reports where it is."""
+"""Progress reporting and stage timing for long operations on a lab."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from labctl.text import ProgressCallback
 
 @dataclass
 class Progress:
-    """Where the stages' words and times go.
+    """Receives an operation's messages and records the duration of its stages.
 
-    fresh: whether bring_up() found nothing of the lab.  notes: what is still to be read at the end.
+    fresh: the lab did not exist before bring_up().  notes: messages to show at the end.
     """
 
     say: ProgressCallback
@@ -25,7 +25,7 @@ class Progress:
 
     @contextlib.contextmanager
     def during(self, name: str) -> Iterator[None]:
-        """Time a stage; stages that come again add up."""
+        """Time a stage; the times of a repeated stage add up."""
         self.stage(name)
         start = time.monotonic()
         try:

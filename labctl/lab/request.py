@@ -1,4 +1,4 @@
-"""One call of `up`, and the lab that it asks for: only this reads the user's file again, and compares."""
+"""The arguments of `up`, and the lab that they describe. Only this module rereads the user's lab file."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ MIXED = "mixed"
 class Request:
     """How `up` was called.
 
-    options: None leaves the lab as it is, whatever its file says by now.
+    options: None leaves the lab as it is, ignoring changes to its file.
     vm_image: a distribution's cloud image to make the machines of.  libvirt_uri: another libvirtd for them.
     take_snapshot: take a snapshot of a lab that was made from nothing.
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
-    check: judge the lab as `validate` does.  repair: put right what that finds wrong.
+    check: run the checks of `validate`.  repair: fix the problems that they find.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
     select: decides the family and the storage driver of a new lab (labctl.acceptance).
     """
@@ -58,10 +58,10 @@ def asked_for(
     hypervisor: Hypervisor,
     note: ProgressCallback = lambda _: None,
 ) -> ResolvedLab:
-    """The lab as its file and the options of all calls say, with what was settled when it was made.
+    """The lab according to its file and the options of all calls, keeping the choices made at creation.
 
-    Of a lab that is still to be made all that is "auto" is open.  before: the lab until now, None for a new
-    one.  hypervisor: where its machines are.  note: gets what is to be said of the file.
+    For a new lab, "auto" values are still unresolved.  before: the lab until now, None for a new
+    one.  hypervisor: where its machines are.  note: receives remarks about the file.
     Raises BadFile, UsageError.
     """
     if before and request.options is None:
@@ -118,7 +118,7 @@ def mode_of(lab: Lab) -> str:
 def _require_unchanged(
     request: Request, options: Options, before: ResolvedLab, hypervisor: Hypervisor
 ) -> None:
-    """Raises UsageError for an option that asks for what only a new lab can have."""
+    """Raises UsageError for an option that would require recreating the lab."""
     lab, image, uri = before.lab, request.vm_image, request.libvirt_uri
     if uri:
         require_usable(uri)

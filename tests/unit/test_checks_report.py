@@ -216,7 +216,7 @@ def test_a_cluster_is_named_as_the_nodes_name_it(lab: Lab) -> None:
 def test_a_cluster_that_does_not_run_is_not_named(lab: Lab) -> None:
     document = status_document(lab, machines(*ON), without(State.ON))
     assert "ha_cluster_lab" not in headline(as_status(document))
-    assert "no node answers" in headline(as_status(document))
+    assert "no node is responding" in headline(as_status(document))
     table = recorded.facts("healthy")
     for name, own in table.items():
         assert isinstance(own, NodeFacts)

@@ -31,7 +31,7 @@ os.wait()
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="mounts are root's")
-def test_the_way_out_asks_the_hosts_resolver_not_itself(tmp_path: Path) -> None:
+def test_outbound_dns_uses_the_hosts_resolver(tmp_path: Path) -> None:
     for name in ("conf", "log"):
         (tmp_path / name).mkdir()
     show = ["cat", "/etc/resolv.conf"]

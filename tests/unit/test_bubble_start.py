@@ -133,6 +133,6 @@ def test_another_users_process_is_no_bubble(tmp_path: Path, monkeypatch: pytest.
         assert start.running(tmp_path) == []
 
 
-def test_who_looks_for_a_bubble_is_none(tmp_path: Path) -> None:
+def test_a_grep_for_the_init_module_is_not_taken_for_a_bubble(tmp_path: Path) -> None:
     with process(start.MODULE, "docs"):  # grep -r labctl.bubble.init docs
         assert start.running(tmp_path) == []

@@ -17,6 +17,7 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File
 from labctl.errors import BadFile
+from tests.rig.errors import raises_code
 
 EMPTY = (
     '<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">'
@@ -211,7 +212,7 @@ def test_secrets_are_made_once_and_for_root_alone(tmp_path: Path) -> None:
 def test_damaged_secrets_are_told(tmp_path: Path, damage: str) -> None:
     secrets.load_or_make(tmp_path, "x")
     (tmp_path / "secrets.json").write_text(damage)
-    with pytest.raises(BadFile, match="damaged") as caught:
+    with raises_code("lab.state_damaged", BadFile) as caught:
         secrets.load_or_make(tmp_path, "x")
     assert "labctl down --lab x" in caught.value.fix
 

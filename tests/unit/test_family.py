@@ -16,6 +16,7 @@ from labctl.image.family import PATH_VARIABLE, auto_families, families, load_fam
 from labctl.image.inputs import family_files, inputs_hash, stage
 from labctl.image.vm import image_id
 from labctl.run import run
+from tests.rig.errors import raises_code
 
 
 @pytest.fixture
@@ -61,7 +62,7 @@ def test_scripts_and_lists_are_appended_and_other_files_replaced(define):
 
 def test_removing_a_package_that_the_list_lacks_is_a_mistake(define):
     define("mine", files={"packages/base.txt": "-nano"})
-    with pytest.raises(BadFile, match=r"base\.txt.*nano"):
+    with raises_code("family.unknown_package", BadFile, naming=r"base\.txt.*nano"):
         inputs_hash(sources(), load_family("mine"))
 
 
@@ -120,7 +121,7 @@ def test_a_name_must_be_free_and_well_formed(define, name):
 def test_the_path_must_name_directories_of_families(define, tmp_path, monkeypatch, below):
     define("mine")
     monkeypatch.setenv(PATH_VARIABLE, f"{tmp_path}::{tmp_path / below}")
-    with pytest.raises(UsageError, match=PATH_VARIABLE):
+    with raises_code("env.invalid_value", UsageError, naming=PATH_VARIABLE):
         families()
 
 

@@ -61,7 +61,7 @@ NO_DOMAIN, RPC_FAILED = 42, 39  # libvirt/virterror.h
 
 
 @pytest.mark.parametrize("uri", ["qemu:///system", "qemu:///session", "qemu+unix:///system", SOCKET])
-def test_what_is_on_this_host(uri: str) -> None:
+def test_local_uris_are_accepted(uri: str) -> None:
     require_usable(uri)
     assert not is_remote(uri)
 
@@ -117,7 +117,7 @@ def test_another_host_that_cannot_be_used(uri: str, why: str) -> None:
     ["", "system", "xen:///system", "lxc:///", "qemu:///embed?root=/x", "qemu+unix:///system?socket=here",
      "qemu://[/system", "test:///default"],
 )  # fmt: skip
-def test_what_is_none_at_all(uri: str) -> None:
+def test_invalid_uris_are_refused(uri: str) -> None:
     with raises_code("libvirt.invalid_uri", UsageError):
         require_usable(uri)
 
@@ -129,7 +129,7 @@ def test_where_the_socket_is() -> None:
 
 def test_a_session_is_named_by_its_socket_or_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SUDO_UID", "4294967294")
-    with pytest.raises(HostLacks, match="/run/user/4294967294/libvirt"):
+    with raises_code("libvirt.no_session", HostLacks, naming="/run/user/4294967294/libvirt"):
         absolute("qemu:///session")
     explicit = "qemu+unix:///session?socket=/run/user/1/libvirt/libvirt-sock"
     assert absolute(explicit) == explicit
@@ -161,7 +161,7 @@ class LibvirtError(Exception):
 @pytest.mark.parametrize(
     ("code", "number", "kind"), [(38, 2, HostLacks), (38, 13, NotPermitted), (45, -1, NotPermitted)]
 )
-def test_nobody_there_and_no_way_in(
+def test_unreachable_libvirt_and_denied_access_are_distinguished(
     code: int, number: int, kind: type[Exception], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(_: str) -> None:
@@ -220,7 +220,7 @@ def test_its_files_stay_ours_and_its_profile_is_none() -> None:
     assert labels["dac"].findtext("label") == "+64055:+994"
 
 
-def test_its_networks_are_sockets_in_the_order_of_its_legs() -> None:
+def test_network_sockets_follow_the_order_of_the_interfaces() -> None:
     found, _ = machine()
     assert found.find("devices/interface") is None
     words = [arg.get("value", "") for arg in found.iterfind(f"{{{hypervisor_host.QEMU}}}commandline/*")]
@@ -331,7 +331,7 @@ def test_a_libvirtd_that_ends_meanwhile_is_not_one_without_our_machines(
         hypervisor_of(paths).end()
 
 
-def test_a_strangers_machine_of_our_name_is_told(paths: LabPaths, there: list[Domain]) -> None:
+def test_a_foreign_domain_with_our_name_is_reported(paths: LabPaths, there: list[Domain]) -> None:
     there.append(of_lab(Path("/other/labs/x")))
     with raises_code("vm.exists", ActionFailed, naming="labctl-x-node1"):
         LibvirtEngine(hypervisor_of(paths)).power_off("node1")
@@ -557,7 +557,7 @@ def test_what_is_no_machines_socket_is_left_alone(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("says", "tried"), [(b"", 1), (wires.framed(b"hello"), 3)])
-def test_a_way_with_no_machine_behind_it_is_tried_less_often(
+def test_a_forwarded_socket_without_a_vm_is_retried_less_often(
     says: bytes, tried: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """An ssh that leads to another host takes a call for a machine that is off, and ends it at once."""

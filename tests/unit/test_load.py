@@ -13,6 +13,7 @@ from labctl.description.load import load_lab, read_files, scenarios
 from labctl.errors import BadFile, HostLacks, UsageError
 from labctl.packaged import NAMES, data_file, find
 from labctl.yamlfile.validate import known_keys
+from tests.rig.errors import raises_code
 
 DEFAULT = data_file("compose.yaml").read_text(encoding="utf-8")
 
@@ -157,7 +158,7 @@ def test_scenarios_load_and_a_wrong_one_names_the_near() -> None:
     assert [node.name for node in two.nodes] == ["node1", "node2"]
     assert two.time.server == "node2"
     assert two.nodes[1].aliases == ("storage", "cli")
-    with pytest.raises(UsageError, match="did you mean two-node"):
+    with raises_code("scenario.not_found", UsageError, naming="did you mean two-node"):
         load_lab("lab", scenario="two-nodes")
     with pytest.raises(UsageError):
         load_lab("lab", scenario="../two-node")

@@ -16,6 +16,7 @@ from labctl.errors import BadFile, UsageError
 from labctl.lab.options import Options
 from labctl.packaged import data_file
 from labctl.text import Text
+from tests.rig.errors import raises_code
 
 SHOP = """
 version: "3.8"
@@ -127,10 +128,10 @@ def test_variables_from_files(write, tmp_path) -> None:
     short = write("services: {node1: {env_file: a.env}}")
     assert load_lab("x", overrides=[short], environment={"WORD": ""}).nodes[0].extras.environment["C"] == "3"
     (tmp_path / "a.env").write_text("this is no pair\n")
-    with pytest.raises(BadFile, match=r"a\.env:1"):
+    with raises_code("file.invalid", BadFile, naming=r"a\.env:1"):
         load_lab("x", overrides=[short], environment={})
     (tmp_path / "a.env").unlink()
-    with pytest.raises(BadFile, match=r"node1\.env_file"):
+    with raises_code("lab_file.env_file_missing", BadFile, naming=r"node1\.env_file"):
         load_lab("x", overrides=[short], environment={})
 
 

@@ -38,10 +38,10 @@ def test_a_host_without_room_is_told_before_anything_is_built(
     if kvm:
         machines.require_host(lab, Hypervisor(paths))
     else:
-        with pytest.raises(HostLacks, match="3 virtual machines"):
+        with raises_code("host.not_enough_memory", HostLacks, naming="3 virtual machines"):
             machines.require_host(lab, Hypervisor(paths))
     a_host(monkeypatch, 3 * 1024)
-    with pytest.raises(HostLacks, match="3 virtual machines"):
+    with raises_code("host.not_enough_memory", HostLacks, naming="3 virtual machines"):
         machines.require_host(lab, Hypervisor(paths))
 
 
@@ -98,7 +98,7 @@ def test_a_base_disk_that_is_missing_is_told(tmp_path: Path) -> None:
     machines.require_disk("x", None)
     (tmp_path / "disk").touch()
     machines.require_disk("x", replace(HARDWARE, disk=tmp_path / "disk"))
-    with pytest.raises(HostLacks, match="base disk") as caught:
+    with raises_code("vm.base_disk_missing", HostLacks) as caught:
         machines.require_disk("x", HARDWARE)
     assert "labctl down --lab x" in caught.value.fix
 

@@ -8,6 +8,7 @@ from pydantic import ValidationError
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.errors import UsageError
+from tests.rig.errors import raises_code
 
 
 @pytest.fixture
@@ -17,16 +18,16 @@ def lab() -> Lab:
 
 def test_a_node_is_found_by_both_names(lab: Lab) -> None:
     assert lab.node("node2") is lab.node("node2.example.com")
-    with pytest.raises(UsageError, match="did you mean node") as caught:
+    with raises_code("node.not_found", UsageError, naming="did you mean node") as caught:
         lab.node("nod2")
     assert "node1, node2, node3, node4" in caught.value.details
 
 
 def test_a_network_is_found_by_name(lab: Lab) -> None:
     assert str(lab.network("storage").subnet) == "192.168.100.0/24"
-    with pytest.raises(UsageError, match="did you mean internal"):
+    with raises_code("network.not_found", UsageError, naming="did you mean internal"):
         lab.network("intern")
-    with pytest.raises(UsageError, match="network of node1"):
+    with raises_code("network.not_found", UsageError, naming="network of node1"):
         lab.nodes[0].address("intrnal")
 
 
@@ -77,7 +78,7 @@ def test_added_nodes_step_over_a_taken_address(lab: Lab) -> None:
         "192.168.90.175",
         "192.168.90.245",
     ]
-    with pytest.raises(UsageError, match="no free address"):
+    with raises_code("lab.cannot_add_node", UsageError):
         resized(wide, 7)
 
 

@@ -61,7 +61,7 @@ def test_off_means_without_power_and_cut_off_from_the_disks(
     assert supply.is_on("node2")
 
 
-def test_the_lamp_stays_lit_until_the_cut_is_confirmed(
+def test_power_is_reported_on_until_the_disk_disconnect_is_confirmed(
     supply: PowerSupply, engine: FakeEngine, target: Target
 ) -> None:
     target.confirms = False
@@ -111,7 +111,7 @@ def test_a_recovery_without_end_keeps_no_node_off(
     wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
 
 
-def test_a_node_that_was_made_anew_has_a_lamp_of_its_own(supply: PowerSupply, engine: FakeEngine) -> None:
+def test_a_recreated_node_reports_its_own_power_state(supply: PowerSupply, engine: FakeEngine) -> None:
     """Without a machine behind the switch it is lit, or fencing would never end; not for ever, though."""
     lab = load_lab("power", nodes=2, environment={})
     engine.remove("node1")

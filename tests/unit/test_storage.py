@@ -391,7 +391,7 @@ def test_containers_beside_machines_need_a_way_to_the_disks() -> None:
     assert choose_for_machines("auto", "no FUSE") == DriverChoice(
         "none", "the container nodes cannot access shared disks: no FUSE"
     )
-    with pytest.raises(HostLacks, match="no FUSE"):
+    with raises_code("storage.driver_unavailable", HostLacks, naming="no FUSE"):
         choose_for_machines("lio", "no FUSE")
     with pytest.raises(UsageError):
         choose_for_machines("userspace")

@@ -100,7 +100,7 @@ def test_kvm_that_works_is_taken(bench: Bench) -> None:
     assert [line.split()[0] for line in bench.said] == ["testing"]
 
 
-def test_a_host_that_is_busy_just_then_does_not_count(bench: Bench) -> None:
+def test_temporary_host_load_does_not_affect_the_boot_time(bench: Bench) -> None:
     bench.behave(kvm="waits")
     assert bench.ask().boot_seconds < 1
 
@@ -175,7 +175,7 @@ def test_it_is_tried_once(bench: Bench) -> None:
     assert remembered(bench.cache) == first
 
 
-def test_what_is_known_waits_for_nobodys_trial(bench: Bench) -> None:
+def test_a_cached_result_needs_no_lock(bench: Bench) -> None:
     first = bench.ask()
     bench.behave(kvm="hangs", tcg="hangs")
     with acceleration._alone(bench.cache, timeout=1):

@@ -94,7 +94,7 @@ def test_one_for_another_python_has_to_be_built(tmp_path: Path) -> None:
     assert "pip install libvirt-python" in caught.value.fix
 
 
-def test_the_real_one() -> None:
+def test_the_installed_bindings_load() -> None:
     try:
         module = libvirt_binding.binding()
     except HostLacks as error:

@@ -9,7 +9,7 @@ import pytest
 from labctl.host import tsc
 
 
-def test_it_is_the_same_however_short_the_look(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_tsc_rate_is_independent_of_the_measuring_time(monkeypatch: pytest.MonkeyPatch) -> None:
     first = tsc.counter_khz()
     if first is None:
         pytest.skip("this processor has no constant time stamp counter")

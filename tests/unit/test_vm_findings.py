@@ -65,7 +65,7 @@ def test_another_processor_is_told_before_anything_is_installed_or_built(
     ]
 
 
-def test_a_binding_of_pips_will_do(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_bindings_installed_with_pip_are_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
     lacks(monkeypatch, BINDING, binds=True)
     vm_needs.require()
 

@@ -73,7 +73,7 @@ def test_the_format_is_told_by_the_first_bytes() -> None:
         ({"virtual-size": None}, "not a qcow2"),
     ],
 )
-def test_an_image_with_strings_attached_is_refused(info: dict[str, object], says: str) -> None:
+def test_an_image_with_unsupported_qcow2_features_is_refused(info: dict[str, object], says: str) -> None:
     whole = {"format": "qcow2", "virtual-size": 10 * 1024 * MIB}
     assert judge(whole, PATH) == 10 * 1024 * MIB
     with pytest.raises(BadFile, match=says):
@@ -101,9 +101,9 @@ def test_a_disk_is_neither_tiny_nor_larger_than_a_nodes() -> None:
 
 
 def test_no_file_and_no_regular_file(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="There is no file"):
+    with raises_code("image.file_not_found", UsageError):
         inspect(tmp_path / "none.qcow2")
-    with pytest.raises(BadFile, match="is not a file"):
+    with raises_code("image.not_a_file", BadFile):
         inspect(tmp_path)
 
 
@@ -142,7 +142,7 @@ def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
     assert run(["sh", "-n", script], timeout=20).ok
 
 
-def test_the_guest_goes_out_as_its_host_does() -> None:
+def test_the_guest_uses_the_hosts_proxies() -> None:
     text = user_data("f00", "debian", {"http_proxy": "http://a b:1", "HOME": "/x", "no_proxy": ""})
     assert "export http_proxy='http://a b:1'\n" in text
     assert "no_proxy" not in text
@@ -220,7 +220,7 @@ def test_the_console_is_read_in_pieces_and_without_control_characters() -> None:
     assert not set("\x1b\x07\x00") & set(plain("a\x1b]0;title\x07b\x00c"))
 
 
-def test_only_this_preparations_word_counts() -> None:
+def test_console_lines_with_another_nonce_are_ignored() -> None:
     assert told("labctl-prepare-0 ok").said("ok") is None
     assert first_boot._judge(told("labctl-prepare-f00 ok"), "tcg", LIMIT, 0)
 
@@ -247,7 +247,7 @@ def test_only_this_preparations_word_counts() -> None:
         ([], "tcg", 101, BadFile, "cloud_image.setup_not_started"),
     ],
 )
-def test_a_boot_that_leads_nowhere_is_told(
+def test_a_failed_preparation_has_the_code_of_its_cause(
     lines: list[str], kind: Kind, seconds: float, error: type[LabError], code: str
 ) -> None:
     assert not first_boot._judge(told(*lines[:-1]), kind, LIMIT, 0)
@@ -299,7 +299,7 @@ def test_what_the_guest_wrote_is_taken(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("change", [{"uuid": "x init=/bin/sh"}, {"family": "../x"}, {"type": "btrfs"}])
-def test_a_guests_nonsense_is_refused(change: dict[str, str], tmp_path: Path) -> None:
+def test_invalid_system_information_from_the_guest_is_refused(change: dict[str, str], tmp_path: Path) -> None:
     with raises_code("cloud_image.prepare_failed", CommandFailed, naming=next(iter(change))):
         cloud.taken(written(tmp_path / "out", **change), tmp_path)
 

@@ -10,6 +10,7 @@ import pytest
 
 from labctl.errors import ActionFailed, BadFile
 from labctl.image.custom import Wanted, custom_image, remove_unused
+from tests.rig.errors import raises_code
 
 BASE = SimpleNamespace(id="base", family="debian", tag="localhost/labctl/node:debian")
 
@@ -78,7 +79,7 @@ def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None
     assert BASE.tag in caught.value.fix
     store = Store(tmp_path)
     store.ok = False
-    with pytest.raises(ActionFailed, match="no such package"):
+    with raises_code("image.build_failed", ActionFailed, naming="no such package"):
         custom_image(Wanted(packages=("crul",)), BASE, store, print)
 
 

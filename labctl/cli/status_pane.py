@@ -1,7 +1,7 @@
-"""A program's terminal with some rows of ours below it, which change while the program runs.
+"""Runs a program in the upper part of the terminal, with a status pane below it.
 
-The terminal itself scrolls only the rows above (DECSTBM), as apt's install-progress.cc does for its progress.
-What the program prints stays in the terminal's own scrollback, and its positions need no translation.
+The terminal's scrolling region (DECSTBM) is limited to the upper rows, as in apt's install-progress.cc. The
+program's output stays in the terminal's scrollback, and its cursor positions need no translation.
 https://invisible-island.net/xterm/ctlseqs/ctlseqs.html
 """
 
@@ -24,23 +24,23 @@ from typing import Final, Protocol
 
 from labctl import run
 
-QUIET, LONGEST = 0.05, 0.5  # s without output before we draw: the program may be within a sequence
+QUIET, LONGEST = 0.05, 0.5  # seconds: draw after a pause in the output, or at the latest after this
 CHUNK = 65536
 HELD: Final = 1 << 20  # bytes of one sequence, such as a picture, that are held back until it is whole
 SAVE, RESTORE = b"\x1b7", b"\x1b8"
-# All rows scroll again, nothing is below the cursor, and no mode is left on by a program that was killed.
+# Reset the scrolling region, erase below the cursor, and switch off modes that a killed program left on.
 MODES = "\x1b[0m\x1b(B\x0f\x1b[?25h\x1b[?7h\x1b[4l\x1b[?1l\x1b>\x1b[?2004l"
 MICE = "".join(f"\x1b[?{mode}l" for mode in (1000, 1002, 1003, 1006))
 AS_BEFORE = f"\x1b7\x1b[r\x1b8\x1b[J{MODES}{MICE}"
-# For when labctl itself was killed, perhaps within the other screen: ?1047 leaves the cursor alone.
+# Runs if labctl itself is killed. ?1047 leaves the alternate screen without moving the cursor.
 END = """printf '\\033[?1047l%s' "$2" >"$0"; stty -F "$0" "$1" """
 
-# A sequence, or a character in UTF-8, that the next bytes will end.
+# An incomplete escape sequence or UTF-8 character.
 UNFINISHED: Final = re.compile(
     rb"(?:\x1b(?:\[[0-?]*[ -/]*|[\]PX^_][^\x07\x1b]*\x1b?|[ -/]*)?"
     rb"|[\xc0-\xf7]|[\xe0-\xf7][\x80-\xbf]|[\xf0-\xf7][\x80-\xbf]{2})\Z"
 )
-# What reaches our rows: margins, a reset, the other screen, erasing, and a row's number.
+# Sequences that can affect the pane: margins, resets, the alternate screen, erasing, absolute rows.
 REACHING: Final = re.compile(
     rb"\x1b(?:\[(?P<top>\d*)(?:;(?P<bottom>\d*))?r|(?P<reset>c|\[!p|\[\?(?:47|1047|1049)(?P<aside>[hl]))"
     rb"|(?P<erase>\[[02]?J)|\[(?P<row>\d+)(?P<rest>(?:;\d*)?[Hfd]))"
@@ -48,25 +48,25 @@ REACHING: Final = re.compile(
 
 
 class Pane(Protocol):
-    """What is shown in the lower rows."""
+    """The content of the status pane."""
 
     def height(self, rows: int) -> int:
-        """How many rows it takes of a terminal with so many."""
+        """The pane's height in a terminal with this many rows."""
         ...
 
     def lines(self, columns: int, rows: int) -> Sequence[str]:
-        """At most so many lines, none wider than that."""
+        """The lines to show; they must fit the given size."""
         ...
 
     def touched(self) -> None:
-        """A command has begun or ended in the program."""
+        """Called when a command probably starts or ends in the program."""
         ...
 
 
 class OutputFilter:
-    """Keeps what a program prints in the upper rows.
+    """Rewrites the program's escape sequences so that they stay in the upper rows.
 
-    damaged: it may have erased ours.  aside: it is in the other screen, which editors and pagers use.
+    damaged: the pane may have been erased.  aside: the program uses the alternate screen.
     """
 
     def __init__(self) -> None:
@@ -77,11 +77,11 @@ class OutputFilter:
 
     @property
     def margins(self) -> bytes:
-        """Only our program's rows scroll; setting them moves the cursor, so it is kept."""
+        """Set the scrolling region. That moves the cursor, so its position is saved and restored."""
         return SAVE + b"\x1b[1;%dr" % self.rows + RESTORE
 
     def passed(self, output: bytes) -> bytes:
-        """The program's output as the terminal gets it, up to its last whole sequence."""
+        """The filtered output. An incomplete sequence at its end is held back for the next call."""
         output = self._held + output
         found = UNFINISHED.search(output)
         whole = found.start() if found and len(output) - found.start() < HELD else len(output)
@@ -100,10 +100,9 @@ class OutputFilter:
 
 
 def run_above(argv: Sequence[str], pane: Pane, wake: tuple[int, int]) -> int:
-    """Run a program on this terminal, above these rows; its exit code.
+    """Run a program above the pane and return its exit code. The terminal is always restored.
 
-    wake: a pipe; a byte in it has the rows drawn again.  However this ends, the terminal is as before.
-    Raises termios.error where there is no terminal.
+    wake: a pipe; writing a byte to it redraws the pane. Raises termios.error without a terminal.
     """
     screen = 1
     name = os.ttyname(screen)
@@ -127,7 +126,7 @@ def run_above(argv: Sequence[str], pane: Pane, wake: tuple[int, int]) -> int:
 
 
 class _SplitTerminal:
-    """The terminal, between the program and our rows."""
+    """The terminal, divided between the program and the pane."""
 
     def __init__(self, screen: int, program: int, pane: Pane) -> None:
         self._screen = screen
@@ -137,7 +136,7 @@ class _SplitTerminal:
         self._size = (0, 0)
 
     def resize(self) -> None:
-        """Divide the terminal as it is now. What the cursor is at stays in sight, above our rows."""
+        """Divide the terminal at its current size, keeping the cursor's line visible."""
         columns, rows = os.get_terminal_size(self._screen)
         if (columns, rows) == self._size:
             return
@@ -151,11 +150,11 @@ class _SplitTerminal:
         self._draw()
 
     def relay(self, wake: int, ended: int) -> None:
-        """Carry bytes both ways until the program has ended, or the terminal is gone. ended: its pidfd."""
+        """Copy input and output until the program exits or the terminal closes. ended: its pidfd."""
         typed = b""
         entered = False
         last = 0.0  # the program's latest output
-        wanted = time.monotonic()  # since when our rows are old; 0: they are not
+        wanted = time.monotonic()  # when the pane became outdated; 0 if it is current
         os.set_blocking(self._program, False)
         while True:
             pause = QUIET if wanted else None
@@ -191,7 +190,7 @@ class _SplitTerminal:
                 wanted = 0.0
 
     def leave(self) -> None:
-        """The terminal as it was. The program may have been cut off, as when its node is fenced."""
+        """Reset the terminal; the program may not have done so, e.g. if its node was fenced."""
         _write(self._screen, (("\x1b[?1049l" if self._upper.aside else "") + AS_BEFORE).encode())
 
     def _draw(self) -> None:
@@ -206,7 +205,7 @@ class _SplitTerminal:
 
 @contextlib.contextmanager
 def _resized(wake: int) -> Iterator[None]:
-    """A change of the terminal's size is a byte in this pipe."""
+    """Write a byte to this pipe whenever the terminal is resized."""
     previous = signal.signal(signal.SIGWINCH, lambda *_: os.write(wake, b"s"))
     try:
         yield
@@ -215,7 +214,7 @@ def _resized(wake: int) -> Iterator[None]:
 
 
 def _read(source: int) -> bytes:
-    """What is there; b"" at its end. The end of a terminal's program is an error of its own, EIO."""
+    """Read what is available; b"" at the end, which a pseudo-terminal reports as EIO."""
     try:
         return os.read(source, CHUNK)
     except OSError as error:

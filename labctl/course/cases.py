@@ -1,6 +1,6 @@
-"""Exercises that are about one of several things: their cases as files, and which one the learner gets.
+"""Exercises with several cases: reading the case files, and choosing the learner's case.
 
-The order is the same for everybody and tells nothing, so a number names a case without giving it away.
+The order is the same for all learners but looks random, so a number selects a case without revealing it.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ YAML: Final = (".yaml", ".yml")
 
 
 def is_case(path: Path) -> bool:
-    """Whether a file is a case, and no exercise of its own."""
+    """Whether a file is a case rather than an exercise."""
     return path.parent.suffix == FOLDER
 
 
 def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake]]:
-    """The tree of an exercise's file with those of its cases in it, each with its own places; all mistakes.
+    """Merge the case files into an exercise's YAML tree. Returns the tree and all errors.
 
-    most: bytes of each file.
+    most: the size limit of each file, in bytes.
     """
     there = path.with_suffix(FOLDER).glob("*")
     files = sorted(one for one in there if one.suffix.lower() in YAML and not one.name.startswith((".", "_")))
@@ -52,7 +52,7 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
 
 
 def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
-    """Where a value of the exercise in this case is in its file. at: its place in Exercise.in_case()."""
+    """Translate a key path of Exercise.in_case() into the key path of the value in its file."""
     key, *rest = at
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
         return at
@@ -60,21 +60,15 @@ def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     return at if number < own else (KEY, case, key, number - own, *rest[1:])
 
 
-# -- which one ------------------------------------------------------------------------------------------
-
-
 def order(exercise: Exercise) -> list[str]:
-    """The names of its cases, in the order in which learners get them."""
+    """The case names in the order in which learners get them."""
     return sorted(
         exercise.cases, key=lambda name: hashlib.sha256(f"{exercise.id}/{name}".encode()).hexdigest()
     )
 
 
 def chosen(exercise: Exercise, word: str) -> Exercise:
-    """The exercise in the case of this name or number; numbers begin anew after the last case.
-
-    Raises UsageError.
-    """
+    """The exercise in the case with this name or number; numbers wrap around. Raises UsageError."""
     names = order(exercise)
     if word.isdecimal() and int(word):
         return exercise.in_case(names[(int(word) - 1) % len(names)])
@@ -90,7 +84,7 @@ def chosen(exercise: Exercise, word: str) -> Exercise:
 
 
 def last_started(exercise: Exercise, known: CourseProgress) -> Exercise:
-    """The exercise in the case in which it was begun last."""
+    """The exercise in the case in which it was last started."""
     last = known.cases.get(exercise.id, "")
     return exercise.in_case(last) if last in exercise.cases else exercise
 
@@ -103,7 +97,7 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
 
 
 def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
-    """The exercise in the case that was asked for, else in that which is under way, else in the next one."""
+    """The exercise in the requested case, else in the active one, else in the next one."""
     if not exercise.cases:
         return exercise
     if exercise.case:

@@ -1,4 +1,4 @@
-"""All exercises: labctl's own and those of a teacher's folder; the days that they belong to."""
+"""Finds and loads the exercises: the built-in ones and those in a teacher's directories."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from labctl.yamlfile.validate import validated
 MAX_BYTES: Final = 256 * 1024
 LIKE_YAML: Final = re.compile(r"\.ya?ml(\.txt)?$", re.IGNORECASE)
 OWN: Final = Path(__file__).resolve().parent / "exercises"
-PATH: Final = "path"  # goes where a day does: the beginners' path through all days
+PATH: Final = "path"  # the beginners' path, accepted wherever a day is
 TITLES: Final = {
     "day1": Bilingual(en="Nodes and a first cluster", ko="노드 준비와 첫 클러스터"),
     "day2": Bilingual(en="Disks, fencing, daily work", ko="디스크, 펜싱, 일상 운영"),
@@ -34,9 +34,9 @@ TITLES: Final = {
 
 @dataclass(frozen=True)
 class Catalog:
-    """Every exercise, in the order in which they are done.
+    """The exercises in course order.
 
-    broken: mistakes in a teacher's files; their exercises are left out.
+    broken: errors in a teacher's files, whose exercises are omitted.
     """
 
     exercises: tuple[Exercise, ...]
@@ -44,20 +44,20 @@ class Catalog:
 
     @property
     def days(self) -> tuple[str, ...]:
-        """The days of the course, then those that only a teacher's folder has."""
+        """The days of the built-in course, followed by any that a teacher has added."""
         return tuple(dict.fromkeys([*TITLES, *(each.day for each in self.exercises)]))
 
     def of_day(self, day: str) -> tuple[Exercise, ...]:
-        """The exercises of a day, or those of the beginners' path, each in its order."""
+        """The exercises of a day or of the beginners' path, in order."""
         if day == PATH:
             ranked = sorted((each.path, each.id, each) for each in self.exercises if each.path is not None)
             return tuple(each for *_, each in ranked)
         return tuple(each for each in self.exercises if each.day == day)
 
     def find(self, word: str) -> Exercise:
-        """An exercise by its id, or by its name alone where that is unique; in a case by that behind it.
+        """Find an exercise by id or unique name, optionally followed by /CASE.
 
-        Raises UsageError; BadFile for a teacher's one whose file has mistakes.
+        Raises UsageError, or BadFile if it is a teacher's exercise whose file has errors.
         """
         before, _, case = word.rpartition("/")
         if several := [each for each in self.exercises if each.cases and before in (each.id, each.name)]:
@@ -67,7 +67,7 @@ class Catalog:
             return named[0]
         if named:
             raise UsageError(
-                Text("{word!r} is the name of several exercises.", word=word),
+                Text("Several exercises are named {word!r}.", word=word),
                 details=Text("There are: {names}", names=", ".join(each.id for each in named)),
                 fix=f"labctl exercise {named[0].id}",
                 code="exercise.ambiguous_name",
@@ -163,7 +163,7 @@ def bad_course(mistakes: Sequence[Mistake]) -> BadFile:
 
 
 def files(folder: Path) -> list[Path]:
-    """Every exercise's file in a folder, sorted. One saved as x.yaml.txt is among them, to be reported."""
+    """The exercise files below a directory, sorted. x.yaml.txt is included so that it gets reported."""
     named = (path for path in folder.rglob("*") if LIKE_YAML.search(path.name))
     return sorted(path for path in named if not path.name.startswith((".", "_")) and not cases.is_case(path))
 

@@ -1,7 +1,7 @@
-"""The kinds of check that an exercise may use, with parameters; docs/writing-exercises.md explains them.
+"""The check types of an exercise file (docs/writing-exercises.md).
 
-There are three sorts: judged from the probe's facts, asked with a command that changes nothing, and proofs,
-which do something to a node (a reboot, a reload) and look again.
+A fact check is evaluated on the probe's facts. A query check runs a read-only command. A proof disturbs the
+lab, e.g. by a reboot, and then repeats other checks.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ CheckId = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["web
 Nodes = Annotated[tuple[str, ...], Field(min_length=1)]
 
 
-def _paths(value: object) -> object:
-    """`on: node1` is short for a list of one."""
+def _as_list(value: object) -> object:
+    """`on: node1` is short for `on: [node1]`."""
     return [value] if isinstance(value, str) else value
 
 
-On = Annotated[Nodes, BeforeValidator(_paths)]
-Names = Annotated[tuple[str, ...], BeforeValidator(_paths)]
+On = Annotated[Nodes, BeforeValidator(_as_list)]
+Names = Annotated[tuple[str, ...], BeforeValidator(_as_list)]
 Seconds = Annotated[int, Field(strict=True, ge=1, le=600)]
 PortNumber = Annotated[int, Field(strict=True, ge=1, le=65535)]
 
@@ -44,14 +44,14 @@ Pattern = Annotated[str, AfterValidator(_pattern)]
 
 
 class BaseCheck(Frozen):
-    """What every check has.
+    """The keys of every check.
 
-    point: what should be so, as the learner reads it.  look: the command that shows more when it is
-    not, {node} being the node in question.
+    point: the expected state, as shown to the learner.
+    look: a command that shows more after a failure; {node} is the affected node.
     task: the number of the task that it belongs to.
-    on: the nodes it looks at; all of the exercise's when left out.
-    requires: checks of the same exercise without which this one is not tried.
-    final: once it fails, only starting again helps, so the lab need not come to rest first.
+    on: the nodes to check; by default all nodes of the exercise.
+    requires: checks that must pass first, or this one is skipped.
+    final: only a reset can fix a failure, so grading does not wait for the lab to become stable.
     """
 
     id: CheckId
@@ -64,7 +64,7 @@ class BaseCheck(Frozen):
 
 
 class HostnameCheck(BaseCheck):
-    """The node has its full name as host name."""
+    """The node's hostname is its fully qualified name."""
 
     type: Literal["hostname"]
 
@@ -94,7 +94,7 @@ class UnitCheck(BaseCheck):
     @model_validator(mode="after")
     def _something(self) -> UnitCheck:
         if self.active is None and self.enabled is None:
-            raise ValueError(Text("needs active, enabled or both"))
+            raise ValueError(Text("needs `active`, `enabled` or both"))
         return self
 
 
@@ -121,9 +121,9 @@ class ClusterCheck(BaseCheck):
 
 
 class QuorumCheck(BaseCheck):
-    """Of nodes that may be cut off from each other, one group has quorum, and no other; a node may be off.
+    """Exactly one partition has quorum; nodes may be off.
 
-    members: so many nodes are in it.
+    members: the required size of that partition.
     """
 
     type: Literal["quorum"]
@@ -138,9 +138,9 @@ class LinksCheck(BaseCheck):
 
 
 class CibCheck(BaseCheck):
-    """What an XPath finds in the live CIB: count elements exactly, or at least one.
+    """An XPath matches exactly `count` elements of the live CIB, or by default at least one.
 
-    found: what a learner reads instead of the XPath and the count.
+    found: shown instead of the default failure message.
     """
 
     type: Literal["cib"]
@@ -150,16 +150,15 @@ class CibCheck(BaseCheck):
 
 
 class SchedulerCheck(BaseCheck):
-    """What Pacemaker's scheduler would do with the live configuration; nothing of it is done.
+    """Pacemaker's scheduler, run on a copy of the CIB, gives the expected result.
 
-    If: down: these nodes were lost.  stopped: these resources were.  failed: this one died where it runs.
-    moved: this one were on each node in turn that may run it.  forget: options of these names were not set.
-    Then: where: a resource runs on a node, `somewhere`, `nowhere`, or where another resource does.
-    may, never: nodes that a resource may run on, or not.  prefers: the node where it scores most.
-    scores: of a resource on nodes.  watched: these have a monitor operation that recurs.
-    steps: what is done in this order, each as "web stop".
-    A resource goes by its id, or by its agent's type, or by the value of a parameter, such as an address.
-    found: what a learner reads instead of the difference.
+    Conditions: `down` (nodes are lost), `stopped` (resources), `failed` (a resource fails where it runs),
+    `moved` (a resource runs on each eligible node in turn), `forget` (options are unset).
+    Expectations: `where` (a node, another resource, `somewhere` or `nowhere`), `may` and `never` (eligible
+    nodes), `prefers` (the node with the highest score), `scores`, `watched` (has a recurring monitor),
+    `steps` (actions in order, such as "web stop").
+    A resource is named by its id, its agent type, or the value of a parameter such as an address.
+    found: shown instead of the default failure message.
     """
 
     type: Literal["scheduler"]
@@ -181,16 +180,18 @@ class SchedulerCheck(BaseCheck):
     def _something(self) -> SchedulerCheck:
         wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
         if not any(wanted):
-            raise ValueError(Text("needs where, may, never, prefers, watched, scores or steps"))
+            raise ValueError(
+                Text("needs at least one of: where, may, never, prefers, watched, scores, steps")
+            )
         return self
 
 
 class CommandCheck(BaseCheck):
-    """A command that changes nothing, run on each node; its output is compared.
+    """A read-only command has the expected exit code and output on each node.
 
-    equals: the output, white space at the ends aside.  contains, lacks: text.
-    matches: a regular expression that is found in it; a dot matches a line's end, too.
-    found: what a learner reads instead of the output, which may be long.
+    equals: the whole output, stripped.  contains, lacks: a substring.
+    matches: a regular expression to search for; a dot also matches a newline.
+    found: shown instead of the output, which may be long.
     """
 
     type: Literal["command"]
@@ -205,7 +206,7 @@ class CommandCheck(BaseCheck):
 
 
 class LoginCheck(BaseCheck):
-    """A user of one node can log in to each of the nodes with a key alone, under both names."""
+    """Key-based login from `source` works to each node, by its short and its full name."""
 
     type: Literal["login"]
     source: str
@@ -221,7 +222,7 @@ class PasswordCheck(BaseCheck):
 
 
 class PortCheck(BaseCheck):
-    """A port answers another node, or does not. It gets a listener for that moment."""
+    """A port is reachable from another node, or is not. A temporary listener is started if needed."""
 
     type: Literal["port"]
     source: str
@@ -231,20 +232,20 @@ class PortCheck(BaseCheck):
 
 
 class RestoredCheck(BaseCheck):
-    """The lab has a snapshot of this name, and was last restored to it, after it was made."""
+    """This snapshot exists, and is the last one restored since it was taken."""
 
     type: Literal["restored"]
     snapshot: str
 
 
 class Proof(BaseCheck):
-    """A proof: reboot the nodes of `on` in order, or run a command there, and judge the checks again.
+    """Reboot the nodes of `on`, or run a command on them, then repeat `checks`.
 
-    moves: instead, a service moves through every node that may run it, and is judged on each.  It is a
-    resource's id, or an address that one holds; on is then the node that asks the cluster.
-    together: all nodes at once instead of one after the other.
-    undo: what puts back what run may have lost.  timeout: of each of the two.
-    found: what a learner reads when run fails; its own output follows in brackets.
+    moves: instead, move a service (a resource id or address) through every eligible node and repeat the
+    checks on each. `on` is then the node that runs the cluster commands.
+    together: all nodes at once instead of in sequence.
+    undo: reverts the effects of `run`.  timeout: for each of the two.
+    found: shown if `run` fails, followed by its own message.
     """
 
     type: Literal["again"]
@@ -260,11 +261,11 @@ class Proof(BaseCheck):
     @model_validator(mode="after")
     def _one(self) -> Proof:
         if [self.reboot, self.run is not None, self.moves is not None].count(True) != 1:
-            raise ValueError(Text("needs one of reboot: true, run and moves"))
+            raise ValueError(Text("needs exactly one of `reboot: true`, `run`, `script` and `moves`"))
         if self.found is not None and self.run is None:
-            raise ValueError(Text("found needs run"))
+            raise ValueError(Text("`found` requires `run` or `script`"))
         if not self.on:
-            raise ValueError(Text("needs on: the nodes"))
+            raise ValueError(Text("needs `on` to name its nodes"))
         return self
 
 

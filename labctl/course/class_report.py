@@ -1,4 +1,4 @@
-"""A class's exports, as the learners have handed them in, in one table."""
+"""Reads and merges the progress exports of a class."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ Export = dict[str, Any]
 
 @dataclass(frozen=True)
 class ClassResults:
-    """A class: exports by student, and why files were left out.
+    """exports: by student.  damaged: a message for each skipped file.
 
-    mixed: students whose exports come from different hosts, and these; they may be two people.
+    mixed: the hosts of each student who has exports from several; these may be different people.
     """
 
     exports: dict[str, Export]
@@ -32,22 +32,22 @@ class ClassResults:
     mixed: dict[str, list[str]]
 
     def only(self, student: str) -> ClassResults:
-        """The class of this one student. Raises UsageError, naming the nearest."""
+        """Restrict the results to one student. Raises UsageError."""
         name = next((name for name in self.exports if _key(name) == _key(student)), None)
         if name is None:
             raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
         return ClassResults({name: self.exports[name]}, self.damaged, {})
 
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
-        """Each student with the record of all of its exports, by name."""
+        """Each student's merged progress, sorted by name."""
         for name, one in sorted(self.exports.items()):
             yield name, CourseProgress(lab=str(one.get("lab", "")), exercises=_records(one))
 
 
 def merge(folder: Path) -> ClassResults:
-    """All exports in a folder and below it, those of one student in one. Raises UsageError for no folder.
+    """Merge the exports below a directory by student. Raises UsageError if it does not exist.
 
-    Every file is looked into, whatever its name: people save an export as PARK.JSON or kim.json.txt.
+    Every file is read, because people save exports under names such as PARK.JSON or kim.json.txt.
     """
     if not folder.is_dir():
         raise UsageError(
@@ -55,24 +55,24 @@ def merge(folder: Path) -> ClassResults:
         )
     found: dict[str, list[Export]] = {}
     damaged: list[str] = []
-    for path in _handed_in(folder, damaged):
+    for path in _files_below(folder, damaged):
         try:
             one = _read(path)
         except (OSError, ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
-            damaged.append(_left_out(path, _reason(error)))
+            damaged.append(_skipped(path, _reason(error)))
             continue
         found.setdefault(_key(one["student"]), []).append(one)
-    exports = {one["student"]: one for one in map(_as_one, found.values())}
-    hosts = {_as_one(several)["student"]: _hosts(several) for several in found.values()}
+    exports = {one["student"]: one for one in map(_merged, found.values())}
+    hosts = {_merged(several)["student"]: _hosts(several) for several in found.values()}
     mixed = {student: names for student, names in hosts.items() if len(names) > 1}
     return ClassResults(exports, tuple(damaged), mixed)
 
 
-def _handed_in(folder: Path, damaged: list[str]) -> Iterator[Path]:
-    """Every file below a folder in order, but for what systems leave there (.DS_Store) and hidden folders."""
+def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
+    """Every file below a directory, sorted, except hidden directories and files such as .DS_Store."""
 
     def unreadable(error: OSError) -> None:
-        damaged.append(_left_out(Path(error.filename), _reason(error)))
+        damaged.append(_skipped(Path(error.filename), _reason(error)))
 
     for at, folders, names in os.walk(folder, onerror=unreadable):
         folders[:] = sorted(name for name in folders if not name.startswith("."))
@@ -82,14 +82,14 @@ def _handed_in(folder: Path, damaged: list[str]) -> Iterator[Path]:
 
 
 def _read(path: Path) -> Export:
-    """An export, in any encoding that JSON may have. Raises what is wrong with it."""
-    if not stat.S_ISREG(path.stat().st_mode):  # a fifo would keep us waiting
+    """Read and normalize an export, in any encoding that JSON allows."""
+    if not stat.S_ISREG(path.stat().st_mode):  # reading a FIFO would block
         raise ValueError(Text("is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
         raise ValueError(Text("is larger than {most} KiB", most=MAX_BYTES // 1024))
     one: Export = json.loads(path.read_bytes())
     if one["format"] != FORMAT:
-        raise ValueError(Text("it has format {format}, of another labctl", format=one["format"]))
+        raise ValueError(Text("format {format} is from another version of labctl", format=one["format"]))
     return {
         "format": FORMAT,
         "student": _tidy(one["student"]),
@@ -109,41 +109,41 @@ def _records(one: Export) -> dict[str, ExerciseRecord]:
     }
 
 
-def _left_out(path: Path, reason: str) -> Text:
-    return Text("{path} is no export of labctl progress: {reason}", path=path, reason=reason)
+def _skipped(path: Path, reason: str) -> Text:
+    return Text("Skipped {path}, which is not a progress export: {reason}", path=path, reason=reason)
 
 
 def _reason(error: Exception) -> str:
-    """Why a file was left out, in a few words."""
+    """A short reason for skipping a file."""
     if isinstance(error, OSError):
         return error.strerror or type(error).__name__
     if isinstance(error, UnicodeDecodeError):
-        return Text("it is not text in UTF-8")
+        return Text("it is not UTF-8 text")
     if isinstance(error, json.JSONDecodeError):
         return Text("it is not JSON (line {line})", line=error.lineno)
     if isinstance(error, KeyError):
-        return Text("it has no {key}", key=error.args[0])
+        return Text("the key {key} is missing", key=error.args[0])
     told = error.args[0] if error.args else None
-    return told if isinstance(told, Text) else Text("its values are of another kind")
+    return told if isinstance(told, Text) else Text("a value has the wrong type")
 
 
 def _tidy(name: object) -> str:
-    """A name as it is shown. macOS stores Hangul in parts."""
+    """Normalize a name for display. macOS stores Hangul decomposed."""
     return " ".join(unicodedata.normalize("NFC", str(name)).split())
 
 
 def _key(name: str) -> str:
-    """The same for Kim and kim, who are one person."""
+    """Treat Kim and kim as the same student."""
     return _tidy(name).casefold()
 
 
 def _hosts(exports: Iterable[Export]) -> list[str]:
-    """The hosts that the exports name; one of an older labctl names none."""
+    """The hosts that the exports come from. Early versions did not record one."""
     return sorted({str(one["host"]) for one in exports if one.get("host")})
 
 
-def _as_one(exports: Iterable[Export]) -> Export:
-    """The newest export, each exercise as far as any has it: a learner may have several labs."""
+def _merged(exports: Iterable[Export]) -> Export:
+    """The newest export, with the best record of each exercise: a learner may have several labs."""
     by_age = sorted(exports, key=lambda one: str(one["exported"]))
     exercises: dict[str, Any] = {}
     for one in by_age:
@@ -154,5 +154,5 @@ def _as_one(exports: Iterable[Export]) -> Export:
 
 
 def _rank(record: dict[str, Any]) -> int:
-    """Passed before begun before neither."""
+    """Passed ranks above started, and started above neither."""
     return 2 if record.get("passed") else 1 if record.get("started") else 0

@@ -1,11 +1,11 @@
-"""Waiting until the cluster has nothing left to do."""
+"""Waits until Pacemaker has no action left to run."""
 
 from __future__ import annotations
 
 from labctl.engine.base import Node
 from labctl.run import Result
 
-# What crm_resource --wait asks, too: would the scheduler do anything? That looks every two seconds only.
+# The same test as in crm_resource --wait, which polls only every two seconds.
 SETTLED = """
 graph=$(mktemp) && trap 'rm -f "$graph"' EXIT
 until crm_simulate --live-check --simulate --quiet --save-graph "$graph" >/dev/null 2>&1 &&
@@ -15,6 +15,6 @@ do sleep {pause}; done
 
 
 def wait_until_idle(node: Node, *, pace: float, timeout: float, first: str = "") -> Result:
-    """Wait on a node that is a member. first: lines of shell before that, with {pause} between two looks."""
+    """Wait on a cluster node. first: shell code to run beforehand; {pause} in it is the polling interval."""
     script = (first + SETTLED).replace("{pause}", f"{0.2 * pace:.1f}")
     return node.run(["bash", "-c", script], timeout=timeout, check=False)

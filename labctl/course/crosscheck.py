@@ -1,4 +1,4 @@
-"""What no single value of an exercise's file can show: names that lead nowhere, ids that are used twice."""
+"""Validation across the values of an exercise file: dangling references, duplicate ids, unknown variables."""
 
 from __future__ import annotations
 
@@ -26,30 +26,38 @@ from labctl.errors import did_you_mean
 from labctl.text import Text
 from labctl.yamlfile.mistake import KeyPath, Problem
 
-OF_SCENARIOS = {"qdevice": "qdevice", "booth": "arbitrator"}  # the machine that each has besides the nodes
+SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
 # The only commands that a course may run on the host.
 HOST_COMMANDS = (("snapshot", "create"), ("snapshot", "restore"), ("snapshot", "delete"))
 
 
 def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
-    """All that is wrong between the values of an exercise, with variables in each of its cases, too."""
+    """All such errors of an exercise. If variables are given, each case is checked, too."""
     if not exercise.cases or variables is None:
-        yield from _whole(exercise, path, variables)
+        yield from _check_exercise(exercise, path, variables)
         return
-    told: set[Problem] = set()  # what all cases have in common is wrong in each
+    reported: set[Problem] = set()  # an error in the common part recurs in every case
     for name in exercise.cases:
-        for at, code, text in _whole(exercise.in_case(name), path, variables):
+        for at, code, text in _check_exercise(exercise.in_case(name), path, variables):
             problem = (cases.key_path(exercise, name, at), code, text)
-            if problem not in told:
-                told.add(problem)
+            if problem not in reported:
+                reported.add(problem)
                 yield problem
 
 
-def _whole(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
+def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
     if path.stem != exercise.name or path.suffix.lower() not in cases.YAML:
         name = f"{exercise.name}.yaml"
-        yield ("id",), "id", Text("{id} must be in a file {name}, not {other}",
-                                  id=exercise.id, name=name, other=path.name)  # fmt: skip
+        yield (
+            ("id",),
+            "id",
+            Text(
+                "the file of {id} must be named {name}, not {other}",
+                id=exercise.id,
+                name=name,
+                other=path.name,
+            ),
+        )
     yield from _ids(exercise)
     yield from _nodes(exercise)
     yield from _steps(exercise)
@@ -62,7 +70,7 @@ def _whole(exercise: Exercise, path: Path, variables: Collection[str] | None) ->
 
 
 def _unknown(where: KeyPath, name: str, known: Collection[str]) -> Iterator[Problem]:
-    """A check that does not exist."""
+    """Report a reference to a check that does not exist."""
     if name not in known:
         near = did_you_mean(name, known)
         yield where, "reference", Text("there is no check {name!r}{near}", name=name, near=near)
@@ -82,10 +90,14 @@ def _ids(exercise: Exercise) -> Iterator[Problem]:
                 text = Text("there is no check {name!r} before this one{near}", name=name, near=near)
                 yield ("checks", number, key), "reference", text
             elif name in proofs and (key == "checks" or check.id not in proofs):
-                text = Text("{name!r} is a proof, which comes last: only proofs may require it", name=name)
+                text = Text(
+                    "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
+                    " another `again` check",
+                    name=name,
+                )
                 yield ("checks", number, key), "reference", text
         if check.task is not None and check.task > len(exercise.tasks):
-            text = Text("there are {count} tasks", count=len(exercise.tasks))
+            text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("checks", number, "task"), "reference", text
     for number, name in enumerate(exercise.at_start):
         yield from _unknown(("at_start", number), name, ids)
@@ -103,9 +115,9 @@ def _units(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
 
 
 def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
-    """Nodes that no lab has, and networks that labctl's own lacks; its variables show which it has."""
-    nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # `up --nodes` makes as many
-    nodes += [name for need, name in OF_SCENARIOS.items() if need in exercise.needs]
+    """Report nodes that no lab can have, and networks that the built-in lab lacks."""
+    nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
+    nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
     networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
     for number, name in enumerate(exercise.nodes):
         if name not in nodes:
@@ -134,7 +146,7 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
             wrong += [(("checks", number, key), name) for name in names if name not in exercise.nodes]
     for where, name in wrong:
         near = did_you_mean(name, known)
-        yield where, "node", Text("{name!r} is no node of this exercise{near}", name=name, near=near)
+        yield where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
 
 
 def _steps(exercise: Exercise) -> Iterator[Problem]:
@@ -144,7 +156,7 @@ def _steps(exercise: Exercise) -> Iterator[Problem]:
         try:
             words = tuple(shlex.split(step.run))
         except ValueError as error:
-            yield (*where, "run"), "host", Text("is no command: {reason}", reason=error)
+            yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
             continue
         if words[:1] != ("labctl",) or words[1:3] not in HOST_COMMANDS or len(words) != 4:
             allowed = ", ".join(f"labctl {' '.join(known)} NAME" for known in HOST_COMMANDS)
@@ -165,7 +177,7 @@ def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, Step]]:
 
 
 def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
-    """Every text in which variables are filled, with its place."""
+    """Every text in which variables are filled, with its key path."""
     for where, step in _all_steps(exercise):
         yield (*where, "run"), step.run
         if step.unless:
@@ -186,7 +198,7 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
 
 
 def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
-    """The texts for the learner in which variables are filled."""
+    """The bilingual texts in which variables are filled."""
     yield ("aim",), exercise.aim
     for key in ("tasks", "hints"):
         for number, words in enumerate(getattr(exercise, key)):

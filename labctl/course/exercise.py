@@ -1,4 +1,4 @@
-"""The model of an exercise's file."""
+"""The model of an exercise file."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ Manual = Annotated[
 
 
 class Step(Frozen):
-    """A command for the shell of some nodes, or one of labctl's for the host.
+    """A shell command for some nodes, or a `labctl snapshot` command for the host.
 
-    unless: a command that succeeds if there is nothing to do any more.
-    settle: then wait until the cluster has nothing left to do, which is faster than crm_resource --wait.
+    unless: the step is skipped if this command succeeds.
+    settle: afterwards wait until the cluster is idle, which is faster than crm_resource --wait.
     """
 
     on: On
@@ -40,16 +40,16 @@ class Step(Frozen):
 
 
 class SolutionStep(Step):
-    """A command of the reference solution, with the reason for it."""
+    """A step of the reference solution, with its explanation."""
 
     why: Bilingual
 
 
 class NearMiss(Frozen):
-    """A typical mistake, and the check that must fail for it.
+    """A typical mistake, and the check that must detect it.
 
-    after: from where the steps go: the exercise's start, or the reached solution.
-    says: a piece of the failing message, in English.
+    after: whether the steps run from the exercise's start or after its solution.
+    says: a substring of the English failure message.
     """
 
     why: Bilingual
@@ -60,10 +60,9 @@ class NearMiss(Frozen):
 
 
 class AlsoRight(Frozen):
-    """An unusual way that reaches the task as well as the reference solution: every check must pass after it.
+    """An alternative solution, after which every check must pass.
 
-    after: from where the steps go, as for a near miss.
-    proofs: whether the way is only shown to be right by the exercise's proofs; they take their time.
+    after: as for NearMiss.  proofs: also run the proofs, which take longer.
     """
 
     why: Bilingual
@@ -73,14 +72,14 @@ class AlsoRight(Frozen):
 
 
 class Note(Frozen):
-    """A note on what this mode of the lab cannot do as a real machine would."""
+    """A difference between the lab, in this mode, and real machines."""
 
     mode: Literal["container", "vm", "any"] = "any"
     text: Bilingual
 
 
 class Debrief(Frozen):
-    """What a learner reads after success: one thing to remember, one question; its answer on request."""
+    """Shown after success: a key point and a question. The answer is shown on request."""
 
     remember: Bilingual
     question: Bilingual
@@ -88,7 +87,7 @@ class Debrief(Frozen):
 
 
 class Case(Frozen):
-    """One of several things that an exercise may be about, such as a fault: what it adds to the exercise."""
+    """The additions of one variant of an exercise, such as one fault to find."""
 
     notes: tuple[Note, ...] = ()
     hints: tuple[Bilingual, ...] = ()
@@ -100,16 +99,9 @@ class Case(Frozen):
 
 
 class Exercise(Frozen):
-    """One exercise.
+    """An exercise. docs/writing-exercises.md describes every key.
 
-    id: day/name, as the file's path.  place: its rank within the day.  path: its rank on the beginners' path.
-    minutes: that a beginner needs for it.  start: the state of the lab
-    that prepare starts from.  keep: that the prepared lab is worth a snapshot of its own.
-    at_start: the checks that fail at the start, all of them; none of the others does.
-    enter: how to log in; exec is the console, for nodes whose network is not there yet.
-    slide: the topic of the slides that it comes from.
-    links: the upstream manual; for what labctl itself does, the command that prints its own.
-    cases: the learner gets one of them; only that is left in an exercise that is under way.
+    cases: in an exercise that has been started, only the learner's case remains.
     """
 
     id: Annotated[str, Field(pattern=EXERCISE_ID, max_length=80, examples=["day1/cluster"])]
@@ -148,16 +140,16 @@ class Exercise(Frozen):
 
     @property
     def case(self) -> str:
-        """The case that it is in; "" while it may be any of several, or has none."""
+        """The selected case; "" if none is selected or there are none."""
         return next(iter(self.cases)) if len(self.cases) == 1 else ""
 
     @property
     def word(self) -> str:
-        """What `labctl exercise` takes to begin just this: the id, and the case."""
+        """The argument of `labctl exercise` that starts this exercise in this case."""
         return f"{self.id}/{self.case}" if self.case else self.id
 
     def in_case(self, name: str) -> Exercise:
-        """The exercise with all that one of its cases adds. In that case already, it stays as it is."""
+        """The exercise with the additions of one case. Idempotent."""
         added = {key: (*getattr(self, key), *getattr(self.cases[name], key)) for key in Case.model_fields}
         whole = self.model_copy(update={**added, "cases": {name: Case()}}).model_dump_json()
         told = whole.replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
@@ -165,15 +157,15 @@ class Exercise(Frozen):
 
     @property
     def workplace(self) -> str:
-        """The node to log in to: where most of the solution's commands run that are for one node."""
+        """The node to log in to: the one with the most single-node steps in the solution."""
         alone = [step.on[0] for step in self.solution if len(step.on) == 1 and step.on[0] in self.nodes]
         return max(alone, key=alone.count, default=self.nodes[0])
 
     @property
     def on_the_host(self) -> bool:
-        """Whether most of the solution is labctl's own commands, which no node has."""
+        """Whether most of the solution runs on the host."""
         return 2 * sum(step.on == (HOST,) for step in self.solution) > len(self.solution)
 
     def targets(self, on: tuple[str, ...] | None) -> tuple[str, ...]:
-        """The nodes that a step or a check means."""
+        """Resolve the `on` of a step or check to node names."""
         return self.nodes if on is None or on == (ALL,) else on

@@ -1,4 +1,4 @@
-"""Checks judged from the probe's facts alone: pure, every problem collected, in the learner's words."""
+"""Checks that are pure functions of the probe's facts, and the result type of all checks."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ from labctl.course.check_types import (
     UnitCheck,
 )
 from labctl.description.model import Lab, NodeSpec
+from labctl.engine.base import State
 from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 from labctl.text import Joined, Text
 
 MAX_PROBLEMS = 4
-SWITCHED_OFF = Text("it is switched off")  # as labctl.probe.gather says it
 
 
 @dataclass(frozen=True)
 class Observation:
-    """What judging needs in addition to the check.
+    """The facts of a lab at one moment.
 
-    nodes: those of the exercise.  units: logical names to the family's unit names.
-    pace: how much longer its machines may take (Engine.pace).
+    nodes: those of the exercise.  units: the family's systemd units by logical name.
+    pace: the lab's timeout factor.
     """
 
     lab: Lab
@@ -86,7 +86,7 @@ def skipped(check: BaseCheck, reason: str) -> PointResult:
 
 
 def silent(observed: Observation, node: str) -> str:
-    """Why nothing is known of a node, "" when it answered."""
+    """Why a node has no facts; "" if it responded."""
     facts = observed.facts.get(node)
     if isinstance(facts, NodeFacts):
         return ""
@@ -95,13 +95,13 @@ def silent(observed: Observation, node: str) -> str:
 
 
 def _is_off(observed: Observation, node: str | None) -> bool:
-    """Whether a node has to be switched on before anything else."""
+    """Whether the node must be powered on before anything else can work."""
     facts = observed.facts.get(node) if node else None
-    return isinstance(facts, ProbeFailure) and facts.reason == SWITCHED_OFF
+    return isinstance(facts, ProbeFailure) and facts.state == State.OFF
 
 
 def judge(observed: Observation, check: FactCheck) -> list[PointResult]:
-    """The results of one check: one for each node, or one for the lab (node None)."""
+    """Evaluate a check: one result for each node, or a single one (node None) for the lab."""
     if isinstance(check, ClusterCheck):
         return [result(observed, check, None, list(_cluster(observed, check)))]
     if isinstance(check, QuorumCheck):
@@ -122,7 +122,7 @@ def _of_node(observed: Observation, check: FactCheck, node: NodeSpec, facts: Nod
     if isinstance(check, HostnameCheck):
         if facts.hostname != node.hostname:
             words = {"right": node.hostname, "found": facts.hostname}
-            yield Text("the host name should be {right} and is {found}", **words)
+            yield Text("the hostname is {found}, not {right}", **words)
     elif isinstance(check, ResolveCheck):
         yield from _resolve(observed, check, node, facts)
     elif isinstance(check, AddressCheck):
@@ -163,18 +163,18 @@ def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterato
                 Text("{unit} is not installed", unit=name)
                 if facts.units
                 else Text(
-                    "the state of {unit} could not be read, systemd did not answer in time: check again",
+                    "systemd timed out reporting the state of {unit}; run the check again",
                     unit=name,
                 )
             )
             continue
         if check.active is not None and (unit.active == "active") is not check.active:
             right = "active" if check.active else "inactive"
-            yield Text("{unit} should be {right} and is {found}", unit=name, right=right, found=unit.active)
+            yield Text("{unit} is {found}, not {right}", unit=name, right=right, found=unit.active)
         if check.enabled is not None and (unit.enabled in ENABLED) is not check.enabled:
             right = "enabled" if check.enabled else "disabled"
             yield Text(
-                "{unit} should be {right} for the next boot and is {found}",
+                "{unit} is {found} at boot, not {right}",
                 unit=name,
                 right=right,
                 found=unit.enabled or "disabled",
@@ -184,7 +184,7 @@ def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterato
 def _time(observed: Observation, check: TimeSourceCheck, facts: NodeFacts) -> Iterator[str]:
     daemon, server = facts.unit("chronyd", "chrony"), observed.lab.node(check.server)
     if daemon is None or daemon.active != "active" or facts.stratum is None:
-        yield Text("chronyd does not answer")
+        yield Text("chronyd is not responding")
         return
     # A time server answers in the cluster's network only (labctl.cluster.files.chrony_conf).
     address = str(server.address(observed.lab.cluster.links[0]))
@@ -192,37 +192,50 @@ def _time(observed: Observation, check: TimeSourceCheck, facts: NodeFacts) -> It
     others = ", ".join(other.address for other in facts.sources) or Text("nothing")
     words = {"server": server.hostname, "address": address, "found": source.state if source else others}
     if source is None:
-        yield Text("chronyd has no source {server} ({address}); it has {found} (a changed file counts after"
-                   " a restart)", **words)  # fmt: skip
+        yield Text(
+            "chronyd has no source {server} ({address}); its sources: {found} (restart it after "
+            "changing its configuration)",
+            **words,
+        )
     elif source.state not in ("*", "?"):
-        yield Text("chronyd knows {server} but is not synchronised to it yet (state {found}); without"
-                   " iburst: minutes", **words)  # fmt: skip
+        yield Text(
+            "chronyd is not yet synchronised to {server} (state {found}); without `iburst` this "
+            "takes minutes",
+            **words,
+        )
     elif source.state == "?" and source.reach:
-        yield Text("{server} answers; chronyd needs a few samples more: minutes, or seconds with `iburst` on"
-                   " its line", **words)  # fmt: skip
+        yield Text(
+            "{server} responds, but chronyd needs more samples; this takes minutes, or seconds "
+            "with the `iburst` option",
+            **words,
+        )
     elif source.state == "?":
-        yield Text("chronyd knows {server} but has no answer from it yet (state ?); is chronyd running"
-                   " there?", **words)  # fmt: skip
+        yield Text(
+            "chronyd has had no response from {server} yet (state ?); is chronyd running there?", **words
+        )
 
 
 def _links(check: LinksCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
     if facts.corosync is None or not facts.corosync.links:
-        yield Text("corosync does not answer")
+        yield Text("corosync is not responding")
         return
     found = {link.number: link.address for link in facts.corosync.links}
     for number, network in enumerate(check.networks):
         right = str(node.address(network))
-        if found.get(number) != right:
-            used = found.get(number) or Text("nothing")
+        if not (used := found.get(number)):
             yield Text(
-                "{what} should be {right} and is {found}",
+                "corosync's link {number} is missing; it should use {right}", number=number, right=right
+            )
+        elif used != right:
+            yield Text(
+                "{what} is {found}, not {right}",
                 what=Text("corosync's link {number}", number=number),
                 right=right,
                 found=used,
             )
     for number, address in found.items():
         if number >= len(check.networks):
-            yield Text("corosync has another link {number} at {found}", number=number, found=address)
+            yield Text("corosync has an extra link {number} at {found}", number=number, found=address)
 
 
 def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
@@ -241,7 +254,7 @@ def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
         yield Text("no DC is elected")
     dcs = sorted({one.dc for one in seen.values() if one.dc})
     if len(dcs) > 1:
-        yield Text("the nodes name different DCs: {names}", names=", ".join(dcs))
+        yield Text("the nodes report different DCs: {names}", names=", ".join(dcs))
     known = {node.name: node for node in view.nodes}
     wanted = [observed.lab.node(name).hostname for name in check.members]
     for name in wanted:
@@ -250,7 +263,7 @@ def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
         if node is None and short in known:
             del known[short]
             yield Text(
-                "{short} is in the cluster by its short name; the full name {name} is wanted",
+                "{short} is in the cluster under its short name instead of {name}",
                 name=name,
                 short=short,
             )
@@ -264,10 +277,10 @@ def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
                     name=name,
                 )
                 if ended
-                else Text("{name} should be online and is {found}", name=name, found=state)
+                else Text("{name} is {found}, not online", name=name, found=state)
             )
     for name in known:
-        yield Text("{name} is in the cluster and should not be", name=name)
+        yield Text("{name} is an extra member of the cluster", name=name)
 
 
 def _quorum(observed: Observation, check: QuorumCheck) -> Iterator[str]:
@@ -282,14 +295,14 @@ def _quorum(observed: Observation, check: QuorumCheck) -> Iterator[str]:
         yield Text("no node has quorum")
     elif len(groups) > 1:
         parts = sorted(" ".join(sorted(host.partition(".")[0] for host in group)) for group in groups)
-        yield Text("several groups have quorum, each for itself: {groups}", groups=", ".join(parts))
+        yield Text("several partitions have quorum: {groups}", groups=", ".join(parts))
     elif check.members is not None and len(found := next(iter(groups))) != check.members:
         words = {"right": check.members, "found": len(found)}
-        yield Text("{right} nodes should be left with quorum, and there are {found}", **words)
+        yield Text("the quorate partition has {found} nodes, not {right}", **words)
 
 
 def _is_down(observed: Observation, hostname: str) -> bool:
-    """Whether a node answers, and reports that its Pacemaker is not running."""
+    """Whether the node responds and reports that Pacemaker is stopped."""
     facts = next(
         (observed.facts.get(node.name) for node in observed.lab.nodes if node.hostname == hostname), None
     )
@@ -306,7 +319,7 @@ def _cluster_name(observed: Observation, check: ClusterCheck) -> Iterator[str]:
         if names != [check.name]:
             found = ", ".join(names) or Text("unknown")
             yield Text(
-                "{what} should be {right} and is {found}",
+                "{what} is {found}, not {right}",
                 what=Text("the cluster's name"),
                 right=check.name,
                 found=found,

@@ -1,4 +1,4 @@
-"""What distinguishes two states of a lab: those of its nodes' facts that do not change by themselves."""
+"""The stable part of a lab's facts, used to tell whether the lab was changed."""
 
 from __future__ import annotations
 
@@ -11,10 +11,7 @@ from labctl.probe.facts import Facts, NodeFacts, Unit
 
 
 def fingerprint(facts: Facts) -> dict[str, dict[str, Any]]:
-    """By node: names, units, addresses, time sources, cluster, mounts. No times, sizes or ids of a boot.
-
-    Of a node that does not answer there is only that.
-    """
+    """By node: names, units, addresses, time sources, cluster and mounts, but no times or boot ids."""
     return {
         name: _of_node(fact) if isinstance(fact, NodeFacts) else {"silent": True}
         for name, fact in facts.items()
@@ -43,13 +40,13 @@ def _of_node(fact: NodeFacts) -> dict[str, Any]:
 
 
 def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
-    """What starts last counts as active while it is starting: nobody has to wait for it."""
+    """A unit that starts late counts as active while it is starting, so callers need not wait for it."""
     coming = f"{name}.service" in LATE.intersection(fact.jobs)
     return f"{'active' if coming else unit.active}, {unit.enabled}"
 
 
 def digest(facts: Facts) -> str:
-    """One word for all of it and the cluster's configuration; "" when a node is silent."""
+    """A hash of the fingerprint and the CIB; "" if a node does not respond."""
     if not facts or not all(isinstance(fact, NodeFacts) for fact in facts.values()):
         return ""
     whole = [fingerprint(facts), sorted({fact.cib for fact in facts.values() if isinstance(fact, NodeFacts)})]

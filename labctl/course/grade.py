@@ -1,4 +1,4 @@
-"""Grading: look, judge, wait while the lab is still busy, then the proofs."""
+"""Grading: evaluate the checks, repeat while the lab is still changing, then run the proofs."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from labctl.text import Joined, ProgressCallback, Text
 from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
-SETTLE_SECONDS, SETTLE_AT_MOST = 150.0, 600.0
+STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
 
-AT_ONCE = 6
-# How often a node is asked again if its tools do not answer in time.
-AGAIN = 3
+PARALLEL_CHECKS = 6
+# How often grading is repeated because a command of the probe timed out.
+SLOW_RETRIES = 3
 
 
 def grade(
@@ -35,14 +35,14 @@ def grade(
     wait: bool = True,
     say: ProgressCallback = lambda _: None,
 ) -> list[PointResult]:
-    """Every check's results, in the exercise's order.
+    """The results of all checks, in the exercise's order.
 
-    proofs: also do what changes the lab for a while (reboots); they are skipped while a check that
-    they require fails.  wait: wait for a lab that is still busy before calling it wrong.
+    proofs: also run the checks that disturb the lab. One is skipped if a check that it requires fails.
+    wait: while checks fail and the lab is still changing, evaluate them again.
     """
-    say(Text("looking at the lab"))
+    say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
-    observed, found = _settled(env, exercise, plain, say) if wait else _once(env, exercise, plain)
+    observed, found = _until_stable(env, exercise, plain, say) if wait else _once(env, exercise, plain)
     results: list[PointResult] = []
     disturbed = False
     for check in exercise.checks:
@@ -57,7 +57,7 @@ def grade(
                 recovered(env, exercise, observed, check, say)
             disturbed = True
             results.append(
-                prove(env, exercise, check, lambda wanted: _settled(env, exercise, wanted, say)[1], say)
+                prove(env, exercise, check, lambda wanted: _until_stable(env, exercise, wanted, say)[1], say)
             )
     return [_filled(env, one) for one in results]
 
@@ -86,11 +86,11 @@ def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
 def _once(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check]
 ) -> tuple[Observation, list[PointResult]]:
-    """Look, and judge every check once: together all whose required ones are judged, then the next."""
+    """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
     observed = observe(env, exercise)
     found: dict[str, list[PointResult]] = {}
     left = list(checks)
-    with ThreadPool(AT_ONCE) as pool:
+    with ThreadPool(PARALLEL_CHECKS) as pool:
         while left:
             waited_for = {check.id for check in left}
             ready = [check for check in left if not waited_for.intersection(check.requires)]
@@ -113,36 +113,36 @@ def _one(
     return [] if isinstance(check, Proof) else judge(observed, check)
 
 
-def _settled(
+def _until_stable(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
 ) -> tuple[Observation, list[PointResult]]:
-    """Judge until all is right, or until nothing is changing any more."""
+    """Evaluate the checks until all pass or the lab has stopped changing."""
     observed = Observation(env.lab, exercise.nodes, {}, env.units)
     results: list[PointResult] = []
-    said = ""
-    asked_again = 0
+    reported = ""
+    retries = 0
 
-    def at_rest() -> bool:
-        nonlocal observed, results, said, asked_again
+    def stable() -> bool:
+        nonlocal observed, results, reported, retries
         observed, results = _once(env, exercise, checks)
         wrong = {one.id for one in results if one.failed}
         reason = ""
         failing = [check for check in checks if check.id in wrong]
         if failing and not any(check.final for check in failing):
             reason = unsettled(observed, failing)
-            if not reason and asked_again < AGAIN and (slow := too_slow(observed)):
-                asked_again += 1
-                reason = Text("slow to answer: {node}", node=", ".join(slow))
-        if reason and reason != said:
+            if not reason and retries < SLOW_RETRIES and (slow := too_slow(observed)):
+                retries += 1
+                reason = Text("slow response from {node}", node=", ".join(slow))
+        if reason and reason != reported:
             say(Text("waiting: {reason}", reason=reason))
-            said = reason
+            reported = reason
         return not reason
 
-    with contextlib.suppress(TimedOut):  # then it is judged as it is
+    with contextlib.suppress(TimedOut):  # then the last results count
         wait_until(
-            "the lab to come to rest",
-            at_rest,
-            timeout=min(SETTLE_SECONDS * env.engine.pace, SETTLE_AT_MOST),
+            Text("the lab to become stable"),
+            stable,
+            timeout=min(STABLE_SECONDS * env.engine.pace, STABLE_MAX_SECONDS),
             every=pause(env, 0.3),
         )
     return observed, results

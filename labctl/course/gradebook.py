@@ -1,4 +1,4 @@
-"""One learner's record as a table, as results, and as the export for a teacher."""
+"""One learner's progress as check results, and as an export for a teacher."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from labctl.text import Text
 
 
 def state_of(record: ExerciseRecord) -> str:
-    """done, open (begun, graded or not) or todo."""
+    """done, open (started but not passed) or todo."""
     return "done" if record.passed else "open" if record.started else "todo"
 
 
 def export(course: Catalog, known: CourseProgress, *, student: str) -> dict[str, Any]:
-    """A learner's record as a document that labctl.course.class_report merges."""
+    """The document that labctl.course.class_report merges."""
     return {
         "format": FORMAT,
         "student": student,
@@ -30,7 +30,7 @@ def export(course: Catalog, known: CourseProgress, *, student: str) -> dict[str,
         "exported": now(),
         "exercises": {
             each: {"state": state_of(known.of(each)), **known.of(each).model_dump(mode="json")}
-            # Those of a teacher's folder, too, even if it is not given now.
+            # Includes a teacher's exercises even if their directory was not given.
             for each in dict.fromkeys([*(one.id for one in course.exercises), *known.exercises])
         },
     }
@@ -47,19 +47,19 @@ def write(document: dict[str, Any], path: Path) -> None:
 
 
 def of_record(exercise: str, record: ExerciseRecord, lab: str) -> CheckResult:
-    """An exercise as one result, from its last grading."""
+    """An exercise's last grading as a single result."""
     if record.passed:
         day, hints = record.passed[:10], record.hints
         if record.solved:
             return passed(
                 exercise,
                 None,
-                Text("Passed on {day} ({hints} hints, solved by the tool).", day=day, hints=hints),
+                Text("Passed on {day} ({hints} hints, used the solution).", day=day, hints=hints),
             )
         return passed(exercise, None, Text("Passed on {day} ({hints} hints).", day=day, hints=hints))
     if record.checks and record.wrong:
         text = Text(
-            "{right} of {count} points were right when it was last graded.",
+            "{right} of {count} checks passed in the last grading.",
             right=record.right,
             count=record.right + record.wrong,
         )

@@ -1,4 +1,4 @@
-"""What a learner reads: each day's background (labctl/course/pages/DAY.LANG.md), and the slides' errata."""
+"""The guide: each day's background (labctl/course/pages/DAY.LANG.md), and the errata of the slides."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def days() -> list[str]:
 
 
 def page(day: str, language: str) -> str:
-    """A day's page, or the errata, in a language (en or ko). Raises UsageError, naming the nearest."""
+    """A day's page or the errata, in English or Korean. Raises UsageError."""
     known = [*days(), ERRATA]
     if day not in known:
         raise unknown(Text("guide"), day, known, fix=f"labctl guide {known[0]}", code="guide.not_found")

@@ -1,4 +1,4 @@
-"""A proof: a service moves through every node that may run it, and is judged on each."""
+"""The proof that moves a service through every eligible node and repeats checks on each."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from labctl.errors import ActionFailed, LabError
 from labctl.text import Joined, ProgressCallback, Text
 
 SECONDS = 15.0
-# Its node goes into standby until the next boot, so nothing stays if labctl is ended meanwhile. The scheduler
-# knows of it a moment later.
+# The standby lasts only until the next boot, in case labctl is killed. The loop waits for the scheduler to
+# act on it.
 LEAVE = """
 crm_standby --node {node} --lifetime reboot --update on || exit
 until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {node} ]; do sleep {pause}; done
@@ -26,10 +26,10 @@ until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {n
 def move_through_nodes(
     env: ExerciseEnv, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
 ) -> Iterator[str]:
-    """What is wrong on any of the nodes.
+    """Yield the problems found on any node.
 
-    on: the node whose commands ask the cluster.  service: a resource's id, or an address that one holds.
-    judged: looks again, and says what is wrong now.
+    on: the node that runs the cluster commands.  service: a resource id, or a resource's address.
+    judged: repeats the checks and returns their problems.
     """
     node = env.node(on)
     left: list[str] = []
@@ -40,20 +40,22 @@ def move_through_nodes(
             return
         at = _located(node, resource)
         while at:
-            say(Text("proof: {resource} leaves {node}", resource=resource, node=_short(at)))
+            say(Text("test: moving {resource} away from {node}", resource=resource, node=_short(at)))
             left.append(at)
             _leave(env, node, resource, at)
             now = _located(node, resource)
             if now == at:
                 yield Text(
-                    "{node} was in standby, and {resource} is still there", node=_short(at), resource=resource
+                    "{resource} stayed on {node} although the node was in standby",
+                    node=_short(at),
+                    resource=resource,
                 )
                 return
             at = now
             if not at and not _wanted(node, resource):
-                return  # each node that may run it has had it
-            where = Text("on {node}", node=_short(at)) if at else Text("on no node")
-            found = judged() if at else [Text("{resource} runs nowhere", resource=resource)]
+                return  # it has run on every eligible node
+            where = Text("on {node}", node=_short(at)) if at else Text("after the move")
+            found = judged() if at else [Text("{resource} is not running on any node", resource=resource)]
             for problem in [*found, *(_failures(node) if found else ())]:
                 yield Joined(": ", [where, problem])
     except (LabError, ET.ParseError) as error:
@@ -74,7 +76,7 @@ def _leave(env: ExerciseEnv, node: Node, resource: str, at: str) -> None:
 
 
 def _return(env: ExerciseEnv, node: Node, left: list[str]) -> None:
-    """All nodes may run resources again."""
+    """Take the nodes out of standby."""
     with contextlib.suppress(LabError):
         for name in left:
             argv = ["crm_standby", "--node", name, "--lifetime", "reboot", "--delete"]
@@ -88,7 +90,7 @@ def _move_timeout(env: ExerciseEnv) -> float:
 
 
 def _wanted(node: Node, resource: str) -> bool:
-    """Whether the cluster would run it somewhere, had it never failed."""
+    """Whether the resource would run on some node if it had never failed."""
     cib = configuration(node)
     forget(cib, FAILURES)
     return bool(simulate(node, cib).where.get(resource))
@@ -100,12 +102,16 @@ def _located(node: Node, resource: str) -> str:
 
 
 def _failures(node: Node) -> Iterator[str]:
-    """What the cluster has noted of failed actions."""
+    """The failed actions that the cluster has recorded."""
     said = node.run(["crm_mon", "--output-as=xml", "--include=none,failures"], timeout=SECONDS, check=False)
     for one in ET.fromstring(said.stdout).iterfind("failures/failure"):  # noqa: S314 - our own nodes' Pacemaker
         reason = one.get("exitreason") or one.get("exitstatus")
-        yield Text("{action} on {node} failed: {reason}",
-                   action=one.get("op_key"), node=_short(one.get("node", "")), reason=reason)  # fmt: skip
+        yield Text(
+            "{action} on {node} failed: {reason}",
+            action=one.get("op_key"),
+            node=_short(one.get("node", "")),
+            reason=reason,
+        )
 
 
 def _short(hostname: str) -> str:

@@ -55,10 +55,10 @@ def absent_from(family: str, exercise: Exercise) -> list[str]:
 
 
 def second_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> str:
-    """The command that begins the exercise in another lab, for a lab that lacks something.
+    """The command that starts the exercise in another lab, if this one lacks a capability.
 
-    Capabilities are fixed when a lab is created, and this lab holds the learner's work. A lab made by
-    earlier advice is used again if it fits; otherwise its name is skipped, because `up` refuses to change it.
+    Capabilities are fixed when a lab is created, and this lab holds the learner's work. An existing lab with
+    the suggested name is reused if it fits; otherwise that name is skipped, because `up` would not change it.
     """
     stem, options = _options(exercise, lab)
     taken = {**existing, lab.name: lab}
@@ -79,7 +79,8 @@ def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
                 "Exercise {id} needs {what}, which lab {lab} lacks.", id=exercise.id, what=what, lab=lab.name
             ),
             details=Text(
-                "This makes a second lab with a record of its own; lab {lab} stays as it is.", lab=lab.name
+                "The command below creates a second lab with its own progress. Lab {lab} is not changed.",
+                lab=lab.name,
             ),
             fix=second_lab(exercise, lab, existing),
             code="exercise.needs_unmet",
@@ -134,6 +135,6 @@ def _has(lab: Lab, scenario: str) -> bool:
 
 
 def _nodes_up_to(exercise: Exercise) -> int:
-    """How many nodes a lab has that has all of the exercise's: they are numbered from 1 without a gap."""
+    """The smallest --nodes that includes all nodes of the exercise."""
     numbers = [int(found[0]) for name in exercise.nodes if (found := re.search(r"\d+$", name))]
     return max([len(exercise.nodes), *numbers])

@@ -1,4 +1,4 @@
-"""Which exercise comes next, by the learner's record and by what the lab has."""
+"""Chooses the next exercise from the learner's progress and the lab's capabilities."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from labctl.description.model import Lab
 
 @dataclass(frozen=True)
 class NextExercise:
-    """exercise: the one to do, None if the lab has nothing for the rest of the day.
+    """exercise: None if the lab can run nothing more of the day.
 
-    skipped: those before it, which need what the lab lacks.
+    skipped: earlier exercises that this lab cannot run.
     """
 
     exercise: Exercise | None
@@ -26,9 +26,9 @@ class NextExercise:
 def of_day(
     day: Iterable[Exercise], known: CourseProgress, lab: Lab, existing: Labs = NO_LABS
 ) -> NextExercise:
-    """The day's exercise that is under way, else its first that is not passed and fits the lab.
+    """The day's active exercise, or else its first unpassed one that the lab can run.
 
-    Raises UsageError if none of the day fits the lab, and something is not passed.
+    Raises UsageError if some are left and the lab can run none of the day.
     """
     exercises = list(day)
     left = [each for each in exercises if not known.of(each.id).passed]
@@ -46,7 +46,7 @@ def of_day(
 
 
 def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
-    """The first day with something left that fits the lab: this one, a later or an earlier one; or ""."""
+    """The first day, from this one on and wrapping around, with an exercise left that the lab can run."""
     days = course.days
     here = days.index(day)
     for each in (*days[here:], *days[:here]):
@@ -56,9 +56,9 @@ def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
 
 
 def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise) -> tuple[str, ...]:
-    """What comes after this exercise, as `labctl exercise` takes it: a day, the beginners' path, or both.
+    """The arguments of `labctl exercise` to suggest next: a day, the beginners' path, or both.
 
-    The record does not say by which of the two the learner goes, but what they have left out does.
+    Which of the two the learner follows is inferred from the exercises that they have left out.
     """
     day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
@@ -72,7 +72,7 @@ def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise
 
 
 def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: Lab, chosen: Exercise) -> bool:
-    """Whether this is one of them, and all before it that fit the lab are passed."""
+    """Whether the exercise is in this list, and all earlier ones that the lab can run are passed."""
     ids = [each.id for each in exercises]
     if chosen.id not in ids:
         return False

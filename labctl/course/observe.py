@@ -1,4 +1,4 @@
-"""Looking at the lab's nodes: their facts, right now."""
+"""Gathers the current facts of the nodes."""
 
 from __future__ import annotations
 
@@ -14,10 +14,9 @@ PROBE_SECONDS = 15.0
 
 
 def pause(env: ExerciseEnv, seconds: float) -> float:
-    """Seconds between two looks of a wait. seconds: at pace 1.
+    """The polling interval of a wait. seconds: the interval at timeout factor 1.
 
-    A look keeps emulated machines busy for about a second times their pace. They get as long again for the
-    work that is awaited.
+    A probe keeps emulated VMs busy for about one second times the factor, so they get as long again to work.
     """
     return seconds + (env.engine.pace - 1)
 
@@ -29,6 +28,6 @@ def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = 
 
 
 def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
-    """The facts of these nodes, with every unit that the family has a name for."""
+    """The facts of these nodes, including every unit that the family names."""
     units = [name.removesuffix(".service") for name in env.units.values() if "@" not in name]
     return gather(env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, units=units, hardware=False)

@@ -1,4 +1,4 @@
-"""Whether a port of one node answers another: labctl.guest.scripts.port, run in both."""
+"""Tests whether one node can reach a port of another, with labctl.guest.scripts.port on both."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ SECONDS = 15.0
 SLOW = Text("no answer within {seconds:.0f} s", seconds=SECONDS)
 
 
-# What Python's sockets say.
+# The error messages of Python's sockets, for translation.
 SOCKETS = (
     Text("timed out"),
     Text("[Errno {number}] Connection refused"),
@@ -23,9 +23,9 @@ SOCKETS = (
 def try_port(
     source: Node, target: Node, address: str, port: int, protocol: str, *, pace: float = 1.0
 ) -> tuple[str, str]:
-    """("open", ""), ("closed", what was met) or ("untried", why not). Raises nothing.
+    """Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). Never raises.
 
-    pace: how much longer the nodes may take (Engine.pace).
+    pace: the lab's timeout factor.
     """
     program = scripts.source("port.py")
     try:

@@ -1,7 +1,4 @@
-"""What a learner has done: one JSON file in the lab's folder.
-
-It is next to the lab's logs, which restoring a snapshot leaves alone.
-"""
+"""A learner's progress: one JSON file among the lab's logs, which a snapshot restore does not touch."""
 
 from __future__ import annotations
 
@@ -21,17 +18,17 @@ from labctl.paths import LabPaths
 from labctl.text import Text
 
 FORMAT: Final = 1
-WITH_CASES: Final = 2  # of a record that knows in which case an exercise was begun
-LOCK_SECONDS: Final = 60.0  # others hold it for the moment of a write
+WITH_CASES: Final = 2  # the format of a file that has `cases`
+LOCK_SECONDS: Final = 60.0  # it is held only during a write
 DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
 
 
 class ExerciseRecord(Frozen):
-    """One exercise's history. Times are UTC, ISO 8601, "" when it has not happened.
+    """The history of one exercise. Times are UTC in ISO 8601, or "".
 
-    hints, solved: how many hints were shown, and whether the tool ran the reference solution, in the
-    attempt that passed; until one has, in the last.  shown, helped: the same of the attempt under way.
-    checks: how often it was graded.  right, wrong: of the last grading.
+    hints, solved: the help used in the attempt that passed, or else in the last one.
+    shown, helped: the help used in the current attempt.
+    checks: the number of gradings.  right, wrong: passed and failed checks of the last grading.
     """
 
     started: str = ""
@@ -47,7 +44,7 @@ class ExerciseRecord(Frozen):
 
 
 def started(record: ExerciseRecord) -> dict[str, object]:
-    """What changes when an attempt begins."""
+    """The fields that change when an attempt starts."""
     again: dict[str, object] = {"started": now(), "finished": "", "shown": 0, "helped": False}
     return again if record.passed else again | {"hints": 0, "solved": False}
 
@@ -55,7 +52,7 @@ def started(record: ExerciseRecord) -> dict[str, object]:
 def helped(
     record: ExerciseRecord, *, hints: int | None = None, solved: bool | None = None
 ) -> dict[str, object]:
-    """What changes when a hint was shown, or the solution was run."""
+    """The fields that change when a hint or the solution is shown."""
     shown = record.shown if hints is None else hints
     ran = record.helped if solved is None else solved
     changes: dict[str, object] = {"shown": shown, "helped": ran}
@@ -63,9 +60,9 @@ def helped(
 
 
 def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
-    """What changes with a grading. An attempt without help replaces one with help."""
+    """The fields that change with a grading. Passing without the solution replaces passing with it."""
     changes: dict[str, object] = {"checks": record.checks + 1}
-    if wrong or right >= record.right or not record.passed:  # else it only left the proofs out
+    if wrong or right >= record.right or not record.passed:  # otherwise it only skipped the proofs
         changes |= {"right": right, "wrong": wrong}
     if done and (not record.passed or (record.solved and not record.helped)):
         changes |= {"passed": now(), "hints": record.shown, "solved": record.helped}
@@ -73,12 +70,12 @@ def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dic
 
 
 class CourseProgress(Frozen):
-    """The whole record of one lab.
+    """The progress in one lab.
 
-    active: the exercise that the lab is prepared for, "" for none.  at: the start that the lab
-    was left at by `finish`, "" when it may be anything; rest: the digest of its facts then.
-    lang: the last one that was chosen.  folders: a teacher's, with which the last exercise was begun.
-    cases: of exercises that have several, the one in which each was begun last.
+    active: the id of the active exercise, or "".
+    at, rest: the start state in which `finish` left the lab and the digest of its facts, or "".
+    lang: the last value of --lang.  folders: the course directories of the last exercise started.
+    cases: by exercise, the case that was started last.
     """
 
     format: Literal[1, 2] = 1
@@ -115,30 +112,26 @@ def now() -> str:
 
 
 def load(paths: LabPaths, *, damaged: Callable[[Path], None] = lambda _: None) -> CourseProgress:
-    """The lab's progress, empty when there is none.
+    """Read the lab's progress; empty if there is none.
 
-    A damaged file is kept under another name, which damaged() gets. Raises BadFile for
-    one of another format, which a newer labctl wrote.
+    A damaged file is renamed, and its new path passed to damaged(). Raises BadFile for a newer format.
     """
     try:
         return _read(paths)
     except DAMAGE:
-        with _alone(paths):  # another call may have put it aside already, and written a new one
-            return _whole(paths, damaged)
+        with _locked(paths):  # another process may have replaced it already
+            return _read_or_reset(paths, damaged)
 
 
 def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress]) -> CourseProgress:
-    """Read, change and write the progress, alone among all calls of labctl. Returns the changed one.
-
-    Raises UsageError when the lab was taken down meanwhile.
-    """
+    """Update the progress under a lock, and return it. Raises UsageError if the lab has been removed."""
     try:
-        with _alone(paths):
-            changed = how(_whole(paths, lambda _: None))
+        with _locked(paths):
+            changed = how(_read_or_reset(paths, lambda _: None))
             document = changed.model_dump(mode="json", exclude=None if changed.cases else {"cases"})
             files.write(paths.course, json.dumps(document, indent=1, ensure_ascii=False) + "\n")
             return changed
-    except (FileNotFoundError, FileExistsError):  # the latter of mkdir(), when it went in between
+    except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` races with it
         raise UsageError(
             Text("There is no lab {lab!r}.", lab=paths.lab),
             fix=f"labctl up --lab {paths.lab}",
@@ -154,14 +147,14 @@ def _read(paths: LabPaths) -> CourseProgress:
         return CourseProgress(lab=paths.lab)
     if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > WITH_CASES:
         raise BadFile(
-            Text("The record of your progress, {path}, was written by a newer labctl.", path=path),
-            fix=Text("use that labctl, or put the file away: mv {path} {path}.newer", path=path),
+            Text("The progress file {path} was written by a newer version of labctl.", path=path),
+            fix=Text("Upgrade labctl, or move the file away: mv {path} {path}.newer", path=path),
         )
     return CourseProgress.model_validate(raw)
 
 
-def _whole(paths: LabPaths, damaged: Callable[[Path], None]) -> CourseProgress:
-    """The progress, a damaged file put aside. The caller must hold the lock."""
+def _read_or_reset(paths: LabPaths, damaged: Callable[[Path], None]) -> CourseProgress:
+    """Read the progress, renaming a damaged file. The caller must hold the lock."""
     try:
         return _read(paths)
     except DAMAGE:
@@ -171,7 +164,7 @@ def _whole(paths: LabPaths, damaged: Callable[[Path], None]) -> CourseProgress:
         return CourseProgress(lab=paths.lab)
 
 
-def _alone(paths: LabPaths) -> AbstractContextManager[object]:
-    paths.logs.mkdir(mode=0o700, exist_ok=True)  # not the lab's own folder: `down` may have removed it
+def _locked(paths: LabPaths) -> AbstractContextManager[object]:
+    paths.logs.mkdir(mode=0o700, exist_ok=True)  # no parents: `down` may have removed the lab
     lock = paths.logs / f".{paths.course.name}.lock"
-    return files.locked(lock, Text("the record of your progress"), timeout=LOCK_SECONDS)
+    return files.locked(lock, Text("the progress file"), timeout=LOCK_SECONDS)

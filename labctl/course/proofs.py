@@ -1,4 +1,4 @@
-"""A proof: do what it says, judge its checks again, and undo what it did."""
+"""Proofs (checks of type `again`): disturb the lab, repeat other checks, and undo the disturbance."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
-READABLE = 80
+MAX_SHOWN_COMMAND = 80
 # `problem ENGLISH [KOREAN]` fails a proof's command with a message for the learner.
 PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit 1; }\n'
-SAID = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
+PROBLEM_OUTPUT = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def prove(
@@ -34,19 +34,21 @@ def prove(
     again: Callable[[Sequence[Check]], list[PointResult]],
     say: ProgressCallback,
 ) -> PointResult:
-    """again: judges checks once more, as soon as the lab has come to rest."""
+    """again: repeats checks once the lab is stable."""
     wanted = [each for each in exercise.checks if each.id in check.checks]
     nodes = check.on or ()
     observed = Observation(env.lab, exercise.nodes, {}, env.units)
     try:
         if check.moves is not None:
             service = env.fill(check.moves, shell=False)
-            problems = list(move_through_nodes(env, nodes[0], service, lambda: _alike(again(wanted)), say))
+            problems = list(
+                move_through_nodes(env, nodes[0], service, lambda: _distinct_failures(again(wanted)), say)
+            )
         else:
-            if trouble := _disturb_all(env, check, nodes, say):
-                return result(observed, check, None, [trouble])
+            if failure := _disturb_all(env, check, nodes, say):
+                return result(observed, check, None, [failure])
             after = _after(env, check)
-            problems = [Joined(": ", [after, problem]) for problem in _alike(again(wanted))]
+            problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
     finally:
         if check.undo:
             for node in nodes:
@@ -56,15 +58,15 @@ def prove(
 
 
 def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:
-    """One node after the other, or all together; the first thing that went wrong."""
+    """Disturb the nodes in sequence or in parallel. Returns the first problem, or ""."""
     if not check.together:
         return next(filter(None, (_disturb(env, check, node, say) for node in nodes)), "")
     with ThreadPool(len(nodes)) as pool:
         return next(filter(None, list(pool.map(lambda node: _disturb(env, check, node, say), nodes))), "")
 
 
-def _alike(results: Iterable[PointResult]) -> list[str]:
-    """What failed: each message once, with its nodes."""
+def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
+    """The distinct failures, each prefixed with its nodes."""
     nodes: dict[str, list[str]] = {}
     for one in results:
         if one.failed:
@@ -75,9 +77,9 @@ def _alike(results: Iterable[PointResult]) -> list[str]:
 
 
 def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -> str:
-    """Reboot the node, or run the proof's command there; what went wrong."""
+    """Reboot the node, or run the proof's command on it. Returns the problem, or ""."""
     if check.reboot:
-        say(Text("proof: rebooting {node}", node=node))
+        say(Text("test: rebooting {node}", node=node))
         try:
             reboot(env, node)
         except LabError as error:
@@ -87,7 +89,9 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
     short = _short(command)
     point = check.point.text
     say(
-        Text("proof: {run} on {node}", run=short, node=node) if short else Text("proof: {point}", point=point)
+        Text("test: running {run} on {node}", run=short, node=node)
+        if short
+        else Text("test: {point}", point=point)
     )
     began = time.monotonic()
     try:
@@ -115,25 +119,25 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
 
 
 def reason(stderr: str) -> str:
-    """What a command said with `problem`, else the end of what it wrote."""
-    said = SAID.search(stderr)
+    """The message that a command passed to `problem`, or else the end of its stderr."""
+    said = PROBLEM_OUTPUT.search(stderr)
     return InlineTranslation(said[1], ko=said[2]) if said else stderr.strip()[-300:]
 
 
 def _short(command: str) -> str:
-    """A proof's command where a learner can read it at a glance; "" for a script."""
-    return command if "\n" not in command and len(command) <= READABLE else ""
+    """The command if it is short enough to show, else ""."""
+    return command if "\n" not in command and len(command) <= MAX_SHOWN_COMMAND else ""
 
 
 def _after(env: ExerciseEnv, check: Proof) -> str:
     if check.reboot:
         return Text("after a reboot of {node}", node=", ".join(check.on or ()))
     short = _short(env.fill(check.run or ""))
-    return Text("after `{run}`", run=short) if short else Text("after that")
+    return Text("after `{run}`", run=short) if short else Text("after the test")
 
 
 def reboot(env: ExerciseEnv, node: str) -> None:
-    """Reboot a node in order, and wait until it has booted. Raises TimedOut."""
+    """Reboot a node cleanly and wait until it has booted. Raises TimedOut."""
     began = time.monotonic()
     with contextlib.suppress(LabError):  # the connection ends with the node
         env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
@@ -153,5 +157,5 @@ def reboot(env: ExerciseEnv, node: str) -> None:
 
 
 def await_boot(env: ExerciseEnv, node: str) -> None:
-    """Wait until systemd has started everything on a node, whether or not all of it went well."""
+    """Wait until systemd has finished starting a node's units, successfully or not."""
     env.node(node).run(["systemctl", "is-system-running", "--wait"], timeout=BOOT_SECONDS, check=False)

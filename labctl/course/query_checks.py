@@ -1,4 +1,4 @@
-"""Checks that ask the nodes something by a command that changes nothing."""
+"""Checks that run a read-only command in the nodes."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
 # pacemaker's CRM_EX_NOSUCH: nothing in the CIB fits the XPath (crm_error(8)).
 NO_SUCH = 105
-LONGEST = 300
+MAX_OUTPUT = 300
 SSH = (
     "ssh", "-n", "-o", "BatchMode=yes", "-o", "PreferredAuthentications=publickey",
     "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
     "-o", "ControlPath=none",
 )  # fmt: skip
-# Whether ssh would have a key to offer to $0: every file that its configuration names, ~ being the home.
+# Prints the existing identity files that ssh would offer to $0.
 ANY_KEY = """
 set -o pipefail
 ssh -G "$0" | sed -n 's/^identityfile //p' | while read -r file; do
@@ -52,7 +52,7 @@ UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
 
 
 def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[PointResult]:
-    """The results of one check. Never raises for a lab's state."""
+    """Evaluate a check. A broken lab gives failed results, not an exception."""
     if isinstance(check, CibCheck):
         return [result(observed, check, None, _cib(env, observed, check))]
     if isinstance(check, SchedulerCheck):
@@ -80,8 +80,8 @@ def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[st
 def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node: str) -> list[str]:
     command = env.fill(check.run)
     short = command if "\n" not in command and len(command) <= 60 else ""
-    what = Text("`{run}`", run=short) if short else Text("the command behind this check")
-    right = _wanted(env, check) if short else ""
+    what = Text("`{run}`", run=short) if short else Text("the check's command")
+    right = _expected_output(env, check) if short else ""
     began = time.monotonic()
     try:
         answer = env.node(node).run(["bash", "-c", command], timeout=check.timeout, check=False)
@@ -89,9 +89,14 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if cut_off(answer, time.monotonic() - began, check.timeout):
         seconds = f"{check.timeout * observed.pace:.0f}"
-        # That says nothing about the lab, whatever exit code the check wants.
-        return [Text("{what} did not end within {seconds} s, the lab is busy: check again",
-                     what=what, seconds=seconds)]  # fmt: skip
+        # A timeout never passes, whatever exit code the check expects.
+        return [
+            Text(
+                "{what} timed out after {seconds} s; the lab is busy, so run the check again",
+                what=what,
+                seconds=seconds,
+            )
+        ]
     if check.rc is not None and answer.rc != check.rc:
         return [_found(check, what, right, answer.stderr.strip() or answer.stdout, answer.rc)]
     if any(_differs(env, check, answer.stdout)):
@@ -100,12 +105,12 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
 
 
 def cut_off(answer: Result, seconds: float, limit: float) -> bool:
-    """Whether a command ended because its time was over, and not by a timeout(1) of its own before that."""
+    """Whether the command hit our time limit, rather than an earlier timeout(1) of its own."""
     return answer.rc in TIMEOUT_CODES and seconds >= limit
 
 
-def _wanted(env: ExerciseEnv, check: CommandCheck) -> str:
-    """What the output should be or hold, where that is one line; else ""."""
+def _expected_output(env: ExerciseEnv, check: CommandCheck) -> str:
+    """The expected output if it is a single line, else ""."""
     right = env.fill(check.contains or check.equals or "", shell=False).strip()
     return "" if "\n" in right else right
 
@@ -124,24 +129,23 @@ def _differs(env: ExerciseEnv, check: CommandCheck, output: str) -> Iterator[boo
         yield re.search(filled(check.matches), output, re.DOTALL | re.MULTILINE) is None
 
 
-def _found(check: CommandCheck, what: str, right: str, said: str, rc: int | None) -> str:
+def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | None) -> str:
     if check.found is not None:
         return check.found.text
-    if names := UNTRUSTED.findall(said):
+    if names := UNTRUSTED.findall(output):
         return Text(
-            "pcs cannot sign in to {names}: run `pcs host auth -u hacluster {names}` on a member of the"
-            " cluster",
+            "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
             names=" ".join(dict.fromkeys(names)),
         )
-    text = " | ".join(said.strip().splitlines())
-    text = text if len(text) <= LONGEST else f"…{text[-LONGEST:]}"
+    text = " | ".join(output.strip().splitlines())
+    text = text if len(text) <= MAX_OUTPUT else f"…{text[-MAX_OUTPUT:]}"
     if rc is not None:
         words = {"right": check.rc, "found": f"{rc} ({text})" if text else rc}
-        return Text("{what} should end with {right} and ended with {found}", what=what, **words)
+        return Text("{what} exited with {found} instead of {right}", what=what, **words)
     if right:
         words = {"right": right, "found": text or Text("nothing")}
-        return Text("{what} should say {right} and says: {found}", what=what, **words)
-    return Text("{what} says: {found}", what=what, found=text or Text("nothing"))
+        return Text("instead of {right}, {what} printed: {found}", what=what, **words)
+    return Text("{what} printed: {found}", what=what, found=text or Text("nothing"))
 
 
 def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
@@ -153,15 +157,15 @@ def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if verdict == "no-user":
         return [Text("user {user} does not exist", user=user)]
-    return [] if verdict == "match" else [Text("{user} has another password, or none", user=user)]
+    return [] if verdict == "match" else [Text("{user} has a different password, or none", user=user)]
 
 
 def _login(env: ExerciseEnv, observed: Observation, check: LoginCheck, name: str) -> list[str]:
     node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
-        patience = f"ConnectTimeout={CONNECT_SECONDS * observed.pace:.0f}"
-        argv = [*SSH, "-o", patience, f"{check.user}@{word}", "true"]
+        connect_timeout = f"ConnectTimeout={CONNECT_SECONDS * observed.pace:.0f}"
+        argv = [*SSH, "-o", connect_timeout, f"{check.user}@{word}", "true"]
         try:
             answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
         except LabError as error:
@@ -169,22 +173,22 @@ def _login(env: ExerciseEnv, observed: Observation, check: LoginCheck, name: str
             return [Text("{node} does not answer: {reason}", node=check.source, reason=reason)]
         if not answer.ok:
             if _keyless(env, check, word):
-                return [Text("root on {source} has no key yet to log in with", source=check.source)]
-            said = answer.stderr.strip().splitlines()[-1:] or [str(answer.rc)]
+                return [Text("root on {source} has no ssh key", source=check.source)]
+            output = answer.stderr.strip().splitlines()[-1:] or [str(answer.rc)]
             problems.append(
                 Text(
-                    "{user}@{name} does not let {source} in by key: {found}",
+                    "key login from {source} to {user}@{name} fails: {found}",
                     user=check.user,
                     name=word,
                     source=check.source,
-                    found=said[0].strip(),
+                    found=output[0].strip(),
                 )
             )
     return problems
 
 
 def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
-    """Whether there is no key to log in with at all."""
+    """Whether ssh has no key to offer."""
     argv = ["bash", "-c", ANY_KEY, f"{check.user}@{word}"]
     try:
         answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
@@ -195,7 +199,7 @@ def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
 
 def _port(env: ExerciseEnv, observed: Observation, check: PortCheck, name: str) -> list[str]:
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
-    # A node reaches its own ports whatever its firewall says, so another one tries those of the source.
+    # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = check.source if name != check.source else next(one for one in observed.nodes if one != name)
     state, why = try_port(
         env.node(source), env.node(name), address, check.port, check.protocol, pace=observed.pace
@@ -203,20 +207,20 @@ def _port(env: ExerciseEnv, observed: Observation, check: PortCheck, name: str) 
     found = why
     words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": found}
     if state == "untried":
-        return [Text("port {port} could not be tried: {found}", **words)]
+        return [Text("port {port} could not be tested: {found}", **words)]
     if (state == "open") is check.open:
         return []
     return [
         (
-            Text("{protocol} port {port} should answer {source} and does not ({found})", **words)
+            Text("{protocol} port {port} is not reachable from {source} ({found})", **words)
             if check.open
-            else Text("{protocol} port {port} should not answer {source} and does", **words)
+            else Text("{protocol} port {port} is reachable from {source}", **words)
         )
     ]
 
 
 def _members(observed: Observation, check: QueryCheck) -> list[str]:
-    """Those of the check's nodes on which a cluster runs."""
+    """The check's nodes on which a cluster is running."""
     return [name for name in views(observed.lab, observed.facts) if name in observed.targets(check)]
 
 
@@ -249,13 +253,13 @@ def _cib(env: ExerciseEnv, observed: Observation, check: CibCheck) -> list[str]:
     if check.found is not None:
         return [check.found.text]
     if not found:
-        return [Text("the cluster's configuration does not say so")]
+        return [Text("the cluster configuration has no matching entry")]
     ids = ", ".join(one.get("id", one.tag) for one in found)
-    return [Text("the cluster's configuration says otherwise: {ids}", ids=ids)]
+    return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
 
 
 def _elements(xml: str) -> list[ET.Element]:
-    """The elements that cibadmin shows: one as it is, more within <xpath-query>."""
+    """Parse cibadmin's output: a single match is printed bare, several inside <xpath-query>."""
     try:
         root = ET.fromstring(xml.strip())  # noqa: S314 - our own nodes' Pacemaker
     except ET.ParseError:
@@ -269,5 +273,7 @@ def _restored(env: ExerciseEnv, observed: Observation, check: RestoredCheck) -> 
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]
     last, since = env.host.restored()
     if last != check.snapshot or since >= age:
-        return [Text("the lab was not restored to snapshot {name} after it was made", name=check.snapshot)]
+        return [
+            Text("the lab has not been restored from snapshot {name} since it was taken", name=check.snapshot)
+        ]
     return [why for name in observed.targets(check) if (why := silent(observed, name))]

@@ -1,4 +1,4 @@
-"""Whether a lab is still changing: after its start, and between two proofs."""
+"""Detects whether a lab is still changing, before a verdict and between two proofs."""
 
 from __future__ import annotations
 
@@ -17,41 +17,43 @@ from labctl.probe.facts import TIMED_OUT, NodeFacts
 from labctl.text import ProgressCallback, Text
 from labctl.wait import wait_until
 
-# How long after its start a thing may still change by itself, where nothing is emulated.
+# How long each may keep changing after it starts, at timeout factor 1.
 CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0
-RETURN_SECONDS = 90.0  # the power supply waits for the others, 75 at most; then a node boots
-# How long nodes may take to come back after a proof. Fencing that a split began and its end cut short
-# alone takes Pacemaker 2.1 two minutes.
-RECOVERY_SECONDS, RECOVERY_AT_MOST = 180.0, 600.0
+RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boots
+# How long nodes may take to come back after a proof. Pacemaker 2.1 needs two minutes just to
+# give up a fencing that was interrupted by the end of a split.
+RECOVERY_SECONDS, RECOVERY_MAX_SECONDS = 180.0, 600.0
 
 
 def recovered(
     env: ExerciseEnv, exercise: Exercise, before: Observation, proof: Proof, say: ProgressCallback
 ) -> None:
-    """Wait, for a time, until the lab has got over a proof: the next one would meet nodes that are away.
+    """Wait, for a limited time, until the lab has recovered from the previous proof.
 
-    before: the lab as it was before the first proof.  proof: the next one.
+    before: the lab before the first proof.  proof: the next one.
     """
-    said = ""
+    reported = ""
 
-    def at_rest() -> bool:
-        nonlocal said
+    def stable() -> bool:
+        nonlocal reported
         reason = not_ready(before, observe(env, exercise), proof)
-        if reason and reason != said:
+        if reason and reason != reported:
             say(Text("waiting: {reason}", reason=reason))
-            said = reason
+            reported = reason
         return not reason
 
-    seconds = min(RECOVERY_SECONDS * env.engine.pace, RECOVERY_AT_MOST)
-    with contextlib.suppress(TimedOut):  # then the next proof says what is wrong
-        wait_until("the lab to recover from the proof", at_rest, timeout=seconds, every=pause(env, 1))
+    seconds = min(RECOVERY_SECONDS * env.engine.pace, RECOVERY_MAX_SECONDS)
+    with contextlib.suppress(TimedOut):  # the next proof reports the problem
+        wait_until(
+            Text("the lab to recover from the previous test"), stable, timeout=seconds, every=pause(env, 1)
+        )
 
 
 def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
-    """Why a proof cannot begin yet, in words; "" when it can.
+    """Why the proof cannot start yet; "" if it can.
 
-    A node that was fenced from its disk leaves the cluster until it is rebooted: the proof that reboots it
-    does not wait for it.
+    A node fenced from its disk stays out of the cluster until it reboots, so a proof that reboots it does not
+    wait for it.
     """
     out = [name for name in proof.on or () if proof.reboot and _stays_out(observed, name)]
     if missing := [name for name in away(before, observed) if name not in out]:
@@ -60,7 +62,7 @@ def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
 
 
 def _stays_out(observed: Observation, name: str) -> bool:
-    """Whether a node is up, with a Pacemaker that has ended and that systemd is not about to start."""
+    """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
     fact = observed.facts.get(name)
     if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
         return False
@@ -69,7 +71,7 @@ def _stays_out(observed: Observation, name: str) -> bool:
 
 
 def away(before: Observation, observed: Observation) -> list[str]:
-    """Nodes that answered before and do not, or that were online in their cluster and are not."""
+    """The nodes that have stopped responding or gone offline since `before`."""
     return [
         node.name
         for node in before.lab.nodes
@@ -82,7 +84,7 @@ def _answers(observed: Observation, name: str) -> bool:
 
 
 def _online(observed: Observation, name: str) -> bool:
-    """Whether its cluster counts on a node: online, and not about to be fenced."""
+    """Whether the node is online in its cluster and not about to be fenced."""
     node = observed.lab.node(name)
     seen = best_view(observed.lab.cluster_of(node), observed.facts)
     return seen is not None and any(
@@ -91,7 +93,7 @@ def _online(observed: Observation, name: str) -> bool:
 
 
 def too_slow(observed: Observation) -> list[str]:
-    """Nodes with a tool that did not answer the probe in time: busy, or hanging."""
+    """The nodes on which a command of the probe timed out."""
     return [
         name
         for name, fact in observed.facts.items()
@@ -100,7 +102,7 @@ def too_slow(observed: Observation) -> list[str]:
 
 
 def still_booting(observed: Observation) -> list[str]:
-    """Those of the nodes that were switched on a moment ago and have not started everything yet."""
+    """The nodes that were powered on recently and still have systemd jobs."""
     return [
         name
         for name, fact in observed.facts.items()
@@ -109,7 +111,7 @@ def still_booting(observed: Observation) -> list[str]:
 
 
 def coming_back(observed: Observation) -> list[str]:
-    """Nodes that their cluster has switched off a moment ago, and on again."""
+    """The unresponsive nodes that were recently rebooted by fencing."""
     names = {
         node.hostname: node.name
         for node in observed.lab.nodes
@@ -128,12 +130,12 @@ def coming_back(observed: Observation) -> list[str]:
 
 
 def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
-    """What in the lab is still changing, in words; "" when it is at rest. out: nodes that will not join."""
+    """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
     if fenced := coming_back(observed):
-        return Text("{node} was fenced a moment ago and is booting", node=", ".join(fenced))
+        return Text("{node} is booting after being fenced", node=", ".join(fenced))
     known = {name: fact for name, fact in observed.facts.items() if isinstance(fact, NodeFacts)}
     if booting := still_booting(observed):
-        return Text("{node} has just been switched on", node=", ".join(booting))
+        return Text("{node} is still booting", node=", ".join(booting))
     seen = views(observed.lab, observed.facts)
     for view in seen.values():
         controllers = [
@@ -157,7 +159,7 @@ def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[st
 
 
 def _joining(observed: Observation, fact: NodeFacts) -> bool:
-    """Whether a node's Pacemaker was started a moment ago, or is about to be, and it is not online yet."""
+    """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
     if daemon is None:
         return False

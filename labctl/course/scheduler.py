@@ -1,4 +1,4 @@
-"""What Pacemaker's scheduler would do, asked with a copy of the configuration."""
+"""Runs Pacemaker's scheduler (crm_simulate) on a modified copy of the CIB."""
 
 from __future__ import annotations
 
@@ -24,18 +24,18 @@ FAILURES = re.compile("fail-count-|last-failure-")
 GONE = frozenset({"stop", "migrate_to"})
 NEVER = "-INFINITY"
 RESOURCES = ("primitive", "group", "clone")
-ALONE = ("primitive",)  # has operations, and can fail
+PRIMITIVES = ("primitive",)  # has operations, and can fail
 ACTIVE = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
 PROMOTED = ("Promoted", "Master")
 
 
 @dataclass(frozen=True)
 class Simulation:
-    """The cluster as it would be: all by the names that Pacemaker has for nodes and resources.
+    """The result of a simulation, with Pacemaker's names for nodes and resources.
 
-    where: the nodes of each resource, group and clone; of a promotable clone only those where it is promoted.
-    steps: what would be done to get there, each as "web stop", in order; "web monitor" is a recurring one.
-    scores: of each resource on each node.
+    where: the nodes of each resource, group and clone; for a promotable clone, those where it is promoted.
+    steps: the actions in order, such as "web stop"; "web monitor" is a recurring monitor.
+    scores: by resource and node.
     """
 
     where: Mapping[str, frozenset[str]]
@@ -44,12 +44,12 @@ class Simulation:
 
 
 def configuration(node: Node) -> ET.Element:
-    """The live configuration and status. Raises LabError."""
+    """The live CIB, including its status section. Raises LabError."""
     return ET.fromstring(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)  # noqa: S314 - our own nodes'
 
 
 def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) -> str:
-    """The id of a resource that is called so, else of one of this agent, or with such a parameter."""
+    """The id of the resource with this id, agent type or parameter value; "" if there is none."""
     every = [one for one in cib.iterfind("configuration/resources//*") if one.tag in kinds]
     if any(one.get("id") == name for one in every):
         return name
@@ -62,7 +62,7 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) 
 
 
 def simulate(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
-    """Ask the scheduler of a node. events: options of crm_simulate, e.g. --node-down. Raises LabError."""
+    """Run the scheduler on a node. events: options of crm_simulate, e.g. --node-down. Raises LabError."""
     text = ET.tostring(cib, encoding="unicode")
     if events:
         text = node.run(["sh", "-c", INJECT, "inject", *events], timeout=SECONDS, stdin=text).stdout
@@ -70,13 +70,13 @@ def simulate(node: Node, cib: ET.Element, events: Sequence[str] = ()) -> Simulat
 
 
 def parsed(xml: str) -> Simulation:
-    """What `crm_simulate --simulate --show-scores --output-as=xml` prints. Raises ActionFailed."""
+    """Parse `crm_simulate --simulate --show-scores --output-as=xml`. Raises ActionFailed."""
     root = ET.fromstring(xml)  # noqa: S314 - our own nodes' Pacemaker
     if root.find("revised_cluster_status") is None:  # must not be read as "nothing would run"
         raise ActionFailed(Text("crm_simulate did not report the resulting cluster status."))
     where: dict[str, set[str]] = {}
     for element in root.iterfind("revised_cluster_status/resources/*"):
-        _paths(element, where)
+        _active_nodes(element, where)
     scores: dict[str, dict[str, str]] = {}
     for one in root.iterfind("allocations/node_weight"):
         scores.setdefault(_plain(one), {})[one.get("node", "")] = one.get("score", "")
@@ -89,19 +89,19 @@ def parsed(xml: str) -> Simulation:
 
 
 def _plain(element: ET.Element, key: str = "id") -> str:
-    """An instance of a clone is called web:0."""
+    """The resource id without a clone's instance number, as in web:0."""
     return element.get(key, "").partition(":")[0]
 
 
 def _action(element: ET.Element) -> str:
-    """A monitor without an interval only looks whether the resource is there."""
+    """The action's name; a monitor without an interval is a probe."""
     name = element.get("op", "")
     return "probe" if name == "monitor" and element.get("interval", "0") == "0" else name
 
 
-def _paths(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
-    """The nodes of one entry of the status, and of all in it."""
-    inner = [_paths(each, found) for each in element if each.tag in ("resource", "group", "clone")]
+def _active_nodes(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
+    """The nodes of a status element. Adds it and its children to `found`."""
+    inner = [_active_nodes(each, found) for each in element if each.tag in ("resource", "group", "clone")]
     if element.tag == "resource":
         active = element.get("role") in ACTIVE
         nodes = {one.get("name", "") for one in element.iterfind("node")} if active else set()
@@ -117,7 +117,7 @@ def _paths(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
 
 
 def can_run(node: Node, cib: ET.Element, resource: str, there: str) -> bool:
-    """Whether a resource would run on a node if no other could have it. Raises LabError."""
+    """Whether the resource would run on a node if it were banned from all others. Raises LabError."""
     alone = copy.deepcopy(cib)
     move(alone, resource, there)
     return simulate(node, alone).where.get(resource, frozenset()) == {there}
@@ -127,7 +127,7 @@ def can_run(node: Node, cib: ET.Element, resource: str, there: str) -> bool:
 
 
 def forget(cib: ET.Element, names: re.Pattern[str]) -> None:
-    """Drop every option and attribute of these names, of the status as well."""
+    """Remove all matching options and attributes, also from the status section."""
     for parent in cib.iter():
         for pair in [one for one in parent if one.tag == "nvpair" and names.match(one.get("name", ""))]:
             parent.remove(pair)
@@ -143,7 +143,7 @@ def stop(cib: ET.Element, resource: str) -> None:
 
 
 def never_ran(cib: ET.Element, resource: str) -> None:
-    """Drop what the cluster has noted of the resource."""
+    """Remove the resource's operation history."""
     for known in cib.iterfind("status/node_state/lrm/lrm_resources"):
         for one in known.findall(f"lrm_resource[@id='{resource}']"):
             known.remove(one)
@@ -158,7 +158,7 @@ def never_failed(cib: ET.Element, resource: str) -> None:
 
 
 def move(cib: ET.Element, resource: str, node: str) -> None:
-    """Bar the resource from all other nodes."""
+    """Ban the resource from all other nodes."""
     constraints = cib.find("configuration/constraints")
     for number, other in enumerate(members(cib)):
         if constraints is not None and other != node:
@@ -172,9 +172,9 @@ def members(cib: ET.Element) -> list[str]:
 
 
 def failure(cib: ET.Element, resource: str) -> list[str]:
-    """The option that has the resource's monitor find it dead where it runs; none where nobody monitors it.
+    """The crm_simulate option that fails the resource's recurring monitor where it runs; [] without one.
 
-    A node that it has left still has the monitor in its history, after which it was stopped.
+    Nodes that the resource has left still have the monitor in their history, and are skipped.
     """
     for state in cib.iterfind("status/node_state"):
         for known in state.iterfind(f".//lrm_resource[@id='{resource}']"):

@@ -1,6 +1,6 @@
-"""Checks of what Pacemaker's scheduler would do.
+"""Checks that simulate Pacemaker's scheduler.
 
-So a task is judged by its effect: a constraint may be written as a rule, a set or a group.
+They grade a configuration by its effect, so a constraint may be written as a rule, a set or a group.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from xml.etree import ElementTree as ET
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import Observation
 from labctl.course.scheduler import (
-    ALONE,
+    PRIMITIVES,
     Simulation,
     can_run,
     configuration,
@@ -31,18 +31,17 @@ from labctl.engine.base import Node
 from labctl.errors import LabError
 from labctl.text import Joined, Text
 
-MOST = 1_000_000  # Pacemaker's INFINITY
-PLACES = ("somewhere", "nowhere")
+INFINITY_SCORE = 1_000_000  # Pacemaker's INFINITY
 
 
 def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[str]:
-    """What the scheduler would do otherwise than the check wants, in words. node: a member of the cluster."""
+    """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
         cib = configuration(node)
         found = list(_Evaluation(observed, check, node, cib).answers())
     except (LabError, ET.ParseError) as error:
         reason = error.message if isinstance(error, LabError) else error
-        return [Text("the scheduler cannot be asked: {found}", found=reason)]
+        return [Text("the scheduler simulation failed: {found}", found=reason)]
     if not found:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(found))
@@ -50,21 +49,21 @@ def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[s
 
 
 def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
-    """Constraints for a node that the cluster does not know, such as a short name: they do nothing."""
+    """Report location constraints for a node name that the cluster lacks, such as a short name."""
     known = {name.lower() for name in members(cib)}
     for one in cib.iterfind("configuration/constraints/rsc_location"):
         rules = one.iterfind(".//expression[@attribute='#uname'][@operation='eq']")
         for name in filter(None, [one.get("node"), *(rule.get("value") for rule in rules)]):
             if name.lower() not in known:
                 yield Text(
-                    "the constraint {id} does nothing: no node is called {name}, it wants a full name",
+                    "constraint {id} has no effect: the cluster has no node {name}; use the node's full name",
                     id=one.get("id"),
                     name=name,
                 )
 
 
 def ineffective_constraints_on(node: Node) -> list[str]:
-    """The constraints of the node's cluster that do nothing; none where it has no cluster."""
+    """ineffective_constraints() of the node's cluster; [] if it has none."""
     try:
         return list(ineffective_constraints(configuration(node)))
     except (LabError, ET.ParseError):
@@ -72,7 +71,7 @@ def ineffective_constraints_on(node: Node) -> list[str]:
 
 
 class _Evaluation:
-    """One check, with the names of resources as this cluster has them."""
+    """Evaluates one check on a copy of the CIB."""
 
     def __init__(self, observed: Observation, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
         self._scene = observed
@@ -82,11 +81,11 @@ class _Evaluation:
         self._hosts = {one.name: one.hostname for one in observed.lab.nodes}
 
     def answers(self) -> Iterator[str]:
-        """Every way in which the check's conditions can be met, and what is wrong then."""
+        """Simulate each situation that the check describes, and yield the problems."""
         check, cib = self._check, self._cib
         wanted = [*check.where, *check.may, *check.never, *check.prefers, *check.scores]
         missing = [name for name in wanted if not resource_of(cib, name)]
-        missing += [name for name in check.watched if not resource_of(cib, name, ALONE)]
+        missing += [name for name in check.watched if not resource_of(cib, name, PRIMITIVES)]
         if missing:
             yield Text("the cluster has no resource {name}", name=", ".join(dict.fromkeys(missing)))
             return
@@ -102,17 +101,17 @@ class _Evaluation:
             case.append(Text("with {resource} stopped", resource=resource))
         options = [f"--node-down={self._hosts[name]}" for name in check.down]
         if check.failed is not None:
-            options += failure(cib, resource_of(cib, check.failed, ALONE))
+            options += failure(cib, resource_of(cib, check.failed, PRIMITIVES))
             case.append(Text("after a failure of {resource}", resource=check.failed))
         if check.moved is None:
-            yield from _told(case, self._differs(simulate(self._node, cib, options)))
+            yield from _prefixed(case, self._differs(simulate(self._node, cib, options)))
         else:
             yield from self._everywhere(check.moved, case, options)
 
     def _everywhere(self, moved: str, case: list[str], options: list[str]) -> Iterator[str]:
-        """The resource on each node in turn that may run it.
+        """Simulate the resource on each eligible node in turn.
 
-        A wrong constraint lets it start where it must fail; the ban that follows would hide the mistake.
+        Its failures are cleared first: the ban after a failed start would hide a wrong constraint.
         """
         resource, ran = resource_of(self._cib, moved), False
         never_failed(self._cib, resource)
@@ -123,7 +122,7 @@ class _Evaluation:
             if then.where.get(resource):
                 ran = True
                 with_it = Text("with {resource} on {node}", resource=moved, node=name)
-                yield from _told([*case, with_it], self._differs(then))
+                yield from _prefixed([*case, with_it], self._differs(then))
         if not ran:
             yield Text("{resource} would run nowhere", resource=moved)
 
@@ -134,22 +133,22 @@ class _Evaluation:
                     known = resource_of(self._cib, resource)
                     if can_run(self._node, self._cib, known, self._hosts[name]) is not wanted:
                         yield (
-                            Text("{resource} may not run on {node}", resource=resource, node=name)
+                            Text("{resource} cannot run on {node}", resource=resource, node=name)
                             if wanted
-                            else Text("{resource} may run on {node}", resource=resource, node=name)
+                            else Text("{resource} can run on {node}", resource=resource, node=name)
                         )
 
     def _unwatched(self) -> Iterator[str]:
-        """Resources that the cluster would start and never look at again."""
+        """Report resources without a recurring monitor."""
         for name in self._check.watched:
-            resource, cib = resource_of(self._cib, name, ALONE), copy.deepcopy(self._cib)
+            resource, cib = resource_of(self._cib, name, PRIMITIVES), copy.deepcopy(self._cib)
             never_ran(cib, resource)
             then = simulate(self._node, cib)
             if not then.where.get(resource):  # disabled or unmanaged, whatever its operations are
                 yield Text("{resource} would run nowhere", resource=name)
             elif f"{resource} monitor" not in then.steps:
                 yield Text(
-                    "{resource} has no monitor operation; dead, it would still count as started",
+                    "{resource} has no monitor operation, so the cluster would not notice its failure",
                     resource=resource,
                 )
 
@@ -167,12 +166,14 @@ class _Evaluation:
                 found = scores.get(self._hosts[node], "")
                 if _number(found) != _number(str(score)):
                     words = {"resource": resource, "node": node, "right": score, "found": found or 0}
-                    yield Text("{resource} scores {found} on {node} and should score {right}", **words)
+                    yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
         if self._check.steps:
             steps = [step for step in then.steps if step in self._check.steps]
             if steps != list(self._check.steps):
                 found, right = ", ".join(steps) or Text("nothing"), ", ".join(self._check.steps)
-                yield Text("the cluster would do {found} and should do {right}", found=found, right=right)
+                yield Text(
+                    "the cluster's actions would be: {found} (instead of: {right})", found=found, right=right
+                )
 
     def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
         """right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`."""
@@ -190,12 +191,17 @@ class _Evaluation:
             yield Text("{resource} would run on {found}, and {right} would not", **words, right=right)
 
 
-def _told(case: list[str], found: Iterable[str]) -> Iterator[str]:
+def _prefixed(case: list[str], found: Iterable[str]) -> Iterator[str]:
     for problem in found:
         yield Joined(": ", [Joined(", ", case), problem]) if case else problem
 
 
 def _number(score: str) -> int:
     """A score as Pacemaker compares it."""
-    known: Mapping[str, int] = {"INFINITY": MOST, "+INFINITY": MOST, "-INFINITY": -MOST, "": 0}
+    known: Mapping[str, int] = {
+        "INFINITY": INFINITY_SCORE,
+        "+INFINITY": INFINITY_SCORE,
+        "-INFINITY": -INFINITY_SCORE,
+        "": 0,
+    }
     return known[score] if score in known else int(score)

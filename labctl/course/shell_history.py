@@ -1,4 +1,4 @@
-"""The learner's own way through an exercise: what was typed in the nodes' shells."""
+"""Records and reads the commands that the learner types in the nodes' shells."""
 
 from __future__ import annotations
 
@@ -11,43 +11,47 @@ from labctl.errors import LabError
 from labctl.threads import ThreadPool
 
 SECONDS = 15.0
-# Each prompt writes the command before it; else only the shell's end does. With HISTTIMEFORMAT set, even to
-# nothing, a line with the time comes before each command: bash(1), HISTORY.
-KEEPING = "PROMPT_COMMAND='history -a' HISTTIMEFORMAT="
-KEEP = f'echo "{KEEPING}" >/etc/profile.d/labctl-history.sh'
+# By default bash writes its history only on exit. With HISTTIMEFORMAT set, even if empty, a timestamp line
+# precedes each command: bash(1), HISTORY.
+SETTINGS = "PROMPT_COMMAND='history -a' HISTTIMEFORMAT="
+ENABLE = f'echo "{SETTINGS}" >/etc/profile.d/labctl-history.sh'
 READ = "cat ~/.bash_history"
 TIME = re.compile(r"^#(\d+)\n", re.MULTILINE)
-# What only looks around says nothing about a way.
-ASIDE = frozenset({"cd", "clear", "exit", "history", "less", "ll", "logout", "ls", "man", "pwd"})
+# Commands that say nothing about the learner's solution.
+IGNORED = frozenset({"cd", "clear", "exit", "history", "less", "ll", "logout", "ls", "man", "pwd"})
 
 
 def start_recording(env: ExerciseEnv) -> None:
-    """From here on the nodes' shells note what is typed, and when. A restore of the start ends it."""
-    _everywhere(env, KEEP)
+    """Make new shells write each command to their history immediately, with a timestamp."""
+    _everywhere(env, ENABLE)
 
 
 def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
-    """The commands typed since then in each node's shells, oldest first. since: UTC, ISO 8601.
-
-    A node that does not answer has typed nothing.
-    """
+    """The commands by node since a time (UTC, ISO 8601), oldest first. Unresponsive nodes are omitted."""
     began = dt.datetime.fromisoformat(since).timestamp() if since else 0.0
-    return {name: found for name, said in _everywhere(env, READ).items() if (found := commands(said, began))}
+    return {
+        name: found for name, history in _everywhere(env, READ).items() if (found := commands(history, began))
+    }
 
 
 def commands(history: str, began: float = 0.0) -> list[str]:
-    """The commands in a history file with times; without one that is repeated, or only looks around."""
+    """Parse a timestamped history file, dropping immediate repeats and commands such as ls and cd."""
     found: list[str] = []
-    _, *parts = TIME.split(history)  # the first part is from shells that note no time
+    _, *parts = TIME.split(history)  # the first part is from shells without timestamps
     for time, command in zip(parts[::2], parts[1::2], strict=True):
         words = command.split()
-        if int(time) >= int(began) and words and words[0] not in ASIDE and command.strip() not in found[-1:]:
+        if (
+            int(time) >= int(began)
+            and words
+            and words[0] not in IGNORED
+            and command.strip() not in found[-1:]
+        ):
             found.append(command.strip())
     return found
 
 
 def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
-    """What a script printed on each node that answered."""
+    """The output of a script on each node; "" where it could not be run."""
 
     def on(name: str) -> str:
         with contextlib.suppress(LabError):

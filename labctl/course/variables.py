@@ -1,7 +1,7 @@
-"""What a command may name in braces: the lab's addresses, names and passwords, and what differs by family.
+"""The variables of an exercise: the lab's addresses, names and passwords, and values that differ by family.
 
-`{cluster.name}`, `{node1.storage}`, `{path.chrony_conf}`: always with a dot, so that the shell's own
-braces stay the shell's. Values are quoted for the shell, so they must not be within quotes.
+A name always contains a dot, as in `{node1.storage}`, which keeps it apart from the shell's braces. In
+commands, values are inserted shell-quoted, so a variable must not stand inside quotes.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ VARIABLE: Final = re.compile(r"(?<!\$)\{([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\
 def of_lab(
     lab: Lab, family: Mapping[str, Mapping[str, str]], machine: Mapping[str, str] = MappingProxyType({})
 ) -> dict[str, str]:
-    """Every variable by its name. family: "unit", "path" and "value", each logical name to word.
+    """All variables by name.
 
-    machine: what only the lab's machines know, by whole name: `disk.sdb`, `pace.operation`.
+    family: the family's "unit", "path" and "value" tables.  machine: further ones, such as `disk.sdb`.
     """
     found = {
         "cluster.name": lab.cluster.name,
@@ -58,7 +58,7 @@ def used(text: str) -> list[str]:
 
 
 def unknown_variables(text: str, known: Mapping[str, str] | frozenset[str]) -> list[str]:
-    """What is wrong with the variables of a text: a sentence each."""
+    """A message for each unknown variable in a text."""
     return [
         Text("there is no variable {{{name}}}{near}", name=name, near=did_you_mean(name, known))
         for name in used(text)
@@ -67,10 +67,7 @@ def unknown_variables(text: str, known: Mapping[str, str] | frozenset[str]) -> l
 
 
 def fill(text: str, values: Mapping[str, str], *, shell: bool = True) -> str:
-    """The text with its variables; quoted for the shell, or bare for words that are read.
-
-    An unknown name stays as it is: the linter reports it, and it may be the shell's.
-    """
+    """Insert the values, shell-quoted unless shell is False. Unknown names are left for lint to report."""
 
     def word(match: re.Match[str]) -> str:
         value = values.get(match[1])

@@ -109,11 +109,11 @@ def test_everybody_counts_once(tmp_path: Path) -> None:
 def test_each_file_that_is_left_out_is_named_with_the_reason(tmp_path: Path) -> None:
     wrong = {
         "kim.zip": (b"PK\x03\x04\x80\xff", "UTF-8"),
-        "list.json": (b"[1]", "another kind"),
+        "list.json": (b"[1]", "wrong type"),
         "newer.json": (b'{"format": 2}', "format 2"),
         "notes.txt": (b"ask lee\nabout day 2", "not JSON (line 1)"),
-        "record.json": (b'{"format": 1, "lab": "x", "exercises": {}}', "no student"),
-        "settings.json": (b"{}", "no format"),
+        "record.json": (b'{"format": 1, "lab": "x", "exercises": {}}', "key student"),
+        "settings.json": (b"{}", "key format"),
     }
     for name, (content, _) in wrong.items():
         (tmp_path / name).write_bytes(content)

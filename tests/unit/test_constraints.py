@@ -51,7 +51,8 @@ def test_indirect_dependencies_are_pinned():
 
 def test_every_imported_library_is_declared():
     imported = set()
-    for path in set(ROOT.glob("labctl/**/*.py")) - set(ROOT.glob("labctl/guest/**/*.py")):
+    in_nodes = {*ROOT.glob("labctl/guest/**/*.py"), *ROOT.glob("labctl/course/exercises/**/*.py")}
+    for path in set(ROOT.glob("labctl/**/*.py")) - in_nodes:
         for node in ast.walk(ast.parse(path.read_text())):
             if isinstance(node, ast.Import):
                 imported |= {alias.name.partition(".")[0] for alias in node.names}

@@ -151,7 +151,7 @@ def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine:
     [proof] = [one for one in grading.grade(here, made()) if one.id == "reboot"]
     assert proof.status is Status.FAILED
     assert "after a reboot of node2" in proof.message
-    assert "node2.example.com and is lost" in proof.message
+    assert "is lost, not node2.example.com" in proof.message
 
 
 def test_what_builds_upon_a_failure_is_not_tried(here: ExerciseEnv, engine: FakeEngine) -> None:
@@ -268,7 +268,7 @@ def test_a_node_that_boots_is_waited_for(
         here, made(checks=[of_all, asking], at_start=["said"]), proofs=False, say=said.append
     )
     assert statuses(results)["name"] == ({"passed"} if waits else {"passed", "failed"})
-    assert ("waiting: node3 has just been switched on" in said) == waits
+    assert ("waiting: node3 is still booting" in said) == waits
 
 
 @pytest.mark.parametrize("recovers", [True, False])
@@ -292,7 +292,7 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
     engine.script(["python3", "-I"], probe, node="node3")
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results)["name"] == ({"passed"} if recovers else {"passed", "failed"})
-    assert looks == (2 if recovers else 1 + grading.AGAIN)
+    assert looks == (2 if recovers else 1 + grading.SLOW_RETRIES)
 
 
 def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):
@@ -303,7 +303,7 @@ def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):
 
     booting = wrong(jobs={"rc": 0, "out": "7 chrony.service start running", "err": ""})
     late = wrong(cib={"rc": None, "out": "", "err": "no answer within 5 s"})
-    documents = iter([*[booting] * (1 + grading.AGAIN), late, right])
+    documents = iter([*[booting] * (1 + grading.SLOW_RETRIES), late, right])
     engine.script(
         ["python3", "-I"], lambda words, _: Result(words, 0, json.dumps(next(documents)), ""), node="node3"
     )
@@ -327,7 +327,7 @@ def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEn
     spoilt = check("said", "command", run="say it", equals="no", on=["node1"], final=final)
     results = grading.grade(here, made(checks=[spoilt], at_start=["said"]))
     assert statuses(results) == {"said": {"failed"}}
-    assert looks == (1 if final else 1 + grading.AGAIN)
+    assert looks == (1 if final else 1 + grading.SLOW_RETRIES)
 
 
 # -- steps ------------------------------------------------------------------------------------------

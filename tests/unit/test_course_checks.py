@@ -95,7 +95,7 @@ def test_of_two_halves_one_has_quorum() -> None:
     assert not failing(judge(observed(cut_in_two("node1", "node2")), check("quorum")))
     assert not failing(judge(observed(cut_in_two("node1", "node2")), check("quorum", members=2)))
     [found] = failing(judge(observed(cut_in_two("node1", "node2")), check("quorum", members=4)))
-    assert "there are 2" in found
+    assert "has 2 nodes, not 4" in found
     [found] = failing(judge(observed(cut_in_two()), check("quorum")))
     assert "no node has quorum" in found
     [found] = failing(judge(observed(cut_in_two(*ALL)), check("quorum")))
@@ -103,7 +103,11 @@ def test_of_two_halves_one_has_quorum() -> None:
 
 
 WRONG: list[tuple[Any, Edit, str]] = [
-    (check("hostname"), lambda own: replace(own, hostname="localhost"), "node2.example.com and is localhost"),
+    (
+        check("hostname"),
+        lambda own: replace(own, hostname="localhost"),
+        "is localhost, not node2.example.com",
+    ),
     (
         check("resolve"),
         lambda own: replace(own, names={**own.names, "node3": ("192.168.100.130",)}),
@@ -127,17 +131,17 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("unit", units=["chrony"], active=True),
         lambda own: replace(own, units={**own.units, "chrony": Unit("chrony", "failed", "enabled")}),
-        "chrony should be active and is failed",
+        "chrony is failed, not active",
     ),
     (
         check("unit", units=["chrony"], enabled=True),
         lambda own: replace(own, units={**own.units, "chrony": Unit("chrony", "active", "disabled")}),
-        "chrony should be enabled for the next boot and is disabled",
+        "chrony is disabled at boot, not enabled",
     ),
     (
         check("unit", units=["chrony"], enabled=True),
         lambda own: replace(own, units={"chrony": Unit("chrony", "active", "enabled-runtime")}),
-        "chrony should be enabled for the next boot and is enabled-runtime",
+        "chrony is enabled-runtime at boot, not enabled",
     ),
     (
         check("unit", units=["firewalld"], active=True),
@@ -147,44 +151,48 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("unit", units=["firewalld"], active=True),
         lambda own: replace(own, units={}, silent={"units": "no answer within 5 s"}),
-        "could not be read",
+        "systemd timed out",
     ),
     (
         check("time", server="node4", on=["node2"]),
         lambda own: replace(own, sources=(TimeSource("192.0.2.1", "?", 0),)),
-        "no source node4.example.com (192.168.90.140); it has 192.0.2.1",
+        "no source node4.example.com (192.168.90.140); its sources: 192.0.2.1",
     ),
     (  # it serves the cluster's network only
         check("time", server="node4", on=["node2"]),
         lambda own: replace(own, sources=(TimeSource("192.168.122.140", "?", 0),)),
-        "no source node4.example.com (192.168.90.140); it has 192.168.122.140",
+        "no source node4.example.com (192.168.90.140); its sources: 192.168.122.140",
     ),
     (
         check("time", server="node4", on=["node2"]),
         lambda own: replace(own, sources=(TimeSource("192.168.90.140", "?", 0),)),
-        "no answer from it yet (state ?); is chronyd running there?",
+        "no response from node4.example.com yet (state ?); is chronyd running there?",
     ),
     (
         check("time", server="node4", on=["node2"]),
         lambda own: replace(own, sources=(TimeSource("192.168.90.140", "?", 3),)),
-        "node4.example.com answers; chronyd needs a few samples more",
+        "node4.example.com responds, but chronyd needs more samples",
     ),
-    (check("time", server="node4", on=["node2"]), lambda own: replace(own, stratum=None), "does not answer"),
+    (
+        check("time", server="node4", on=["node2"]),
+        lambda own: replace(own, stratum=None),
+        "chronyd is not responding",
+    ),
     (
         check("pcs_hosts", hosts=list(ALL)),
         lambda own: replace(own, pcs_hosts=("node1.example.com",)),
         "no token for node2.example.com, node3.example.com, node4.example.com (it has node1.example.com)",
     ),
-    (check("links", networks=["storage"]), lambda own: own, "link 0 should be 192.168.100.120"),
+    (check("links", networks=["storage"]), lambda own: own, "link 0 is 192.168.90.120, not 192.168.100.120"),
     (
         check("links", networks=["internal", "storage"]),
         lambda own: own,
-        "link 1 should be 192.168.100.120 and is nothing",
+        "link 1 is missing; it should use 192.168.100.120",
     ),
     (
         check("links", networks=["internal"]),
         lambda own: replace(own, corosync=None),
-        "corosync does not answer",
+        "corosync is not responding",
     ),
 ]
 
@@ -207,12 +215,12 @@ def short_names(own: NodeFacts) -> NodeFacts:
 OF_CLUSTER: list[tuple[dict[str, Any], Edit, str]] = [
     ({}, view(quorate=False), "no quorum"),
     ({}, view(dc=""), "no DC is elected"),
-    ({"name": "other"}, lambda own: own, "should be other and is ha_cluster_lab"),
-    ({}, short_names, "node1 is in the cluster by its short name; the full name node1.example.com is wanted"),
+    ({"name": "other"}, lambda own: own, "is ha_cluster_lab, not other"),
+    ({}, short_names, "node1 is in the cluster under its short name instead of node1.example.com"),
     (
         {"members": ["node1", "node2", "node3"]},
         lambda own: own,
-        "node4.example.com is in the cluster and should not be",
+        "node4.example.com is an extra member",
     ),
     (
         {},
@@ -253,7 +261,7 @@ def test_a_member_on_which_the_cluster_is_not_started() -> None:
 
     table = edited(seen)
     [result] = judge(observed(table), check("cluster", members=list(ALL)))
-    assert "node2.example.com should be online and is unclean, offline" in result.message
+    assert "node2.example.com is unclean, offline, not online" in result.message
     own = table["node2"]
     assert isinstance(own, NodeFacts)
     down = Unit("pacemaker", "inactive", "disabled")
@@ -299,7 +307,7 @@ def test_the_words_are_korean_when_asked() -> None:
     [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
         translate(result.message, load("ko"))
-        == "목표: 항목. 현재: 호스트 이름: node1.example.com이어야 하는데 현재 x입니다."
+        == "목표: 항목. 현재: 호스트 이름이 node1.example.com이(가) 아니라 x입니다."
     )
 
 
@@ -349,7 +357,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
 @pytest.mark.parametrize(
     ("action", "age", "reason"),
     [
-        ("reboot", 5, "node2 was fenced a moment ago and is booting"),
+        ("reboot", 5, "node2 is booting after being fenced"),
         ("reboot", 500, ""),
         ("off", 5, ""),
     ],
@@ -430,23 +438,23 @@ def answer(out: str = "", rc: int = 0, err: str = "") -> Result:
     ("words", "out", "rc", "told"),
     [
         ({"equals": "yes"}, " yes\n", 0, ""),
-        ({"equals": "yes"}, "no\n", 0, "`true x` should say yes and says: no"),
+        ({"equals": "yes"}, "no\n", 0, "instead of yes, `true x` printed: no"),
         ({"equals": "{cluster.name}"}, "ha_cluster_lab\n", 0, ""),
         ({"contains": "b"}, "abc", 0, ""),
-        ({"contains": "d"}, "abc", 0, "should say d and says: abc"),
-        ({"contains": "d"}, "", 0, "should say d and says: nothing"),
-        ({"equals": "a\nb"}, "abc", 0, "`true x` says: abc"),
-        ({"lacks": "b"}, "abc", 0, "says: abc"),
+        ({"contains": "d"}, "abc", 0, "instead of d, `true x` printed: abc"),
+        ({"contains": "d"}, "", 0, "instead of d, `true x` printed: nothing"),
+        ({"equals": "a\nb"}, "abc", 0, "`true x` printed: abc"),
+        ({"lacks": "b"}, "abc", 0, "printed: abc"),
         ({"matches": "a.*c$"}, "a\nb\nc\n", 0, ""),
-        ({"matches": "x"}, "", 0, "says: nothing"),
-        ({}, "", 3, "should end with 0 and ended with 3"),
+        ({"matches": "x"}, "", 0, "printed: nothing"),
+        ({}, "", 3, "exited with 3 instead of 0"),
         ({"rc": None, "equals": "0"}, "0\n", 1, ""),
         ({"rc": 3}, "", 3, ""),
         (
             {"contains": "node1: Online"},
             "PCSD Status:\n  node1: Unable to authenticate\n  node2: Online\n",
             0,
-            "`pcs host auth -u hacluster node1` on a member",
+            "`pcs host auth -u hacluster node1`",
         ),
         ({"contains": "d", "found": {"en": "in words", "ko": "한국어"}}, "abc", 0, "in words"),
     ],
@@ -468,7 +476,7 @@ def test_a_command_cut_off_by_its_time_is_no_finding(
     monkeypatch.setattr("labctl.course.query_checks.time.monotonic", lambda: next(clock))
     engine.script(["bash"], answer("half", 124))
     [told] = failing(ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words)))
-    assert "`true x` did not end within 10 s" in told
+    assert "`true x` timed out after 10 s" in told
 
 
 def test_a_port_that_is_not_tried_in_time_is_not_called_closed(engine: FakeEngine) -> None:
@@ -476,7 +484,7 @@ def test_a_port_that_is_not_tried_in_time_is_not_called_closed(engine: FakeEngin
     engine.script(["python3"], answer(rc=124), node="node4")
     words = {"source": "node4", "port": 2224, "on": ["node1"], "open": False}
     [told] = failing(ask(env(engine), observed(), check("port", **words)))
-    assert "port 2224 could not be tried: no answer within" in told
+    assert "port 2224 could not be tested: no answer within" in told
 
 
 def test_a_node_that_breaks_off_gives_words(engine: FakeEngine) -> None:
@@ -503,10 +511,10 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     engine.script(["ssh"], answer(rc=255, err="root@node1: Permission denied (publickey)."), node="node4")
     engine.script(["bash"], answer("/root/.ssh/id_ed25519\n"), node="node4")
     [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
-    assert "root@node1.example.com does not let node4 in by key" in told
+    assert "key login from node4 to root@node1.example.com fails" in told
     engine.script(["bash"], answer(), node="node4")
     [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
-    assert told == "Expected: The point. Found: root on node4 has no key yet to log in with."
+    assert told == "Expected: The point. Found: root on node4 has no ssh key."
 
 
 @pytest.mark.parametrize(
@@ -526,8 +534,8 @@ def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good
     [
         ("<primitive id='a'/>", 0, {}, ""),
         ("<xpath-query><a/><a/></xpath-query>", 0, {"count": 2}, ""),
-        ("<xpath-query><a id='x'/><a/></xpath-query>", 0, {"count": 1}, "says otherwise: x, a"),
-        ("", 105, {}, "does not say so"),
+        ("<xpath-query><a id='x'/><a/></xpath-query>", 0, {"count": 1}, "entries: x, a"),
+        ("", 105, {}, "no matching entry"),
         ("", 105, {"count": 0}, ""),
         ("", 102, {}, "cannot be read"),
         ("", 105, {"found": {"en": "in words", "ko": "한국어"}}, "in words"),
@@ -552,7 +560,7 @@ def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
     for back in (("", 0.0), ("before", 70.0), ("another", 10.0)):
         here.host.back = back
         [told] = failing(ask(here, observed(), one))
-        assert "was not restored to snapshot before after it was made" in told
+        assert "has not been restored from snapshot before" in told
     here.host.back = ("before", 50.0)
     assert failing(ask(here, observed(), one)) == []
 

@@ -10,7 +10,7 @@ from pydantic import TypeAdapter
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
-from labctl.course.scheduler import ALONE, FAILURES, failure, forget, move, parsed, resource_of, stop
+from labctl.course.scheduler import FAILURES, PRIMITIVES, failure, forget, move, parsed, resource_of, stop
 from labctl.course.scheduler_checks import ineffective_constraints, problems
 from labctl.errors import ActionFailed
 from labctl.run import Result
@@ -100,8 +100,8 @@ def test_groups_clones_and_promoted_instances_are_read() -> None:
         ({"where": {"192.0.2.1": "somewhere"}}, {"vip": "node1"}, ""),
         ({"where": {"tomcat": "somewhere"}}, {}, "has no resource tomcat"),
         ({"watched": ["site"]}, {}, "has no resource site"),  # a group is not watched itself
-        ({"never": {"web": "node1"}}, {"web": "node1"}, "web may run on node1"),
-        ({"may": {"web": "node1"}}, {"web": ""}, "web may not run on node1"),
+        ({"never": {"web": "node1"}}, {"web": "node1"}, "web can run on node1"),
+        ({"may": {"web": "node1"}}, {"web": ""}, "web cannot run on node1"),
     ],
 )
 def test_a_place_is_judged(
@@ -133,7 +133,7 @@ def test_scores_and_preferences_are_judged(engine: FakeEngine) -> None:
     )
     engine.script(["crm_simulate"], Result((), 0, answer({"web": "node2"}, scores=scores), ""))
     assert asked(engine, scores={"web": {"node1": 100, "node4": "-INFINITY"}}, prefers={"web": "node2"}) == []
-    assert "scores 100 on node1 and should score 10" in asked(engine, scores={"web": {"node1": 10}})[0]
+    assert "web on node1 is 100, not 10" in asked(engine, scores={"web": {"node1": 10}})[0]
     assert "does not prefer node1" in asked(engine, prefers={"web": "node1"})[0]
 
 
@@ -209,7 +209,7 @@ def test_the_copy_is_changed() -> None:
 def test_a_group_may_be_called_as_what_runs_in_it() -> None:
     cib = ET.fromstring(CIB.replace("'site'", "'apache'"))
     assert resource_of(cib, "apache") == "apache"
-    assert resource_of(cib, "apache", ALONE) == "web"
+    assert resource_of(cib, "apache", PRIMITIVES) == "web"
 
 
 def test_a_systemd_unit_may_have_its_full_name() -> None:
@@ -244,11 +244,11 @@ def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:
 
 def test_a_service_that_could_run_and_does_not(engine: FakeEngine) -> None:
     found = on_tour(engine, ["node1", ""], then="node2")
-    assert found[0] == "on no node: vip runs nowhere"
+    assert found[0] == "after the move: vip is not running on any node"
 
 
 def test_a_service_that_stays_where_it_was(engine: FakeEngine) -> None:
-    assert "still there" in on_tour(engine, ["node1", "node1"])[0]
+    assert "stayed on node1" in on_tour(engine, ["node1", "node1"])[0]
 
 
 # -- words ------------------------------------------------------------------------------------------

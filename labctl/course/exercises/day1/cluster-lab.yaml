@@ -209,7 +209,7 @@ near_miss:
           pcs cluster start --all --wait={pace.start} && pcs cluster enable --all
         timeout: 180
     fails: network
-    says: "corosync's link 0 should be 192.168.90.110 and is 192.168.100.110"
+    says: "corosync's link 0 is 192.168.100.110, not 192.168.90.110"
 debrief:
   remember:
     en: >-

@@ -195,7 +195,7 @@ near_miss:
     steps:
       - {on: node1, run: pcs cluster disable --all}
     fails: boot
-    says: corosync should be enabled for the next boot and is disabled
+    says: corosync is disabled at boot, not enabled
 debrief:
   remember:
     en: >-

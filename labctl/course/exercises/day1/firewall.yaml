@@ -169,7 +169,7 @@ near_miss:
       - on: node4
         run: firewall-cmd --add-port=8404/tcp
     fails: others
-    says: TCP port 8404 should not answer node1
+    says: TCP port 8404 is reachable from node1
 debrief:
   remember:
     en: >-

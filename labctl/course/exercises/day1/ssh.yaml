@@ -114,7 +114,7 @@ near_miss:
     steps:
       - {on: node2, run: chmod 0777 /root/.ssh}
     fails: login
-    says: root@node2 does not let node4 in by key
+    says: key login from node4 to root@node2 fails
 debrief:
   remember:
     en: >-

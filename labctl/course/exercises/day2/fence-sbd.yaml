@@ -485,7 +485,7 @@ near_miss:
       - on: node2
         run: systemctl disable sbd
     fails: daemon
-    says: sbd should be enabled
+    says: sbd is disabled at boot, not enabled
   - why:
       en: >-
         msgwait is not longer than the watchdog timeout. The other nodes might take over while the node is still

@@ -231,7 +231,7 @@ near_miss:
           pcs resource ban vip {node1.hostname} --wait={pace.operation}
         settle: true
     fails: free
-    says: vip may not run on node1
+    says: vip cannot run on node1
   - why:
       en: node3 is put into standby instead of reset, so it does not fail.
       ko: node3을 리셋하지 않고 standby로 바꿔서 장애가 나지 않았습니다.

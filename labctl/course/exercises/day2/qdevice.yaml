@@ -263,7 +263,7 @@ near_miss:
       - on: qdevice
         run: pcs qdevice setup model net --start
     fails: qnetd
-    says: should be enabled
+    says: at boot, not enabled
 debrief:
   remember:
     en: >-

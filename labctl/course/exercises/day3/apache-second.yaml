@@ -281,7 +281,7 @@ near_miss:
           pcs resource create apache_vip ocf:heartbeat:IPaddr2 ip={vip.web_exercise} \
             cidr_netmask={prefix.internal} --group ha_httpd --wait={pace.operation}
     fails: second
-    says: "says: Hello Pacemaker World"
+    says: "printed: Hello Pacemaker World"
 debrief:
   remember:
     en: Two services that may run on the same node must not share a directory, a configuration or a PID file.

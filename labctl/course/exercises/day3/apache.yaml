@@ -311,7 +311,7 @@ near_miss:
       - on: node2
         run: systemctl enable {unit.web} 2>&1
     fails: boot
-    says: should be disabled for the next boot
+    says: at boot, not disabled
   - why:
       en: The disk is still mounted at /mnt, where the page was written.
       ko: 페이지를 쓸 때 마운트한 /mnt에 디스크가 아직 마운트되어 있습니다.

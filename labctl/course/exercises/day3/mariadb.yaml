@@ -296,7 +296,7 @@ near_miss:
       - on: node1
         run: pcs resource restart mariadb_server
     fails: listens
-    says: "says: 0.0.0.0:3306"
+    says: "printed: 0.0.0.0:3306"
   - why:
       en: The file system is not in the group, so each node has its own database.
       ko: 파일 시스템이 그룹에 없습니다. 그러면 노드마다 서로 다른 데이터베이스를 사용합니다.

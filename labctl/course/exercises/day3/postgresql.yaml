@@ -273,7 +273,7 @@ near_miss:
       - on: node2
         run: systemctl enable postgresql.service 2>&1
     fails: boot
-    says: "says: enabled"
+    says: "printed: enabled"
   - why:
       en: Fencing was disabled, as many guides suggest for a test.
       ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.

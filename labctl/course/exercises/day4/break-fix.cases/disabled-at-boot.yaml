@@ -27,4 +27,4 @@ near_miss:
     steps:
       - {on: node3, run: "pcs cluster start --wait={pace.start}", timeout: 240}
     fails: boots
-    says: corosync should be enabled for the next boot
+    says: corosync is disabled at boot, not enabled

@@ -23,4 +23,4 @@ near_miss:
     steps:
       - {on: node1, run: "pcs constraint location vip prefers {node1.hostname}=INFINITY", settle: true}
     fails: members
-    says: node1.example.com should be online and is standby
+    says: node1.example.com is standby, not online

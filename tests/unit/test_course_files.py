@@ -22,6 +22,7 @@ from labctl.course.variables import fill, unknown_variables
 from labctl.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.language import CODES, from_locale
 from labctl.run import run
+from tests.rig.errors import raises_code
 
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)
@@ -156,7 +157,7 @@ def test_a_teachers_broken_exercise_is_told_when_it_is_asked_for(tmp_path: Path)
 def test_a_name_that_two_days_have_needs_its_day(tmp_path: Path) -> None:
     changed(tmp_path, ("id: day1/names", "id: day5/names"))
     course = catalog.load((tmp_path,), variables=VARIABLES)
-    with pytest.raises(UsageError, match="several") as caught:
+    with raises_code("exercise.ambiguous_name", UsageError) as caught:
         course.find("names")
     assert caught.value.details.endswith(": day1/names, day5/names")
     assert course.find("day5/names").day == "day5"

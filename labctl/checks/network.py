@@ -97,7 +97,7 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
     ]
     first = next((nic.address for _, nic in targets if not own.reach.get(str(nic.address), False)), "")
     good = Text(
-        "{count} other nodes respond to ping on {networks} networks.",
+        "All running peers respond to ping (peers: {count}, networks: {networks}).",
         count=len(running),
         networks=len(shared),
     )

@@ -121,7 +121,7 @@ def running(node: str, own: NodeFacts) -> CheckResult:
     elif names and (remedy is None or remedy.code not in ("offline", "lost", "quorum")):
         hint = f"labctl why {names[0]}"
     count = len({one.id for one in view.resources if one.runs and not one.fences})
-    good = Text("{count} resources are running, not counting fence devices.", count=count)
+    good = Text("Running resources, not counting fence devices: {count}.", count=count)
     return judged("resources.running", None, problems, good=good, hint=hint)
 
 

@@ -112,9 +112,10 @@ class Transport:
             # -3: data passes through the host, so the nodes need not trust each other.
             return [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths), *ends]
         local = Path(target.path)
-        if source.node and not target.node and local.exists() and not (local.is_file() or local.is_dir()):
+        # podman cp refuses a device or a pipe, and replaces a symlink to a file, even /dev/stdout.
+        write_through = local.exists() and not local.is_dir() and (local.is_symlink() or not local.is_file())
+        if source.node and not target.node and write_through:
             cat = podman_client(self.paths, "exec", source.node.name, "cat", "--", source.path)
-            # podman cp refuses to write to a device or a pipe.
             return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
         ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]
         return podman_client(self.paths, "cp", *ends)

@@ -241,3 +241,16 @@ def test_a_file_is_copied_to_all_nodes(
     said = sorted(capsys.readouterr().out.splitlines())
     assert said == ["node1: cp file node1:/root/", "node2: cp file node2:/root/"]
     refuses(capsys, ["cp", "--all", "node1:/x", "file"], USAGE, "cp.invalid_target")
+
+
+@pytest.mark.usefixtures("lab")
+@pytest.mark.parametrize("lab", ["container"], indirect=True)
+def test_a_copy_is_written_through_a_symlink(monkeypatch, tmp_path):
+    """/dev/stdout is such a link while standard output is redirected to a file."""
+    file, link = tmp_path / "file", tmp_path / "link"
+    file.touch()
+    link.symlink_to(file)
+    monkeypatch.setattr(transport, "podman_client", lambda _, *arguments: ["echo", *arguments])
+    assert run(["cp", "node1:/etc/hosts", str(link)]) == OK
+    assert link.is_symlink()
+    assert file.read_text() == "exec node1 cat -- /etc/hosts\n"

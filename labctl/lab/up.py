@@ -59,9 +59,11 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
     if not request.dry_run:
         _recover_from_interruption(paths, progress)
     before, is_new = resolved.load(paths), not paths.storage.exists()
-    _end_faults(paths, before, progress, dry_run=request.dry_run)
+    running = bubble.find(paths) is not None
+    if running:
+        _end_faults(paths, before, progress, dry_run=request.dry_run)
     asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
-    if bubble.find(paths) is None:
+    if not running:
         require_podman()  # before anything parses an old podman's output
     held = asked.changes.held if asked.changes else ()
     hypervisor = hypervisor_for(asked, request, paths, progress)
@@ -86,14 +88,13 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         fencing=request.fencing,
     )
     if before and before.machines and not request.replaces:
-        running = bubble.find(paths) is not None
         machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=running)
     changes = known.changes if before else None
     # If this call is interrupted, the next one must find the same changes.
     resolved.save(
         paths, before.model_copy(update={"options": known.options}) if before and changes else known
     )
-    examined = _examine_running_lab(context, progress) if request.check else None
+    examined = _examine_running_lab(context, progress) if request.check and running else None
     actions, observed = converge(context, progress, memory_in, examined)
     if before and changes:
         with progress.during(Text("changes")):
@@ -159,7 +160,7 @@ def _dry_run(
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
     """Heal injected faults, which would fail the checks."""
-    active = faults.active(paths) if bubble.find(paths) else ()
+    active = faults.active(paths)
     if not active:
         return
     names = faults.names_of(active)
@@ -190,10 +191,8 @@ def _recover_from_interruption(paths: LabPaths, progress: Progress) -> None:
         end_processes(paths)
 
 
-def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined | None:
+def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined:
     """Examine a running lab. If it is healthy, `up` needs no other query."""
-    if bubble.find(context.paths) is None:
-        return None
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
         if context.pace > EMULATED:

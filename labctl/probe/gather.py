@@ -23,7 +23,7 @@ HOST_DNS_TIMEOUT = 0.3
 MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
 RESOURCES_ONLY = {"resources_only": True, "names": [], "ping": [], "disks": [], "bmcs": []}
 NOT_ON = {
-    State.MISSING: Text("there is no such machine"),
+    State.MISSING: Text("it does not exist"),
     State.OFF: Text("it is switched off"),
     State.FROZEN: Text("it is frozen"),
 }

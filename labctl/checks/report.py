@@ -1,42 +1,15 @@
-"""Results as documents: JSON for programs (the contract of `validate --json`), JUnit for CI."""
+"""Writes check results as JUnit XML, for CI systems."""
 
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
 
 from junitparser import Failure, JUnitXml, Skipped, TestCase, TestSuite
 
 from labctl.checks.result import CheckResult, Status
 from labctl.text import without_colours
-
-
-def as_json(results: Iterable[CheckResult]) -> dict[str, Any]:
-    """{"passed", "failed", "skipped": counts, "checks": [{"id", "node", "status", "message", "hint"}]}.
-
-    In a lab of several clusters what is judged of each has "cluster", too.
-    """
-    listed = list(results)
-    counts = Counter(result.status for result in listed)
-    return {
-        "passed": counts[Status.PASSED],
-        "failed": counts[Status.FAILED],
-        "skipped": counts[Status.SKIPPED],
-        "checks": [
-            {
-                "id": result.id,
-                "node": result.node,
-                "status": result.status.value,
-                "message": result.message,
-                "hint": result.hint,
-                **({"cluster": result.cluster} if result.cluster else {}),
-            }
-            for result in listed
-        ],
-    }
 
 
 def write_junit(

@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
+from labctl.api.check_report import CheckReport
 from labctl.api.status import Status
 from labctl.checks.lab_checks import validate
-from labctl.checks.report import as_json, write_junit
+from labctl.checks.report import write_junit
 from labctl.checks.result import failed, passed, skipped
 from labctl.cli.status_text import headline, node_table, resource_table
 from labctl.description.load import load_lab
@@ -41,7 +42,7 @@ def as_status(document):
 
 def test_json_counts_and_keeps_every_check(lab: Lab) -> None:
     results = validate(lab, recorded.facts("node4-off"), no_outside="it is a test")
-    document = json.loads(json.dumps(as_json(results)))
+    document = json.loads(json.dumps(CheckReport.of(results).document()))
     assert list(document) == ["passed", "failed", "skipped", "checks"]
     counts = document["passed"] + document["failed"] + document["skipped"]
     assert counts == len(results) == len(document["checks"])
@@ -55,7 +56,7 @@ def test_junit_has_a_case_for_every_check(lab: Lab, tmp_path: Path) -> None:
     path = tmp_path / "validate.xml"
     write_junit(results, path, "labctl.validate")
     (suite,) = JUnitXml.fromfile(str(path))
-    counts = as_json(results)
+    counts = CheckReport.of(results).document()
     assert (suite.tests, suite.failures, suite.skipped) == (len(results), counts["failed"], counts["skipped"])
     bad = {case.name: case.result[0] for case in suite if case.result and case.result[0].message}
     assert "start operation of broken failed" in bad["resources.failed"].message

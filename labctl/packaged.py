@@ -35,6 +35,6 @@ def find(name: str, package: Path) -> Path:
             return place / name
     raise HostLacks(
         Text("labctl's own file {name} is missing.", name=name),
-        details=Text("searched: {paths}", paths=", ".join(map(str, paths))),
+        details=Text("searched these paths: {paths}", paths=", ".join(map(str, paths))),
         fix=Text("pip install --force-reinstall labctl, or from a clone: pip install --force-reinstall ."),
     )

@@ -46,7 +46,7 @@ def wait_until(
     except tenacity.RetryError:
         raise TimedOut(
             Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=timeout, awaited=what),
-            details=Text("Last seen: {seen}", seen=last_seen()) if last_seen else "",
+            details=Text("Last observed state: {seen}", seen=last_seen()) if last_seen else "",
             fix=fix,
             code=code,
         ) from None

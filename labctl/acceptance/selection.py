@@ -46,9 +46,10 @@ class Rejection:
     def line(self) -> str:
         values = {"family": self.family, "driver": self.driver, "reason": self.error.message}
         if self.check == IMAGE:
-            return Text("No image of {family}: {reason}", **values)
+            return Text("No {family} node image is available: {reason}", **values)
         return Text(
-            "{family} with storage {driver} failed the acceptance test at {check}: {reason} (logs: {logs})",
+            "{family} nodes with storage driver {driver} failed the acceptance test at step {check}:"
+            " {reason} (logs: {logs})",
             **values,
             check=self.check,
             logs=self.logs,
@@ -59,7 +60,7 @@ def select(lab: Lab, request: Request, progress: Progress) -> Lab:
     """The lab with a family and a driver that work on this host. Raises LabError if no candidate does."""
     if lab.name == temporary_lab.NAME:
         raise UsageError(
-            Text("The name {name} is reserved for the acceptance test.", name=lab.name),
+            Text("The lab name {name} is reserved for the acceptance test.", name=lab.name),
             fix="labctl up --lab my-lab",
             code="lab.reserved_name",
         )
@@ -161,7 +162,12 @@ class Selection:
         from labctl.acceptance.steps import AcceptanceTest  # imports the course, which is slow
 
         values = {"family": candidate.family, "driver": candidate.driver}
-        self._progress.say(Text("testing {family} with storage {driver} once on this host", **values))
+        self._progress.say(
+            Text(
+                "testing {family} nodes with storage driver {driver} (needed only once on this host)",
+                **values,
+            )
+        )
         failure = AcceptanceTest(candidate, self._request, self._progress.say).run()
         if failure is None:
             verdicts.save(Verdict(combination=candidate, passed=True))
@@ -182,7 +188,8 @@ class Selection:
         )
         self._progress.notes.extend(
             Text(
-                "Skipped {family}, which failed the acceptance test on this host. Test it again: {command}",
+                "Skipped the distribution {family}, which failed the acceptance test on this host. Test it"
+                " again: {command}",
                 family=family,
                 command=f"labctl doctor --accept --family {family}",
             )
@@ -199,7 +206,11 @@ def _enabled() -> bool:
     value = os.environ.get(VARIABLE, "")
     if value.lower() not in ("", "skip"):
         raise UsageError(
-            Text("{variable} must be skip or empty, not {value!r}.", variable=VARIABLE, value=value),
+            Text(
+                "The environment variable {variable} must be `skip` or empty, not {value!r}.",
+                variable=VARIABLE,
+                value=value,
+            ),
             fix=f"unset {VARIABLE}",
             code="acceptance.invalid_variable",
         )

@@ -103,7 +103,12 @@ class AcceptanceTest:
         family, machines = self._combination.family, self._combination.mode != "container"
         wanted = contents.promised(load_family(family), named_by_exercises(family, machines=machines))
         if missing := self._run(SECOND, "sh", "-c", contents.question(wanted)).splitlines():
-            raise ActionFailed(Text("The image lacks: {missing}.", missing=", ".join(missing)))
+            raise ActionFailed(
+                Text(
+                    "These required items are missing from the node image: {missing}.",
+                    missing=", ".join(missing),
+                )
+            )
 
     def _validate(self) -> Failure | None:
         running = bubble.find(self._paths)

@@ -59,9 +59,9 @@ def _locked(timeout: float, say: ProgressCallback) -> AbstractContextManager[obj
     verdicts.directory().mkdir(parents=True, exist_ok=True)
     return files.locked(
         verdicts.directory() / "lock",
-        Text("the acceptance test of another labctl"),
+        Text("another labctl process to finish its acceptance test"),
         timeout=timeout,
-        on_wait=lambda: say(Text("waiting for the acceptance test of another labctl")),
+        on_wait=lambda: say(Text("waiting for another labctl process to finish its acceptance test")),
     )
 
 

@@ -235,7 +235,7 @@ def ocf_tester(agent: Agent, node: Node) -> str:
         )
     if problems:
         raise ActionFailed(Joined("\n", problems))
-    return Text("passed all tests")
+    return Text("the agent passed all ocf-tester tests")
 
 
 def _require(result: Result, action: str) -> None:

@@ -127,7 +127,7 @@ class AgentTest:
         settings = ["op", "monitor", f"interval={MONITOR}", "meta", "resource-stickiness=100"]
         self._cluster("pcs", "resource", "create", ID, f"ocf:labctl:{self.agent.name}", *values, *settings)
         node = self._await_running()
-        return node, Text("started by the cluster")
+        return node, Text("the cluster started the resource")
 
     def monitor(self) -> tuple[str | None, str]:
         node = self._await_running()
@@ -137,11 +137,13 @@ class AgentTest:
     def stop(self) -> tuple[str | None, str]:
         node = self._await_running()
         self._cluster("pcs", "resource", "disable", ID)
-        self._await(Text("the cluster to stop it"), lambda _, found: bool(found and not found.active))
+        self._await(
+            Text("the cluster to stop the resource"), lambda _, found: bool(found and not found.active)
+        )
         self._require_monitors(running=None)
         self._cluster("pcs", "resource", "enable", ID)
         self._await_running()
-        return node, Text("stopped and restarted by the cluster")
+        return node, Text("the cluster stopped and restarted the resource")
 
     def failure(self) -> tuple[str | None, str]:
         node = self._await_running()
@@ -163,7 +165,7 @@ class AgentTest:
                 processes=", ".join(killed),
             )
         return node, Text(
-            "stopped outside the cluster; the cluster detected the failure and restarted the resource"
+            "the resource was stopped outside the cluster; the cluster detected the failure and restarted it"
         )
 
     def move(self) -> tuple[str | None, str]:
@@ -174,7 +176,7 @@ class AgentTest:
         self._await_running(other.name)
         self._require_monitors(running=other.name)
         self._cluster("crm_resource", "--clear", "--resource", ID)
-        return other.name, Text("moved from {node}", node=node)
+        return other.name, Text("the resource moved here from {node}", node=node)
 
     def promote(self) -> CheckResult | tuple[str | None, str]:
         """Convert the resource to a promotable clone. The next step then tests the promoted instance."""
@@ -183,14 +185,16 @@ class AgentTest:
         self._cluster("pcs", "resource", "promotable", ID)
         node = self._await_running()
         self._await(
-            Text("the other instances to start"),
+            Text("the resource's other instances to start"),
             lambda view, _: (
                 eligible_nodes(view)
                 <= {host for one in self._all(view) if one.is_settled for host in one.nodes}
             ),
         )
         self._require_monitors(running=node, codes=(PROMOTED, SUCCESS))
-        return node, Text("promoted on this node only; monitor exits with 8 here and 0 on the others")
+        return node, Text(
+            "the resource is promoted on this node only; monitor exits with 8 here and 0 on the others"
+        )
 
     def fencing(self) -> CheckResult | tuple[str | None, str]:
         node = self._await_running()
@@ -212,7 +216,9 @@ class AgentTest:
         )
         other = self._await_running()
         return other, Text(
-            "recovered on this node {seconds:.0f} s after {node} lost power", seconds=took, node=node
+            "the resource recovered on this node {seconds:.0f} s after {node} lost power",
+            seconds=took,
+            node=node,
         )
 
     def clear(self) -> tuple[str | None, str]:
@@ -284,7 +290,9 @@ class AgentTest:
             for one in view.failures:
                 if one.resource == ID and tolerates not in (one.task, ANY):
                     values = {"task": one.task, "node": one.node, "status": one.status}
-                    raise ActionFailed(Text("{task} on {node}: {status}", **values), details=one.reason)
+                    raise ActionFailed(
+                        Text("the {task} operation on {node} failed: {status}", **values), details=one.reason
+                    )
             return condition(view, self._resource(view))
 
         wait_until(what, there, timeout=timeout * self.engine.pace, every=0.5)

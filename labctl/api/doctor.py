@@ -101,7 +101,7 @@ def _findings() -> list[Finding]:
 
 def _families() -> Finding:
     message = Text(
-        "proven: {proven}; unproven: {unproven}; auto tries: {auto}",
+        "tested distributions: {proven}; untested: {unproven}; --family auto tries: {auto}",
         proven=", ".join(name for name in families() if load_family(name).proven),
         unproven=", ".join(name for name in families() if not load_family(name).proven),
         auto=", ".join(auto_families()),
@@ -122,7 +122,11 @@ def _acceptance(
     progress = Progress(context.say, context.stage)
     try:
         chosen = Selection(lab, Request(NAME), progress, retest=True).first_accepted()
-        message = Text("{family} with storage {driver} passed", family=chosen.family, driver=chosen.driver)
+        message = Text(
+            "{family} nodes with storage driver {driver} passed the acceptance test",
+            family=chosen.family,
+            driver=chosen.driver,
+        )
         result = Finding("acceptance", True, message)
     except (ActionFailed, HostLacks) as error:
         result = Finding("acceptance", False, error.message, error.fix)

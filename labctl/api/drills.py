@@ -72,7 +72,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         lab.engine() as engine,
     ):
         if seed is not None:
-            context.note(Text("seed {seed}", seed=seed))
+            context.note(Text("random seed: {seed}", seed=seed))
         resolved = lab.resolved()
         members = Members(engine, resolved.lab)
         preflight.claim(members, lab.paths, resolved, context.say)

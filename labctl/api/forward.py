@@ -56,7 +56,7 @@ def forward(lab: LabHandle, address: str, port: int, host_port: int | None = Non
     """Start forwarding to a node or an IPv4 address; by default from a free port. Raises HostLacks."""
     lab.require_running()
     if not all(0 < each < 65536 for each in (port, host_port) if each is not None):
-        raise UsageError(Text("A port is a number from 1 to 65535."), code="forward.invalid_port")
+        raise UsageError(Text("The port must be a number from 1 to 65535."), code="forward.invalid_port")
     try:
         address = str(IPv4Address(address))
     except ValueError:

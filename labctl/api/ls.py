@@ -42,7 +42,7 @@ def _info(name: str) -> LabInfo:
     try:
         version, nodes, family = resolved.glance(paths) or ("?", 0, "?")
     except LabError:
-        version, nodes, family = Text("unknown (unreadable lab record)"), 0, "?"
+        version, nodes, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
     running = bubble.find(paths) is not None
     forwards = [ForwardedPort.of(*each) for each in bubble.forwards(paths)] if running else []
     return LabInfo(

@@ -154,7 +154,9 @@ def wait_for_resource(
     _require_choice(state, get_args(ResourceState))
     wanted, avoided = (name and lab.description().node(name).name for name in (on, not_on))
     if (state == "stopped" and (on or not_on)) or (wanted and wanted == avoided):
-        raise UsageError(Text("These conditions can never be met together."), code="wait.contradiction")
+        raise UsageError(
+            Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
+        )
 
     def attempt(now: _Snapshot) -> list[str]:
         view = _view_with(now, resource)
@@ -163,7 +165,7 @@ def wait_for_resource(
             raise _NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
 
-    what = Text("resource {resource} to be {state}", resource=resource, state=state)
+    what = Text("resource {resource} to reach state {state}", resource=resource, state=state)
     if wanted:
         what = Text("{what} on {node}", what=what, node=wanted)
     if avoided:
@@ -233,7 +235,7 @@ def wait_for_node(
             fix=f"labctl wait node {spec.name} --state booted{lab.flag}",
             code="wait.not_a_member",
         )
-    what = Text("{node} to be {state}", node=spec.name, state=state)
+    what = Text("{node} to reach state {state}", node=spec.name, state=state)
     _, seconds = _wait(lab, what, lambda now: _require_node_state(now, spec, state), timeout)
     return NodeWaited(lab=lab.name, seconds=seconds, node=spec.name, state=state)
 

@@ -135,10 +135,15 @@ def coordinator(lab: Lab, facts: Facts) -> CheckResult:
     if len({dc for dc in named.values() if dc}) > 1:
         listed = Joined(
             ", ",
-            [Text("{node} reports {host}", node=name, host=dc or Text("none")) for name, dc in named.items()],
+            [
+                Text("{node} reports {host} as DC", node=name, host=dc or Text("none"))
+                for name, dc in named.items()
+            ],
         )
         problems.append(
-            Text("the nodes disagree about the DC (Designated Controller): {named}", named=listed)
+            Text(
+                "the nodes disagree about which node is the DC (Designated Controller): {named}", named=listed
+            )
         )
     elif "" in named.values():
         problems += [
@@ -173,7 +178,7 @@ def online(lab: Lab, facts: Facts) -> CheckResult:
             problems.append(Text("{host} is not in the cluster's node list", host=spec.hostname))
             hints.append(in_node(seen[0], "pcs", "status", "nodes"))
         elif found := trouble(node):
-            problems.append(Text("{name} should be online, but is {found}", name=spec.hostname, found=found))
+            problems.append(Text("node {name} is {found} instead of online", name=spec.hostname, found=found))
             undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", spec.hostname)
             wish = (node.standby or node.maintenance) and node.online and not node.unclean
             hints.append(in_node(seen[0], *undo) if wish and not view.maintenance else "labctl up")
@@ -221,7 +226,9 @@ def pcs_reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckRe
     if waiting and not problems:
         return skipped(check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(waiting)))
     if not own.pcsd:
-        return skipped(check, node.name, Text("No pcsd connection was tested; see the check pcs.hosts."))
+        return skipped(
+            check, node.name, Text("No pcsd connection was tested; see the result of check `pcs.hosts`.")
+        )
     good = Text(
         "pcsd on {count} nodes is reachable and accepts this node's authentication token.",
         count=len(own.pcsd),

@@ -23,18 +23,18 @@ def target(lab: Lab, storage: StorageFacts) -> CheckResult:
         for disk in lab.storage.disks:
             size = served.get(disk.name)
             if size is None:
-                problems.append(Text("the iSCSI target does not export disk {disk}", disk=disk.name))
+                problems.append(Text("the iSCSI target does not provide disk {disk}", disk=disk.name))
             elif size != disk.size * MIB:
                 problems.append(
                     Text(
-                        "the size of disk {disk} should be {right} MiB, but is {found:.0f} MiB",
+                        "the size of disk {disk} is {found:.0f} MiB instead of {right} MiB",
                         disk=disk.name,
                         right=disk.size,
                         found=size / MIB,
                     )
                 )
     good = Text(
-        "The iSCSI target {target} exports {disks}.",
+        "The iSCSI target {target} provides these disks: {disks}.",
         target=lab.storage.target,
         disks=", ".join(disk.name for disk in lab.storage.disks),
     )
@@ -58,9 +58,9 @@ def access(lab: Lab, storage: StorageFacts) -> CheckResult:
     ]
     if storage.target.chap != bool(lab.storage.chap):
         problems.append(
-            Text("CHAP authentication should be enabled on the iSCSI target")
+            Text("CHAP authentication is disabled on the iSCSI target, but the lab file requires it")
             if lab.storage.chap
-            else Text("CHAP authentication should be disabled on the iSCSI target")
+            else Text("CHAP authentication is enabled on the iSCSI target, but the lab file does not use it")
         )
     good = (
         Text("The iSCSI target's ACL allows {count} initiators and requires CHAP.", count=len(wanted))
@@ -110,7 +110,7 @@ def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         elif seen.size != right[disk.name]:
             problems.append(
                 Text(
-                    "the size of /dev/{disk} should be {right} MiB, but is {found:.0f} MiB",
+                    "the size of /dev/{disk} is {found:.0f} MiB instead of {right} MiB",
                     disk=disk.name,
                     right=disk.size,
                     found=seen.size / MIB,
@@ -138,8 +138,8 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
             "storage.same",
             None,
             Text(
-                "No shared disk is visible on two nodes, so none can be compared; see the check"
-                " storage.disks."
+                "No shared disk is visible on two nodes, so none can be compared; see the result of check"
+                " `storage.disks`."
             ),
         )
     nodes = {node for found in seen.values() for node, _ in found}
@@ -154,7 +154,7 @@ def same(lab: Lab, facts: Facts) -> CheckResult:
             for wwn in sorted({disk.wwn for _, disk in found})
         }
         where = Joined(
-            "; ", [Text("{wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items()]
+            "; ", [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items()]
         )
         containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
         if "" in nodes_of:
@@ -234,18 +234,20 @@ def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
             skipped(
                 "storage.access",
                 None,
-                Text("The iSCSI target is not responding; see the check storage.target."),
+                Text("The iSCSI target is not responding; see the result of check `storage.target`."),
             ),
         ]
     )
     for node in lab.members:
         own = facts.get(node.name)
         if not isinstance(own, NodeFacts):
-            why = Text("No data was collected from {node}; see the check node.running.", node=node.name)
+            why = Text(
+                "No data was collected from {node}; see the result of check `node.running`.", node=node.name
+            )
             results += [skipped(check, node.name, why) for check in OF_NODE]
             continue
         if storage.target.trouble:
-            why = Text("The iSCSI target is not responding; see the check storage.target.")
+            why = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
             results.append(skipped("storage.session", node.name, why))
         else:
             results.append(session(lab, storage, node))

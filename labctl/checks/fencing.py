@@ -47,7 +47,7 @@ def enabled(lab: Lab, facts: Facts) -> CheckResult:
     problems = (
         []
         if cib.enabled
-        else [Text("the cluster property {name} should be true, but is false", name=cib.switch)]
+        else [Text("the cluster property {name} is false, but must be true", name=cib.switch)]
     )
     fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
     good = Text("The cluster property {name} is true.", name=cib.switch)
@@ -80,7 +80,7 @@ def devices(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
         for problem in _device_problems(node, name, known.get(name))
     ]
     good = Text(
-        "{devices} can fence this node from another node.",
+        "Fence devices that can fence this node from another node: {devices}.",
         devices=", ".join(name for level in levels for name in level),
     )
     return judged(check, node.name, problems, good=good, hint=hint)
@@ -153,9 +153,7 @@ def _trouble(device: FenceDevice, found: Resource | None) -> tuple[str, str] | N
         fix = "cleanup" if found else ""
         if found and found.disabled:
             role, fix = Text("disabled"), "enable"
-        return Text(
-            "fence device {device} should be started, but is {role}", device=device.id, role=role
-        ), fix
+        return Text("fence device {device} is {role} instead of started", device=device.id, role=role), fix
     if found.failed:
         return Text("{name} has failed", name=device.id), "cleanup"
     if len(device.hosts) == 1 and device.hosts[0] in found.nodes:
@@ -213,12 +211,15 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
             )
         elif wanted and answer != wanted:
             found = Text(
-                "The BMC of {node} at {address} reports that the power is {answer}, but it is {state}.",
+                "The BMC of {node} at {address} reports that the power is {answer}, but the node is"
+                " actually {state}.",
                 **values,
             )
         else:
             continue
         return failed(check, node.name, found, "labctl down --keep && labctl up")  # its daemon starts again
     return passed(
-        check, node.name, Text("The BMC at {address} responds to {asker}: power is {answer}.", **values)
+        check,
+        node.name,
+        Text("The BMC at {address} responds to a query from {asker}: power is {answer}.", **values),
     )

@@ -140,5 +140,5 @@ def _apply(name: str, check: OfNode, node: NodeSpec, facts: Facts) -> CheckResul
     return skipped(
         name,
         node.name,
-        Text("No data was collected from {node}; see the check node.running.", node=node.name),
+        Text("No data was collected from {node}; see the result of check `node.running`.", node=node.name),
     )

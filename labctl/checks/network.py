@@ -213,7 +213,7 @@ def internal_only(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     wanted = {number: str(node.address(name)) for number, name in enumerate(lab.cluster.links)}
     problems = [
         Text(
-            "corosync link {number} should use {right}, but uses {found}",
+            "corosync link {number} uses address {found} instead of {right}",
             number=link.number,
             right=wanted.get(link.number, "nothing"),
             found=link.address,

@@ -37,7 +37,7 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
     return failed(
         "node.running",
         node.name,
-        Text("{node} should be running, but {reason}.", node=node.name, reason=facts.reason),
+        Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason),
         hint,
     )
 
@@ -70,13 +70,13 @@ def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
     for names in wanted:
         unit = facts.unit(*names)
         if unit is None:
-            problems.append(Text("{unit} is not installed", unit=names[0]))
+            problems.append(Text("systemd unit {unit} is not installed", unit=names[0]))
         elif facts.is_starting(unit.name):
             starting.append(unit.name)
             continue
         elif unit.active != "active":
             problems.append(
-                Text("{unit} should be active, but is {state}", unit=unit.name, state=unit.active)
+                Text("systemd unit {unit} is {state} instead of active", unit=unit.name, state=unit.active)
             )
         elif unit.enabled not in ENABLED:
             problems.append(
@@ -108,7 +108,7 @@ def hostname(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     problems = []
     if facts.hostname != node.hostname:
         problems.append(
-            Text("the hostname should be {right}, but is {found}", right=node.hostname, found=facts.hostname)
+            Text("the hostname is {found} instead of {right}", right=node.hostname, found=facts.hostname)
         )
     fix = Fix(node.name, ("hostnamectl", "set-hostname", node.hostname))
     good = Text("The hostname is {host}.", host=node.hostname)
@@ -125,7 +125,7 @@ def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list
             if found != (right,):
                 values = {"name": name, "right": right, "found": ", ".join(found)}
                 problems.append(
-                    Text("{name} should resolve to {right}, but resolves to {found}", **values)
+                    Text("the name {name} resolves to {found} instead of {right}", **values)
                     if found
                     else Text("{name} does not resolve on this node (expected {right})", **values)
                 )
@@ -203,7 +203,7 @@ def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckR
             )
         )
     good = Text(
-        "The clock matches the clock of {whose} to within {seconds:.2f} s.",
+        "The node's clock matches the clock of {whose} to within {seconds:.2f} s.",
         whose=whose,
         seconds=max(apart, doubt),
     )

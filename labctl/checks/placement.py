@@ -214,7 +214,7 @@ def _by_policy(view: ClusterView, config: Configuration, resource: Resource, hos
     health = next((node.health for node in view.nodes if node.name == host), "green")
     only_green = config.properties.get("node-health-strategy", "").lower() == "only-green"
     if health == "red" or (health == "yellow" and only_green):
-        yield Reason("health", Text("the node's health is {health}", health=health), node=host)
+        yield Reason("health", Text("the node's health attribute is {health}", health=health), node=host)
     if config.is_opt_in and not config.allows(names_of(resource), host):
         argv = ("pcs", "constraint", "location", _outermost(resource), "prefers", f"{host}=0")
         yield Reason(
@@ -320,7 +320,7 @@ def _lost(view: ClusterView, host: str) -> str:
 def _blocked(view: ClusterView, name: str) -> str:
     failure = next((one for one in view.failures if one.resource == name), None)
     if failure is None:
-        return Text("the resource is blocked")
+        return Text("the resource is blocked: the cluster cannot start or stop it")
     return Text(
         "the resource is blocked: its {task} operation failed on {node} ({reason}), so it may still be"
         " running there",

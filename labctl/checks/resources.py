@@ -57,7 +57,7 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
     wrong = [action.resource for action in view.failures]
     for resource in view.resources:
         if resource.blocked:
-            problems.append(Text("{resource} is blocked", resource=resource.id))
+            problems.append(Text("resource {resource} is blocked", resource=resource.id))
         elif resource.failed and resource.id not in wrong:
             problems.append(Text("{resource} is in a failed state", resource=resource.id))
         else:
@@ -69,7 +69,7 @@ def failed(node: str, own: NodeFacts) -> CheckResult:
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A failure of somebody's own resource is for them to look at first.
     hint = clean if devices.issuperset(wrong) else in_node(node, *clean.argv)
-    good = Text("No failed actions ({count} resources).", count=len(view.resources))
+    good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     return judged("resources.failed", None, problems, good=good, hint=hint)
 
 
@@ -89,9 +89,9 @@ def running(node: str, own: NodeFacts) -> CheckResult:
         problems.append(
             Text("{resource} cannot start on another node: {reason}", **values)
             if is_held(view, resource)
-            else Text("{resource} should be running, but is stopped ({reason})", **values)
+            else Text("resource {resource} is stopped unexpectedly ({reason})", **values)
             if reasons
-            else Text("{resource} should be running, but is stopped", **values)
+            else Text("resource {resource} is stopped unexpectedly", **values)
         )
     for resource, reasons in placement.missing_instances(view, config):
         remedies += reasons

@@ -72,9 +72,9 @@ def unavailable(exercises: list[results.Unavailable]) -> None:
 
 def day_complete(day: str, lab: str, skipped: list[results.Unavailable]) -> None:
     console.line(
-        Text("All exercises of {day} that lab {lab} can run are done.", day=day, lab=lab)
+        Text("All exercises of course day {day} that lab {lab} can run are done.", day=day, lab=lab)
         if skipped
-        else Text("All exercises of {day} are done.", day=day)
+        else Text("All exercises of course day {day} are done.", day=day)
     )
     unavailable(skipped)
 
@@ -90,7 +90,7 @@ def grade(result: results.Grade) -> None:
         )
     )
     for note in result.notes:
-        console.prose(Text("Also: {problem}", problem=note))
+        console.prose(Text("Another problem: {problem}", problem=note))
 
 
 def solution_event(event: events.Event) -> None:

@@ -81,8 +81,8 @@ def list_(
         return OK
     console.prose(
         Text(
-            "`{path}` starts the next exercise of this path, `{day}` the next one of a day, and `{one}` a"
-            " specific one. Starting an exercise resets the lab.",
+            "`{path}` starts the next beginners' exercise, `{day}` the next exercise of a course day, and"
+            " `{one}` a specific one. Starting an exercise resets the lab.",
             path=f"labctl exercise path{flag}",
             day=f"labctl exercise day1{flag}",
             one=f"labctl exercise day1/ssh{flag}",
@@ -111,7 +111,7 @@ def _print_path(exercises: list[ExerciseInfo]) -> None:
     console.line("")
     console.heading(
         Text(
-            "New to clusters? Follow this path (about {hours} hours)  {done}",
+            "New to clusters? Do these exercises in order (about {hours} hours)  {done}",
             hours=hours,
             done=_count_done(exercises),
         )
@@ -153,7 +153,9 @@ def start(
         return OK
     course_output.unavailable(result.skipped)
     if result.cleared:
-        console.note(Text("The progress of {day} was cleared.", day=result.cleared))
+        console.note(
+            Text("Your progress in the exercises of course day {day} was cleared.", day=result.cleared)
+        )
     if result.backup:
         restore = f"labctl snapshot restore {result.backup}{lab_flag(lab)}"
         console.note(

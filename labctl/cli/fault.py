@@ -34,11 +34,11 @@ ONE_WAY = typer.Option(
 )
 NETWORK = typer.Option("--network", metavar="NAME", help="Limit a network fault to this network. Repeatable.")
 DAEMON = typer.Option("--daemon", metavar="NAME", help="Process to kill or suspend, e.g. corosync.")
-DISK = typer.Option("--disk", metavar="NAME", help="Shared disk that disk-gone makes fail, e.g. sdb.")
+DISK = typer.Option("--disk", metavar="NAME", help="Shared disk to fail with the disk-gone fault, e.g. sdb.")
 AMOUNT = typer.Option(
     "--amount",
     metavar="VALUE",
-    help="Size of the fault, e.g. 20% for loss, 1mbit for rate, 100ms for delay, +5m for clock.",
+    help="Strength of the fault, e.g. 20% for loss, 1mbit for rate, 100ms for delay, +5m for clock.",
 )
 IDS = typer.Argument(metavar="ID", help="Ids of the faults to heal, e.g. cut-1 (default: all).")
 
@@ -123,7 +123,7 @@ def heal(
     if as_json:
         console.document(result.document())
     elif result.healed:
-        console.line(Text("Healed: {faults}", faults=", ".join(result.healed)))
+        console.line(Text("Healed faults: {faults}", faults=", ".join(result.healed)))
     else:
         console.line(_no_faults(lab))
     return OK
@@ -137,7 +137,7 @@ def fault_lines(lab: str, faults: Iterable[FaultInfo]) -> list[str]:
 def _describe(lab: str, fault: FaultInfo) -> str:
     values = {"id": fault.id, "fault": fault.arguments}
     if not fault.lasts:
-        return Text("{fault}: done", **values)
+        return Text("Injected fault: {fault}", **values)
     if fault.trouble:
         return Text("{id}: {fault}, cannot be healed yet: {error}", error=fault.trouble, **values)
     if fault.seconds_left is None:

@@ -97,7 +97,8 @@ def ls(as_json: JsonOption = False) -> int:
 
 def prune(
     everything: Annotated[
-        bool, typer.Option("--all", help="Also remove unused images that are up to date, and pulled bases.")
+        bool,
+        typer.Option("--all", help="Also remove unused images that are up to date, and pulled base images."),
     ] = False,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only list the images to remove.")] = False,
     as_json: JsonOption = False,

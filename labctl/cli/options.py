@@ -38,14 +38,14 @@ FamilyOption = Annotated[
     typer.Option(
         "--family",
         metavar="NAME",
-        help="Distribution of the nodes: auto, or a family that `labctl doctor` lists.",
+        help="Linux distribution of the nodes: auto, or a family listed by `labctl doctor`.",
         callback=_family_name,
         autocompletion=_family_names,
     ),
 ]
 StorageOption = Annotated[
     Literal["auto", "lio", "userspace", "none"] | None,
-    typer.Option(envvar="LABCTL_STORAGE", help="Driver of the shared disks."),
+    typer.Option(envvar="LABCTL_STORAGE", help="Storage driver for the shared disks."),
 ]
 ModeOption = Annotated[
     Literal["container", "vm"] | None,

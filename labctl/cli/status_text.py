@@ -23,7 +23,7 @@ STATES = {
         Text("online"), Text("offline"), Text("enabled"), Text("disabled"), Text("failed"),
         Text("standby"), Text("maintenance"), Text("pending"), Text("unclean"),
     )},
-    "nodes": Text("nodes only"),
+    "nodes": Text("nodes running, no cluster"),
 }  # fmt: skip
 
 
@@ -42,9 +42,13 @@ def storage_lines(storage: StorageStatus) -> list[str]:
             portal=target.portal,
         ),
         Text("  driver {driver}: {reason}", driver=storage.driver, reason=storage.reason),
-        Text("  {there} of {count} nodes logged in; missing: {absent}", absent=", ".join(absent), **counts)
+        Text(
+            "  {there} of {count} nodes are logged in to the iSCSI target; missing: {absent}",
+            absent=", ".join(absent),
+            **counts,
+        )
         if absent
-        else Text("  {there} of {count} nodes logged in", **counts),
+        else Text("  {there} of {count} nodes are logged in to the iSCSI target", **counts),
     ]
     for disk in storage.disks:
         where = (
@@ -137,7 +141,7 @@ def node_table(status: Status) -> tuple[list[str], list[list[str]]]:
 def address_legend(status: Status) -> list[str]:
     if all(all(node.addresses_set.values()) for node in status.nodes):
         return []
-    return [Text("(address): assigned in the lab file, but not found on the node")]
+    return [Text("An address in parentheses is assigned in the lab file, but was not found on the node.")]
 
 
 def resource_table(resources: Sequence[ResourceStatus]) -> tuple[list[str], list[list[str]]]:

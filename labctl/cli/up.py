@@ -70,7 +70,7 @@ def up(
             "--until",
             metavar="STAGE",
             help="Stop after this stage, to set up the rest by hand.",
-            show_default="all; during an exercise, its starting stage",
+            show_default="all stages; during an exercise, the exercise's starting stage",
         ),
     ] = None,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Print the plan and change nothing.")] = False,
@@ -205,7 +205,8 @@ def _print_unrepaired(result: UpResult) -> None:
     if result.unrepaired and result.summary.exercise:  # details would give the solution away
         console.line(
             Text(
-                "not repaired: {count} problems, which may be the task of exercise {exercise}. See: {check}",
+                "{count} problems were not repaired because they may be tasks of exercise {exercise}. See:"
+                " {check}",
                 count=len(result.unrepaired),
                 exercise=result.summary.exercise,
                 check=f"labctl check{lab_flag(result.lab)}",

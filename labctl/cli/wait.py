@@ -28,7 +28,7 @@ TimeoutOption = Annotated[
         metavar="SECONDS",
         min=0,
         help="Exit with 1 after this many seconds.",
-        show_default="120; longer in slow labs",
+        show_default="120 seconds; longer in slow labs",
     ),
 ]
 
@@ -50,9 +50,12 @@ def resource(
     state: Annotated[
         Literal["started", "promoted", "stopped"], typer.Option(help="State to wait for.")
     ] = "started",
-    on: Annotated[str | None, typer.Option(metavar="NODE", help="Wait until it runs on this node.")] = None,
+    on: Annotated[
+        str | None, typer.Option(metavar="NODE", help="Wait until the resource runs on this node.")
+    ] = None,
     not_on: Annotated[
-        str | None, typer.Option(metavar="NODE", help="Wait until it runs elsewhere, not on this node.")
+        str | None,
+        typer.Option(metavar="NODE", help="Wait until the resource runs on a node other than this one."),
     ] = None,
     timeout: TimeoutOption = None,
     lab: LabOption = DEFAULT_LAB,

@@ -71,7 +71,9 @@ def work(
         return check(lab=lab, course=course)
     course_output.grade(grade)
     commands = {name: f"labctl {name}{lab_flag(lab)}" for name in ("work", "check")}
-    console.line(Text("Some checks still fail. `{work}` continues, `{check}` grades again.", **commands))
+    console.line(
+        Text("Some checks still fail. Run `{work}` to continue, or `{check}` to grade again.", **commands)
+    )
     return FAILED
 
 
@@ -124,7 +126,9 @@ class TaskPane:
         if marks is None:
             return Text("{id}: grading …", id=name)
         if marks.ok:
-            return Text("{id}: no check fails. Press Ctrl-D to leave the shell and run the rest.", id=name)
+            return Text(
+                "{id}: no check fails. Press Ctrl-D to leave the shell and run the remaining checks.", id=name
+            )
         statuses = [task.status for task in marks.tasks if task.status]
         return Text(
             "{id}: {done} of {count} tasks done", id=name, done=statuses.count("passed"), count=len(statuses)

@@ -74,7 +74,7 @@ def chosen(exercise: Exercise, word: str) -> Exercise:
         return exercise.in_case(names[(int(word) - 1) % len(names)])
     if word not in names:
         raise unknown(
-            Text("case of {id}", id=exercise.id),
+            Text("variant of exercise {id}", id=exercise.id),
             word,
             sorted(names),
             fix=f"labctl exercise {exercise.id}",

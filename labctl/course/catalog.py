@@ -68,7 +68,7 @@ class Catalog:
         if named:
             raise UsageError(
                 Text("Several exercises are named {word!r}.", word=word),
-                details=Text("There are: {names}", names=", ".join(each.id for each in named)),
+                details=Text("Matching exercises: {names}", names=", ".join(each.id for each in named)),
                 fix=f"labctl exercise {named[0].id}",
                 code="exercise.ambiguous_name",
             )
@@ -185,7 +185,7 @@ def read_all(
         if exercise is None or tree is None or mistakes:
             continue
         if exercise.id in seen:
-            text = Text("{id} is also defined in {path}", id=exercise.id, path=seen[exercise.id])
+            text = Text("exercise {id} is also defined in {path}", id=exercise.id, path=seen[exercise.id])
             errors.append(Mistake(Where(str(path), 1), ("id",), "duplicate", text))
             continue
         seen[exercise.id] = path

@@ -94,7 +94,7 @@ class UnitCheck(BaseCheck):
     @model_validator(mode="after")
     def _something(self) -> UnitCheck:
         if self.active is None and self.enabled is None:
-            raise ValueError(Text("needs `active`, `enabled` or both"))
+            raise ValueError(Text("requires the key `active`, `enabled` or both"))
         return self
 
 
@@ -181,7 +181,9 @@ class SchedulerCheck(BaseCheck):
         wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
         if not any(wanted):
             raise ValueError(
-                Text("needs at least one of: where, may, never, prefers, watched, scores, steps")
+                Text(
+                    "requires at least one of these keys: where, may, never, prefers, watched, scores, steps"
+                )
             )
         return self
 
@@ -261,11 +263,13 @@ class Proof(BaseCheck):
     @model_validator(mode="after")
     def _one(self) -> Proof:
         if [self.reboot, self.run is not None, self.moves is not None].count(True) != 1:
-            raise ValueError(Text("needs exactly one of `reboot: true`, `run`, `script` and `moves`"))
+            raise ValueError(
+                Text("requires exactly one of the keys `reboot: true`, `run`, `script` and `moves`")
+            )
         if self.found is not None and self.run is None:
             raise ValueError(Text("`found` requires `run` or `script`"))
         if not self.on:
-            raise ValueError(Text("needs `on` to name its nodes"))
+            raise ValueError(Text("requires the key `on`, which lists the nodes to check"))
         return self
 
 

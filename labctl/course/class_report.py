@@ -84,12 +84,17 @@ def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
 def _read(path: Path) -> Export:
     """Read and normalize an export, in any encoding that JSON allows."""
     if not stat.S_ISREG(path.stat().st_mode):  # reading a FIFO would block
-        raise ValueError(Text("is not a regular file"))
+        raise ValueError(Text("it is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
-        raise ValueError(Text("is larger than {most} KiB", most=MAX_BYTES // 1024))
+        raise ValueError(Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
     one: Export = json.loads(path.read_bytes())
     if one["format"] != FORMAT:
-        raise ValueError(Text("format {format} is from another version of labctl", format=one["format"]))
+        raise ValueError(
+            Text(
+                "the export has format version {format}, which is from another version of labctl",
+                format=one["format"],
+            )
+        )
     return {
         "format": FORMAT,
         "student": _tidy(one["student"]),

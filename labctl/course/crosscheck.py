@@ -52,7 +52,7 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
             ("id",),
             "id",
             Text(
-                "the file of {id} must be named {name}, not {other}",
+                "the file of exercise {id} must be named {name}, not {other}",
                 id=exercise.id,
                 name=name,
                 other=path.name,
@@ -87,7 +87,9 @@ def _ids(exercise: Exercise) -> Iterator[Problem]:
         for key, name in wanted:
             if name not in ids[:number]:
                 near = did_you_mean(name, ids[:number])
-                text = Text("there is no check {name!r} before this one{near}", name=name, near=near)
+                text = Text(
+                    "no check named {name!r} is defined before this check{near}", name=name, near=near
+                )
                 yield ("checks", number, key), "reference", text
             elif name in proofs and (key == "checks" or check.id not in proofs):
                 text = Text(
@@ -110,7 +112,9 @@ def _units(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
     for number, check in enumerate(exercise.checks):
         for name in check.units if isinstance(check, UnitCheck) else ():
             if name not in known:
-                text = Text("there is no unit {name!r}{near}", name=name, near=did_you_mean(name, known))
+                text = Text(
+                    "there is no systemd unit {name!r}{near}", name=name, near=did_you_mean(name, known)
+                )
                 yield ("checks", number, "units"), "unit", text
 
 

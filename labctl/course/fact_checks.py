@@ -137,9 +137,13 @@ def _of_node(observed: Observation, check: FactCheck, node: NodeSpec, facts: Nod
         if missing:
             found = ", ".join(facts.pcs_hosts or ())
             yield (
-                Text("pcs has no token for {names} (it has {found})", names=", ".join(missing), found=found)
+                Text(
+                    "pcs has no authentication token for {names} (only for {found})",
+                    names=", ".join(missing),
+                    found=found,
+                )
                 if found
-                else Text("pcs has no token for {names}", names=", ".join(missing))
+                else Text("pcs has no authentication token for {names}", names=", ".join(missing))
             )
     elif isinstance(check, LinksCheck):
         yield from _links(check, node, facts)
@@ -160,7 +164,7 @@ def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterato
         unit = facts.units.get(name)
         if unit is None:
             yield (
-                Text("{unit} is not installed", unit=name)
+                Text("systemd unit {unit} is not installed", unit=name)
                 if facts.units
                 else Text(
                     "systemd timed out reporting the state of {unit}; run the check again",
@@ -224,7 +228,7 @@ def _links(check: LinksCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]
         right = str(node.address(network))
         if not (used := found.get(number)):
             yield Text(
-                "corosync's link {number} is missing; it should use {right}", number=number, right=right
+                "corosync's link {number} is missing; expected address: {right}", number=number, right=right
             )
         elif used != right:
             yield Text(
@@ -235,7 +239,9 @@ def _links(check: LinksCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]
             )
     for number, address in found.items():
         if number >= len(check.networks):
-            yield Text("corosync has an extra link {number} at {found}", number=number, found=address)
+            yield Text(
+                "corosync has an unexpected link {number} with address {found}", number=number, found=address
+            )
 
 
 def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:

@@ -54,9 +54,9 @@ def of_record(exercise: str, record: ExerciseRecord, lab: str) -> CheckResult:
             return passed(
                 exercise,
                 None,
-                Text("Passed on {day} ({hints} hints, used the solution).", day=day, hints=hints),
+                Text("Passed on {day} (hints used: {hints}; used the solution).", day=day, hints=hints),
             )
-        return passed(exercise, None, Text("Passed on {day} ({hints} hints).", day=day, hints=hints))
+        return passed(exercise, None, Text("Passed on {day} (hints used: {hints}).", day=day, hints=hints))
     if record.checks and record.wrong:
         text = Text(
             "{right} of {count} checks passed in the last grading.",

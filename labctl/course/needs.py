@@ -37,7 +37,7 @@ def unmet(exercise: Exercise, lab: Lab) -> str:
         machines = Text("virtual machines")
         lacks.append(machines if needs == ["vm"] else Joined("", [machines], end=f" ({', '.join(needs)})"))
     if absent := absent_from(lab.family, exercise):
-        lacks.append(Text("a node family with {capabilities}", capabilities=", ".join(absent)))
+        lacks.append(Text("a node distribution that supports {capabilities}", capabilities=", ".join(absent)))
     if _lacks_disks(exercise, lab):
         lacks.append(Text("shared disks"))
     missing = _missing_nodes(exercise, lab)

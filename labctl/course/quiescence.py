@@ -57,7 +57,7 @@ def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
     """
     out = [name for name in proof.on or () if proof.reboot and _stays_out(observed, name)]
     if missing := [name for name in away(before, observed) if name not in out]:
-        return Text("{node} is not back yet", node=", ".join(missing))
+        return Text("{node} has not finished rebooting", node=", ".join(missing))
     return unsettled(observed, (), out=out)
 
 

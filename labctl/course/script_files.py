@@ -93,7 +93,7 @@ class _Expander:
 
     def _command(self, entry: Entry, path: KeyPath, command: str, where: Where) -> Entry:
         if command != entry.item.value and len(command.encode()) > MAX_BYTES:
-            self._report(entry, path, Text("is larger than {most} KiB", most=MAX_BYTES // 1024))
+            self._report(entry, path, Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
         return Entry(entry.where, replace(entry.item, where=where, value=command))
 
     def _read(self, name: str, entry: Entry, path: KeyPath) -> str:

@@ -64,7 +64,7 @@ def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:
             host.delete_snapshot(name)
     except LabError as error:
         details = Joined("\n", filter(None, [f"# {command}", error.message, error.details]))
-        raise _failed(env, exercise, Text("A step on the host failed."), details) from error
+        raise _failed(env, exercise, Text("An exercise step failed on the host."), details) from error
     finally:
         env.disconnect()
     return StepResult(HOST)
@@ -82,7 +82,7 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, name: str) -> Ste
         result = wait_until_idle(node, pace=env.engine.pace, timeout=step.timeout)
     if not result.ok:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
-        message = Text("A step failed on {node} (exit code {rc}).", node=name, rc=result.rc)
+        message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)
         raise _failed(env, exercise, message, f"[root@{name}]# {command}\n{output}")
     return StepResult(name, stdout=result.stdout, stderr=result.stderr)
 

@@ -121,7 +121,7 @@ class NodeSpec(Frozen):
             if interface.network == network:
                 return interface.address
         raise unknown(
-            Text("network of {name}", name=self.name),
+            Text("network of node {name}", name=self.name),
             network,
             [nic.network for nic in self.interfaces],
             code="network.not_found",
@@ -292,7 +292,7 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     if bmc_port > 65535:
         raise UsageError(
             Text(
-                "Cannot add {name}: its BMC port would be {port}, and the maximum is 65535.",
+                "Cannot add node {name}: its BMC port would be {port}, and the maximum is 65535.",
                 name=name,
                 port=bmc_port,
             ),
@@ -326,7 +326,7 @@ def _next_interface(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) 
         candidate += lab.scale.address_step
     raise UsageError(
         Text(
-            "Cannot add {name}: subnet {subnet} of network {network} has no free address left with an"
+            "Cannot add node {name}: subnet {subnet} of network {network} has no free address left with an"
             " address step of {step}.",
             name=name,
             subnet=network.subnet,

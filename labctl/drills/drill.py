@@ -98,7 +98,14 @@ class Drill:
         actions.service_node = actions.find_service_node()
         actions.switched_on.clear()
         step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
-        self.say(Text("{number} {test}: {where}", number=step.number, test=step.test, where=step.where))
+        self.say(
+            Text(
+                "injecting fault {number} ({test}): {where}",
+                number=step.number,
+                test=step.test,
+                where=step.where,
+            )
+        )
         actions.began = time.time()
         try:
             STEPS[step.test](actions, step)
@@ -131,9 +138,9 @@ class Drill:
 def _summary(measured: Round) -> Text:
     values = {"number": measured.step.number, "test": measured.step.test, "gap": measured.gap}
     if measured.healthy_after is None:
-        return Text("{number} {test}: outage of {gap:.1f} s; the cluster did not recover", **values)
+        return Text("fault {number} ({test}): outage of {gap:.1f} s; the cluster did not recover", **values)
     return Text(
-        "{number} {test}: outage of {gap:.1f} s; cluster healthy after {seconds:.1f} s",
+        "fault {number} ({test}): outage of {gap:.1f} s; cluster healthy after {seconds:.1f} s",
         seconds=measured.healthy_after,
         **values,
     )

@@ -89,7 +89,7 @@ def prepared(
     address = None if resource_name else service.free_address(members, configured)
     if address:
         markers |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
-    say(Text("installing a tracer on every node"))
+    say(Text("installing a resource activity recorder on every node"))
     service.install(members, markers)
     with contextlib.ExitStack() as stack:
         reader = TraceReader(members)

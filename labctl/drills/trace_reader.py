@@ -40,7 +40,7 @@ class TraceReader:
         self._members.each(self._members.names, lambda node: self._members.on(node, *kill))
         since = time.time()
         seen = self.await_(
-            Text("all nodes to see a healthy cluster"),
+            Text("all nodes to report that the cluster is healthy"),
             lambda traces: is_healthy(traces, since=since),
             timeout=timeout,
         )

@@ -59,7 +59,7 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
 def _faults(outcome: DrillOutcome) -> CheckResult:
     """Check that every fault was injected and healed."""
     errors = [
-        Text("{number} {test}: {error}", **_round_values(each), error=each.error)
+        Text("fault {number} ({test}) failed: {error}", **_round_values(each), error=each.error)
         for each in outcome.rounds
         if each.error
     ]
@@ -71,17 +71,21 @@ def _writes(outcome: DrillOutcome) -> CheckResult:
     if outcome.read_error:
         return failed("drill.writes", None, outcome.read_error, f"labctl validate{lab_flag(outcome.lab)}")
     if not outcome.kept:
-        return skipped("drill.writes", None, Text("writes were not recorded on a shared disk"))
+        return skipped(
+            "drill.writes",
+            None,
+            Text("lost writes cannot be detected because the test service used no shared disk"),
+        )
     if outcome.lost:
         message = Text(
-            "{count} of {answered} acknowledged writes are not on the disk: {numbers}",
+            "{count} of {answered} acknowledged writes are not on the disk (write numbers: {numbers})",
             count=len(outcome.lost),
             answered=outcome.answered,
             numbers=_abbreviated([str(number) for number in outcome.lost]),
         )
         return failed("drill.writes", None, message, f"labctl logs target{lab_flag(outcome.lab)}")
     if not outcome.answered:
-        return skipped("drill.writes", None, Text("no write was acknowledged"))
+        return skipped("drill.writes", None, Text("the test service acknowledged no writes"))
     return passed(
         "drill.writes",
         None,
@@ -92,7 +96,8 @@ def _writes(outcome: DrillOutcome) -> CheckResult:
 def _twice(outcome: DrillOutcome) -> CheckResult:
     problems: list[str] = [
         Text(
-            "{resource} ran on {nodes} at the same time for {seconds:.1f} s ({number} {test})",
+            "resource {resource} ran on {nodes} at the same time for {seconds:.1f} s during fault {number}"
+            " ({test})",
             resource=overlap.resource,
             nodes=_abbreviated(overlap.nodes),
             seconds=overlap.seconds,
@@ -114,11 +119,15 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
 def _members(outcome: DrillOutcome) -> CheckResult:
     absent = {node: each for each in outcome.rounds for node in each.missing}
     problems = [
-        Text("{node} did not rejoin the cluster ({number} {test})", node=node, **_round_values(each))
+        Text(
+            "{node} did not rejoin the cluster after fault {number} ({test})",
+            node=node,
+            **_round_values(each),
+        )
         for node, each in absent.items()
     ]
     problems += [
-        Text("the cluster did not recover ({number} {test})", **_round_values(each))
+        Text("the cluster did not recover after fault {number} ({test})", **_round_values(each))
         for each in outcome.rounds
         if each.healthy_after is None and not (each.missing or each.stopped)
     ]
@@ -134,7 +143,11 @@ def _members(outcome: DrillOutcome) -> CheckResult:
 def _resources(outcome: DrillOutcome) -> CheckResult:
     absent = {name: each for each in outcome.rounds for name in each.stopped}
     problems = [
-        Text("{resource} did not recover ({number} {test})", resource=name, **_round_values(each))
+        Text(
+            "resource {resource} did not recover after fault {number} ({test})",
+            resource=name,
+            **_round_values(each),
+        )
         for name, each in absent.items()
     ]
     hint = f"labctl why {next(iter(absent), '')}{lab_flag(outcome.lab)}"
@@ -148,7 +161,9 @@ def _answers(outcome: DrillOutcome) -> CheckResult:
             "drill.answers", None, Text("the service was not tested because --probe was not given")
         )
     problems = [
-        Text("the service is running but does not respond ({number} {test})", **_round_values(each))
+        Text(
+            "the service is running but does not respond after fault {number} ({test})", **_round_values(each)
+        )
         for each in outcome.rounds
         if each.unresponsive
     ]

@@ -49,7 +49,7 @@ def program() -> Path:
     if found is None:
         raise HostLacks(
             Text(
-                "{program} is not installed; it is required to export disks to VMs on a remote host.",
+                "{program} is not installed; it is required to serve disks to VMs on a remote host.",
                 program=PROGRAM,
             ),
             fix=Text("install the QEMU tools: qemu-system-common (Debian, Ubuntu), qemu-img, or qemu-tools"),
@@ -108,7 +108,7 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
     except (QMPError, OSError, TimeoutError, TimedOut) as error:
         raise ActionFailed(
             Text(
-                "Cannot export the disks of {machine} to the remote host that runs its VM.", machine=machine
+                "Cannot share the disks of {machine} with the remote host that runs its VM.", machine=machine
             ),
             details=str(error) or type(error).__name__,
             fix=Text(
@@ -140,7 +140,9 @@ def locked(folder: Path) -> contextlib.AbstractContextManager[object]:
 
     The daemon serves one QMP connection at a time, and refuses connections when too many are waiting.
     """
-    return files.locked(folder, Text("access to the disk export daemon"), timeout=ANSWER_SECONDS)
+    return files.locked(
+        folder, Text("exclusive access to the daemon that serves the VM disks"), timeout=ANSWER_SECONDS
+    )
 
 
 @contextlib.asynccontextmanager

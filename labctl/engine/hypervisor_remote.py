@@ -208,7 +208,7 @@ class RemoteHypervisor(HostHypervisor):
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)
         raise ActionFailed(
-            Text("The memory state of a VM on a remote host cannot be saved."),
+            Text("The RAM contents of a VM on a remote host cannot be saved."),
             code="vm.memory_save_unsupported",
         )
 

@@ -69,7 +69,7 @@ class Api:
             if _is_timeout(error):
                 raise TimedOut(
                     Text(
-                        "podman did not answer {method} {path} within {seconds:.0f} s.",
+                        "podman did not answer the API request {method} {path} within {seconds:.0f} s.",
                         method=method,
                         path=path,
                         seconds=timeout,
@@ -86,7 +86,7 @@ class Api:
         status = answer.status_code
         if status >= 400 and status not in accept:
             raise ActionFailed(
-                Text("podman refused {method} {path}.", method=method, path=path),
+                Text("podman refused the API request {method} {path}.", method=method, path=path),
                 details=reason_of(answer),
                 code="podman.refused",
                 fix=f"labctl down --lab {self._lab} && labctl up --lab {self._lab}",

@@ -127,7 +127,9 @@ class SshConnection:
         with contextlib.suppress(TimedOut):
             return (
                 wait_until(
-                    Text("the SSH connection to {host}", host=self.at.host), told, timeout=3 * CONNECT_SECONDS
+                    Text("the SSH connection to {host} to be established", host=self.at.host),
+                    told,
+                    timeout=3 * CONNECT_SECONDS,
                 )
                 == "stands"
             )
@@ -167,7 +169,9 @@ class SshConnection:
             result = run(argv, timeout=timeout, check=False, stdin=stdin)
             return None if result.rc == 255 and NO_TURN in result.stderr else result
 
-        result = wait_until(Text("the SSH connection to {host}", host=self.at.host), answer, timeout=timeout)
+        result = wait_until(
+            Text("the SSH connection to {host} to be established", host=self.at.host), answer, timeout=timeout
+        )
         if check:
             result.required()
         return replace(result, stdout=result.stdout.partition(f"{BEGIN}\n")[2])

@@ -73,7 +73,7 @@ def _roll_back(paths: LabPaths, earlier: set[str], pace: float) -> None:
     """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply."""
     with suppress(LabError):
         ids = wait_until(
-            Text("the fault to be recorded"),
+            Text("the lab daemon to record the fault"),
             lambda: [one.id for one in active(paths) if one.id not in earlier],
             timeout=RECORD_SECONDS,
         )

@@ -146,7 +146,9 @@ def _try(
     if trial.boot_seconds is None:
         raise HostLacks(
             Text("This host cannot run virtual machines, not even with software emulation."),
-            details=Text("KVM: {emulated}\nemulation: {trial}", emulated=why, trial=trial.why),
+            details=Text(
+                "KVM failed: {emulated}\nSoftware emulation failed: {trial}", emulated=why, trial=trial.why
+            ),
             fix="labctl up --mode container",
             code="vm.unsupported",
         )
@@ -191,6 +193,8 @@ def _alone(cache: Path, *, timeout: float) -> Iterator[None]:
             lock.enter_context(files.locked(cache.parent, other, timeout=timeout))
         except TimedOut as error:
             raise Busy(
-                error.message, fix=Text("check on that process: ps -ef | grep qemu"), code="vm.test_busy"
+                error.message,
+                fix=Text("inspect the running test VM: ps -ef | grep qemu"),
+                code="vm.test_busy",
             ) from None
         yield

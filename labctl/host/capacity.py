@@ -157,7 +157,10 @@ def require_memory(memory: Mapping[str, int], host: Host, overhead: int, lab: st
                 names=", ".join(memory),
                 needed=_gib(needed),
             ),
-            details=Text("The VM sizes of lab {lab} were fixed when the lab was created.", lab=lab),
+            details=Text(
+                "The memory size and CPU count of the VMs in lab {lab} were fixed when the lab was created.",
+                lab=lab,
+            ),
             fix=Text(
                 "stop other programs or labs (labctl ls) and retry, or recreate the lab with smaller VMs:"
                 " labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
@@ -259,7 +262,7 @@ def _differences(asked: Sequence[Guest], given: Sequence[Guest]) -> str:
         "; ",
         [
             Text(
-                "{names}: {got} MiB instead of {wanted} MiB",
+                "{names}: {got} MiB of memory instead of {wanted} MiB",
                 names=", ".join(names),
                 got=got,
                 wanted=wanted,

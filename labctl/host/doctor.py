@@ -53,7 +53,9 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
         findings += _kernel(state)
     findings += _resources(state, nodes)
     findings += _surroundings()
-    findings += [Finding(name, True, Text("not needed"), required=False) for name in RETIRED]
+    findings += [
+        Finding(name, True, Text("this check is no longer needed"), required=False) for name in RETIRED
+    ]
     return findings
 
 
@@ -154,7 +156,7 @@ def _programs() -> Iterator[Finding]:
             yield Finding(
                 f"program-{Path(need.programs[0]).name}",
                 True,
-                Text("{path} ({purposes})", path=found, purposes=need.purpose),
+                Text("found at {path} (purpose: {purposes})", path=found, purposes=need.purpose),
                 required=required,
             )
             continue
@@ -162,7 +164,11 @@ def _programs() -> Iterator[Finding]:
         yield Finding(
             f"program-{Path(need.programs[0]).name}",
             False if required else None,
-            Text("{program} is missing ({purposes}).", program=need.name, purposes=need.purpose),
+            Text(
+                "The program {program} is missing (purpose: {purposes}).",
+                program=need.name,
+                purposes=need.purpose,
+            ),
             packages.install_hint([need], name),
             repair=packages.install_command(name, wanted) if name and wanted else None,
             required=required,
@@ -234,14 +240,17 @@ def _surroundings() -> Iterator[Finding]:
         yield Finding(
             "selinux",
             True,
-            Text("SELinux is enforcing; builds and nodes run without label separation"),
+            Text("SELinux is enforcing; builds and nodes run with SELinux container labelling disabled"),
             required=False,
         )
     if _read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
         yield Finding(
             "apparmor",
             True,
-            Text("AppArmor is enabled; profiles that attach by path also apply inside nodes"),
+            Text(
+                "AppArmor is enabled; the host's profiles also confine programs with the same path inside"
+                " nodes"
+            ),
             required=False,
         )
     for name, device in (("fuse", "/dev/fuse"), ("loop", "/dev/loop-control")):

@@ -94,13 +94,13 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
     """Check cgroup support. mountable: cgroup2 could be mounted in a private mount namespace."""
     if mountable:
         if mode is Cgroups.UNIFIED:
-            return Finding("cgroups", True, Text("cgroups: {mode}", mode=mode))
-        own = Text("cgroups: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
+            return Finding("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
+        own = Text("cgroup mode: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
         return Finding("cgroups", True, own)
     return Finding(
         "cgroups",
         False,
-        Text("cgroups: {mode}; a cgroup2 file system cannot be mounted.", mode=mode),
+        Text("cgroup mode: {mode}; a cgroup2 file system cannot be mounted.", mode=mode),
         Text(
             "boot with systemd.unified_cgroup_hierarchy=1; if labctl runs in a container, start that"
             " container with --privileged"

@@ -181,7 +181,9 @@ def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
         return
     name = manager()
     for need in lacking:
-        on_line(Text("missing: {program} ({purposes})", program=need.name, purposes=need.purpose))
+        on_line(
+            Text("missing program: {program} (purpose: {purposes})", program=need.name, purposes=need.purpose)
+        )
     if os.environ.get("LABCTL_NO_INSTALL"):
         raise HostLacks(
             Text("Missing packages were not installed because LABCTL_NO_INSTALL is set."),

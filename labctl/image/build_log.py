@@ -83,7 +83,7 @@ class BuildLog:
         names = ", ".join(self.packages)
         which = ""
         if names:
-            which = Text(": {packages} cannot be installed", packages=names)
+            which = Text(": the packages {packages} cannot be installed", packages=names)
         elif self.unfetched:
             which = Text(": {file} could not be downloaded from any mirror", file=self.unfetched)
         fix = Text("labctl build --family {family} (downloaded packages are reused)", family=family)

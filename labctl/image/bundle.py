@@ -51,7 +51,7 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
     files, tag = _files(), bundle_tag()
     if not fresh and store.inspect(tag) is not None:
         return tag
-    on_line(Text("Building the bundle of user-space iSCSI programs."))
+    on_line(Text("Collecting the user-space iSCSI programs for the nodes."))
     base = get_base(store, source_family(), on_line, bare=True)
     log = BuildLog(on_line)
     # Without layers, the stage that installs the packages is neither stored nor taken from a cache.

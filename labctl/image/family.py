@@ -115,8 +115,8 @@ def _directories(search_path: str) -> dict[str, Path]:
         if not top.is_dir() or (top / FILE).exists():
             raise UsageError(
                 Text(
-                    "{variable} contains {path}, which is not a directory with node families as its"
-                    " subdirectories.",
+                    "The variable {variable} contains {path}, which is not a directory with one"
+                    " subdirectory per image family.",
                     variable=PATH_VARIABLE,
                     path=top,
                 ),
@@ -129,7 +129,10 @@ def _directories(search_path: str) -> dict[str, Path]:
             name = directory.name
             if name in (AUTO, *found) or not re.fullmatch(NAME_PATTERN, name):
                 raise BadFile(
-                    Text("The family name of {path} is invalid or already taken.", path=directory),
+                    Text(
+                        "The name of the node image family in {path} is invalid or already taken.",
+                        path=directory,
+                    ),
                     fix=Text("rename the directory; use lowercase letters, digits and hyphens"),
                     code="family.invalid_name",
                 )
@@ -141,7 +144,10 @@ def _directories(search_path: str) -> dict[str, Path]:
 def _load(name: str, search_path: str) -> Family:
     known = _directories(search_path)
     if name not in known:
-        fix = Text("use one of these, or add its parent directory to {variable}", variable=PATH_VARIABLE)
+        fix = Text(
+            "use one of the listed image families, or add the parent directory of yours to {variable}",
+            variable=PATH_VARIABLE,
+        )
         raise unknown(Text("family"), name, sorted(known), fix=fix, code="family.not_found")
     lineage = _lineage(name, known)
     merged: dict[str, Any] = {}
@@ -159,7 +165,7 @@ def _load(name: str, search_path: str) -> Family:
                 path=sources() / known[name] / FILE,
                 keys=", ".join(missing),
             ),
-            fix=Text("add the keys, or inherit them from another family with extends"),
+            fix=Text("add the keys, or inherit them from another image family with the key `extends`"),
             code="family.missing_keys",
         )
     for key in ("title", "base"):
@@ -182,7 +188,7 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
             values = {"path": path, "family": file.name, "name": name}
             raise BadFile(
                 Text(
-                    "{path} declares the family name {family!r}, but its directory is named {name!r}.",
+                    "{path} declares the image family name {family!r}, but its directory is named {name!r}.",
                     **values,
                 ),
                 code="family.invalid_name",
@@ -194,11 +200,11 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         if file.extends not in possible:
             raise BadFile(
                 Text(
-                    "{path} extends {family!r}, which does not exist or forms a cycle.",
+                    "{path} extends the image family {family!r}, which does not exist or forms a cycle.",
                     path=path,
                     family=file.extends,
                 ),
-                fix=Text("set extends to one of: {names}", names=", ".join(possible)),
+                fix=Text("set the key `extends` to one of: {names}", names=", ".join(possible)),
                 code="family.invalid_parent",
             )
         name = file.extends

@@ -55,14 +55,20 @@ def require_usable(described: dict[str, Any], source: str, wanted: str = "auto")
         )
     if family not in families():
         raise BadFile(
-            Text("{source} is an image of the unknown family {family!r}.", source=source, family=family),
-            fix=Text("add the directory with that family to LABCTL_FAMILY_PATH"),
+            Text(
+                "The image {source} contains the distribution {family!r}, which labctl does not know.",
+                source=source,
+                family=family,
+            ),
+            fix=Text("add the directory that defines this distribution to LABCTL_FAMILY_PATH"),
             code="family.not_found",
         )
     if wanted not in ("auto", family):
         values = {"source": source, "found": family, "wanted": wanted}
         raise BadFile(
-            Text("{source} is an image of family {found}, not {wanted}.", **values),
+            Text(
+                "The image {source} contains the distribution {found}, but {wanted} was requested.", **values
+            ),
             fix=f"labctl build --family {wanted}",
             code="image.wrong_family",
         )

@@ -65,7 +65,8 @@ def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
                 names=absent,
             ),
             fix=Text(
-                "put each -NAME line in a file with the same name as the inherited list that contains NAME"
+                "to remove an inherited package, put its -NAME line in a file with the same name as the"
+                " list that contains the package"
             ),
             code="family.unknown_package",
         )

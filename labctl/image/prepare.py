@@ -57,7 +57,10 @@ def require_family(found: str, wanted: str, path: Path) -> None:
     if wanted not in ("auto", found):
         raise UsageError(
             Text(
-                "{file} belongs to the family {family}, not {wanted}.", file=path, family=found, wanted=wanted
+                "The cloud image {file} contains the distribution {family}, but {wanted} was requested.",
+                file=path,
+                family=found,
+                wanted=wanted,
             ),
             fix=f"labctl up --mode vm --vm-image {path} --family {found}",
             code="image.wrong_family",

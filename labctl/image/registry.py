@@ -39,7 +39,7 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
     reference, idle = parse(target), _idle_seconds()
     if reference.version.startswith("@"):
         raise UsageError(
-            Text("An image cannot be pushed to a digest."),
+            Text("An image cannot be pushed to a digest (@sha256:…); use a tag."),
             fix=f"labctl image push {reference.repository}",
             code="registry.invalid_reference",
         )

@@ -28,7 +28,9 @@ def planned(changes: Changes | None, until: Until) -> list[Action]:
     if changes is None:
         return []
     return [
-        Action(Do.CHANGE_LAB, reason=Text("{keys} changed in the lab file", keys=", ".join(keys)))
+        Action(
+            Do.CHANGE_LAB, reason=Text("these settings changed in the lab file: {keys}", keys=", ".join(keys))
+        )
         for part, keys in changes.parts.items()
         if until is not Until.NODES or part not in OF_CLUSTER
     ]
@@ -43,14 +45,14 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
     for part, keys in changes.parts.items():
         if part not in _DO or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
-        context.say(Text("applying changes to {keys}", keys=", ".join(keys)))
+        context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
         if part is Component.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
             values = {"keys": ", ".join(keys)}
             note(
                 Text(
                     "corosync.conf was edited manually, so labctl leaves it unchanged and does not apply"
-                    " {keys}",
+                    " these settings: {keys}",
                     **values,
                 )
             )

@@ -43,15 +43,15 @@ IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/fini
 
 BUILDING = frozenset({Do.REMOVE_NODE, Do.CREATE_NODE})
 DOING = {
-    Do.REMOVE_NODE: Text("removing"),
-    Do.CREATE_NODE: Text("creating"),
-    Do.START_NODE: Text("starting"),
-    Do.THAW_NODE: Text("resuming"),
+    Do.REMOVE_NODE: Text("removing the node"),
+    Do.CREATE_NODE: Text("creating the node"),
+    Do.START_NODE: Text("starting the node"),
+    Do.THAW_NODE: Text("resuming the node"),
     Do.JOIN_CLUSTER: Text("joining the cluster"),
     Do.START_CLUSTER: Text("starting corosync and Pacemaker"),
     Do.START_QNETD: Text("starting corosync-qnetd"),
-    Do.SERVE_DISKS: Text("exporting the shared disks"),
-    Do.UPDATE_TARGET: Text("updating the exported disks"),
+    Do.SERVE_DISKS: Text("setting up the shared disks on the iSCSI target"),
+    Do.UPDATE_TARGET: Text("updating the shared disks on the iSCSI target"),
     Do.LOG_IN: Text("logging in to the iSCSI target"),
 }
 
@@ -216,7 +216,8 @@ def _on_storage(action: Action, context: Context) -> None:
     if driver is None:
         raise ActionFailed(
             Text(
-                "Internal error: {action} was planned for a lab without shared disks.", action=action.do.value
+                "Internal error: the step {action} was planned for a lab without shared disks.",
+                action=action.do.value,
             )
         )
     if action.do is Do.SERVE_DISKS:
@@ -230,8 +231,8 @@ def _on_storage(action: Action, context: Context) -> None:
             if busy:
                 raise ActionFailed(
                     Text(
-                        "Cannot remove {what}: the nodes must log out of the iSCSI target first, but shared"
-                        " disks are in use.",
+                        "Cannot remove the disks {what}: the nodes must log out of the iSCSI target first,"
+                        " but shared disks are in use.",
                         what=", ".join(going),
                     ),
                     details="\n".join(busy),
@@ -242,7 +243,7 @@ def _on_storage(action: Action, context: Context) -> None:
                 )
             context.say(
                 Text(
-                    "removing {disks}: logging the nodes out of the iSCSI target first",
+                    "removing the disks {disks}: logging the nodes out of the iSCSI target first",
                     disks=", ".join(going),
                 )
             )

@@ -35,7 +35,7 @@ def held(
     with contextlib.ExitStack() as stack:
         try:
             file = stack.enter_context(
-                files.locked(path, Text("the lab's lock"), timeout=lock_timeout, on_wait=waits)
+                files.locked(path, Text("exclusive access to the lab"), timeout=lock_timeout, on_wait=waits)
             )
         except TimedOut:
             raise Busy(
@@ -57,11 +57,11 @@ def _holder(path: Path) -> str:
         holder = json.loads(path.read_text())
         minutes, seconds = divmod(max(0, int(time.time()) - int(holder["since"])), 60)
         return Text(
-            "`{command}` (process {pid}, for {minutes}:{seconds:02d} min)",
+            "`{command}` (process {pid}, running for {minutes}:{seconds:02d} min)",
             command=holder["what"],
             pid=holder["pid"],
             minutes=minutes,
             seconds=seconds,
         )
     except (OSError, ValueError, KeyError, TypeError):
-        return Text("another labctl")
+        return Text("another labctl process")

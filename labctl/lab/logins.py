@@ -82,11 +82,15 @@ class Logins:
     def _skip_reason(self, check: str, node: NodeSpec) -> str:
         facts = self.facts.get(node.name)
         if not isinstance(facts, NodeFacts):
-            return Text("{node} was not probed, see node.running.", node=node.name)
+            return Text(
+                "Login was not tested because no data was collected from {node}; see the result of check"
+                " `node.running`.",
+                node=node.name,
+            )
         names = ("pcsd",) if check == PCSD else ("sshd", "ssh")
         unit = facts.unit(*names)
         if unit is None or unit.active != "active":
-            return Text("{unit} is not active.", unit=names[0])
+            return Text("The systemd unit {unit} is not active.", unit=names[0])
         if check != KEY and not self._password(check):
             return Text("The lab file sets no password for this account.")
         return ""

@@ -88,7 +88,7 @@ def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
         lost = [name for name, value in node.extras if value != getattr(fit, name) and name != "context"]
         if lost:
             words = {"node": node.name, "keys": ", ".join(lost)}
-            say(Text("Ignored for {node}, which is a virtual machine: {keys}", **words))
+            say(Text("These settings are ignored for {node}, which is a virtual machine: {keys}", **words))
         nodes.append(node.model_copy(update={"extras": fit}))
     return lab.model_copy(update={"nodes": tuple(nodes)})
 

@@ -173,7 +173,7 @@ def _for_machine(
     if machine.spec_hash != node.spec_hash(lab):
         reason = Text("the node's configuration changed")
         if changed:
-            reason = Text("{keys} changed in the lab file", keys=", ".join(changed))
+            reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(changed))
         return [Action(Do.REMOVE_NODE, node.name, reason), Action(Do.CREATE_NODE, node.name, reason, setup)]
     if machine.state is State.OFF:
         return [Action(Do.START_NODE, node.name, Text("the node is powered off"), ClusterSetup.KEEP)]

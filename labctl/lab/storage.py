@@ -101,7 +101,11 @@ def reason_of(lab: Lab) -> str:
         return error.message
     if again.driver == lab.storage.driver:
         return again.reason
-    return ASKED_FOR if lab.storage.driver == NONE else Text("selected when the lab was created")
+    return (
+        ASKED_FOR
+        if lab.storage.driver == NONE
+        else Text("this storage driver was selected when the lab was created")
+    )
 
 
 def why_none(lab: Lab) -> tuple[str, str]:

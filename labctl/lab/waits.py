@@ -79,14 +79,14 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
                 )
             if member.silent and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
                 raise ActionFailed(
-                    Text("{node} failed to boot: {where}", node=node.name, where=where),
+                    Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where),
                     details=member.silent,
                     code="node.boot_failed",
                 )
             booting[node.name] = not member.booted
             if not member.booted:
                 names = ", ".join(name for name, late in booting.items() if late)
-                pending.report(Text("not booted: {nodes}", nodes=names))
+                pending.report(Text("nodes not yet booted: {nodes}", nodes=names))
             return member.booted
 
         try:
@@ -171,7 +171,8 @@ def await_cluster(context: Context) -> None:
             view = member.view
             missing, stopped = sorted(member.nodelist - view.healthy), view.stopped_devices
             last = Text(
-                "DC {dc}, {quorum}, not online: {offline}, fence devices not started: {stopped}",
+                "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started:"
+                " {stopped}",
                 dc=view.dc or Text("not elected"),
                 quorum=Text("quorate") if view.quorate else Text("no quorum"),
                 offline=", ".join(missing) or Text("none"),
@@ -238,7 +239,13 @@ def await_storage(context: Context) -> None:
             answer = context.engine.node(node.name).run(["sh", "-c", question + "exit 0\n"], timeout=15)
             missing = wanted - driver.answered(answer.stdout.splitlines()).disks
             if missing:
-                pending.report(Text("{node} lacks {disks}", node=node.name, disks=", ".join(sorted(missing))))
+                pending.report(
+                    Text(
+                        "{node} does not see these disks yet: {disks}",
+                        node=node.name,
+                        disks=", ".join(sorted(missing)),
+                    )
+                )
             return not missing
 
         try:
@@ -247,7 +254,7 @@ def await_storage(context: Context) -> None:
                 there,
                 timeout=context.timeout(STORAGE_SECONDS),
                 every=0.15 * context.pace,
-                last_seen=lambda: Text("missing: {disks}", disks=", ".join(sorted(missing))),
+                last_seen=lambda: Text("missing disks: {disks}", disks=", ".join(sorted(missing))),
                 code="storage.disks_missing",
             )
         except TimedOut as error:

@@ -23,7 +23,7 @@ HOST_DNS_TIMEOUT = 0.3
 MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
 RESOURCES_ONLY = {"resources_only": True, "names": [], "ping": [], "disks": [], "bmcs": []}
 NOT_ON = {
-    State.MISSING: Text("it does not exist"),
+    State.MISSING: Text("its container or VM does not exist"),
     State.OFF: Text("it is switched off"),
     State.FROZEN: Text("it is frozen"),
 }
@@ -187,12 +187,12 @@ def _probe(
         last = (result.stderr.strip() or "no output").splitlines()[-1]
         reason = (
             Text(
-                "collecting its state did not finish within {seconds:.0f} s: {said}",
+                "collecting the node's state did not finish within {seconds:.0f} s: {said}",
                 seconds=timeout,
                 said=last,
             )
             if result.rc in TIMEOUT_CODES
-            else Text("collecting its state failed (exit code {rc}): {said}", rc=result.rc, said=last)
+            else Text("collecting the node's state failed (exit code {rc}): {said}", rc=result.rc, said=last)
         )
         return ProbeFailure(name, State.ON.value, reason)
     try:
@@ -202,5 +202,5 @@ def _probe(
         return parse_node(answer, clock=clock)
     except (ValueError, KeyError, TypeError, IndexError) as error:
         return ProbeFailure(
-            name, State.ON.value, Text("it returned invalid state data: {error!r}", error=error)
+            name, State.ON.value, Text("the node returned invalid state data: {error!r}", error=error)
         )

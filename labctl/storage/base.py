@@ -14,7 +14,7 @@ CONFIG_NAME = "saveconfig.json"
 CONFIG = f"{CONFIG_INSIDE}/{CONFIG_NAME}"
 PROGRAM = "/usr/local/sbin/labctl-target"  # what the target's machine runs
 LIO, USERSPACE, NONE = "lio", "userspace", "none"
-ASKED_FOR = Text("explicitly requested")
+ASKED_FOR = Text("explicitly requested by an option or the lab file")
 
 
 @dataclass(frozen=True)

@@ -125,7 +125,7 @@ def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: 
             )
     if problems:
         raise ActionFailed(
-            Text("{count} of the shared disks cannot be exported.", count=len(problems)),
+            Text("The iSCSI target cannot provide {count} of the shared disks.", count=len(problems)),
             details=Joined("\n", problems),
             fix=Text(
                 "labctl snapshot restore NAME --lab {lab}, or start from scratch: labctl down --lab {lab} &&"

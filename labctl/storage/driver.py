@@ -84,7 +84,11 @@ class Driver(ABC):
         argv = ["iscsiadm", *_record(lab), "--logout"]
         done = engine.node(node.name).run(argv, timeout=LOGIN_SECONDS, check=False)
         if done.rc not in (0, NO_OBJECTS):
-            what = Text("{node} could not log out of {target}.", node=node.name, target=lab.storage.target)
+            what = Text(
+                "{node} could not log out of the iSCSI target {target}.",
+                node=node.name,
+                target=lab.storage.target,
+            )
             raise _failed(what, node.name, lab, done)
 
     def show(self, engine: Engine, lab: Lab) -> TargetFacts:
@@ -100,7 +104,7 @@ class Driver(ABC):
                 sessions=tuple((each["initiator"], each["address"]) for each in found["sessions"]),
             )
         except StopIteration:
-            return TargetFacts(trouble=Text("{target} is not configured", target=iqn))
+            return TargetFacts(trouble=Text("the iSCSI target {target} is not configured", target=iqn))
         except (LabError, ValueError, KeyError, TypeError) as error:
             return TargetFacts(trouble=str(error))
 
@@ -150,7 +154,9 @@ def log_in(node: Node, lab: Lab, files: Sequence[File]) -> None:
     if done.rc in (0, SESSION_EXISTS):  # for one that was there, to see new disks
         done = node.run(["iscsiadm", *_record(lab), "--rescan"], timeout=LOGIN_SECONDS, check=False)
     if not done.ok:
-        what = Text("{node} could not log in to {target}.", node=node.name, target=lab.storage.target)
+        what = Text(
+            "{node} could not log in to the iSCSI target {target}.", node=node.name, target=lab.storage.target
+        )
         raise _failed(what, node.name, lab, done)
 
 

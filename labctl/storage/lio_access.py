@@ -174,7 +174,7 @@ class DiskAccess:
                 lio_kernel.deny(target, initiator, sys)
         try:
             wait_until(
-                Text("the iSCSI target to close the session of {initiator}", initiator=initiator),
+                Text("the iSCSI target to close the session of initiator {initiator}", initiator=initiator),
                 lambda: self._idle(initiator),
                 timeout=self.cut_timeout,
                 every=0.05,
@@ -247,7 +247,10 @@ class DiskAccess:
             return seen if len(seen.luns) >= wanted and all(lun.size for lun in seen.luns) else None
 
         return wait_until(
-            Text("the shared disks of {initiator} to become available", initiator=session.initiator),
+            Text(
+                "the shared disks to become available to iSCSI initiator {initiator}",
+                initiator=session.initiator,
+            ),
             complete,
             timeout=PROBED_SECONDS,
             every=0.05,
@@ -264,7 +267,7 @@ class DiskAccess:
         lock = Path(self.plan.conf) / f"lio-{node}.{what}.lock"
         return files.locked(
             lock,
-            Text("the shared disks of {initiator} to become available", initiator=node),
+            Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
             timeout=HELD_SECONDS,
         )
 

@@ -67,7 +67,7 @@ class LioKeeper:
 
         try:
             wait_until(
-                Text("the shared disks of {initiator} to become available", initiator=node),
+                Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
                 tried,
                 timeout=ATTACH_SECONDS * self._engine.pace,
                 every=0.5,

@@ -148,7 +148,8 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
     for claim in others:
         if target in claim.targets or claim.lab == lab:
             return Text(
-                "lab {lab} in {root} already uses the iSCSI target {target} in the host kernel",
+                "lab {lab} (state directory {root}) already uses the iSCSI target {target} in the host"
+                " kernel",
                 lab=claim.lab,
                 root=claim.root,
                 target=target,

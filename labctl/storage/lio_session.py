@@ -93,14 +93,17 @@ class Initiator:
         if not result.ok and result.rc != ALREADY:
             self.forget(iface)
             raise ActionFailed(
-                Text("{node} could not log in to {target}.", node=initiator, target=target),
+                Text("{node} could not log in to the iSCSI target {target}.", node=initiator, target=target),
                 details=Joined("\n", [explain(result.rc), result.describe()]),
                 code="storage.session_failed",
             )
         found = self.session(iface)
         if found is None:
             raise ActionFailed(
-                Text("The iSCSI session of {initiator} closed immediately after login.", initiator=initiator),
+                Text(
+                    "The iSCSI session of initiator {initiator} closed immediately after login.",
+                    initiator=initiator,
+                ),
                 details=result.describe(),
                 code="storage.session_failed",
             )
@@ -124,7 +127,11 @@ class Initiator:
                 "-m", "session", "-r", str(session.sid), "-u", timeout=LOGOUT_SECONDS, accept=range(1, 256)
             )
         wait_until(
-            Text("iSCSI session {sid} of {initiator} to close", sid=session.sid, initiator=session.initiator),
+            Text(
+                "the iSCSI session (id {sid}) of initiator {initiator} to be closed",
+                sid=session.sid,
+                initiator=session.initiator,
+            ),
             lambda: all(one.sid != session.sid for one in lio_kernel.sessions(self.sys)),
             timeout=GONE_SECONDS,
             every=0.05,

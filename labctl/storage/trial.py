@@ -25,7 +25,9 @@ BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb
 def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
     """Run the test on the first two running nodes. Failures are reported in the result, not raised."""
     if target.trouble:
-        return DataTestFacts(untried=Text("the iSCSI target is not responding; see the check storage.target"))
+        return DataTestFacts(
+            untried=Text("the iSCSI target is not responding; see the result of check `storage.target`")
+        )
     machines = engine.observe()
     on = [node for node in lab.members if node.name in machines and machines[node.name].state is State.ON]
     if len(on) < 2:
@@ -33,7 +35,7 @@ def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
     writer, reader = on[0], on[1]
     if not _has_qemu_io(engine, writer):
         return DataTestFacts(
-            untried=Text("the nodes of this family have no user-space iSCSI initiator for this test")
+            untried=Text("the nodes' distribution has no user-space iSCSI initiator for this test")
         )
     mark, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
     check = saveconfig.check_target(lab)

@@ -45,7 +45,7 @@ def read_text(path: Path, *, most: int = MAX_BYTES) -> tuple[str | None, list[Mi
 
     try:
         if not stat.S_ISREG(path.stat().st_mode):  # a fifo would keep us waiting
-            return wrong(Text("is not a regular file"))
+            return wrong(Text("it is not a regular file"))
         with path.open("rb") as stream:
             content = stream.read(most + 1)
     except FileNotFoundError:
@@ -54,7 +54,7 @@ def read_text(path: Path, *, most: int = MAX_BYTES) -> tuple[str | None, list[Mi
         reason = getattr(error, "strerror", None) or error
         return wrong(Text("cannot be read: {reason}", reason=reason))
     if len(content) > most:
-        return wrong(Text("is larger than {most} KiB", most=most // 1024))
+        return wrong(Text("the file is larger than {most} KiB", most=most // 1024))
     try:
         text = content.decode(encoding_of(content))
     except UnicodeDecodeError as error:

@@ -117,7 +117,7 @@ def _mistake(
         if kind == "union_tag_not_found":
             return mistake("missing", Text("this required key is missing"), at)
         unknown = Text(
-            "unknown {key} {word!r}{near}; valid values: {names}",
+            "{word!r} is not a valid value of the key {key}{near}; valid values: {names}",
             key=at[-1],
             word=given,
             near=did_you_mean(given, kinds),

@@ -48,7 +48,7 @@ def drill(lab: Driver, *words: str, code: int = OK) -> dict[str, Any]:
     return document
 
 
-def begin(lab: Driver, *words: str, until: str = "] 1 ") -> Begun:
+def begin(lab: Driver, *words: str, until: str = "injecting fault 1 ") -> Begun:
     """A drill that is under way, and has said these words: by default, that its fault begins."""
     argv = [*LABCTL, "drill", *words, "--lab", lab.name]
     one = Begun(argv, lab.log / f"{lab.name}.log", None)
@@ -209,7 +209,7 @@ def test_one_drill_at_a_time(pair: Driver) -> None:
 
 
 def test_no_fault_slips_in_while_a_drill_examines_the_lab(pair):
-    one = begin(pair, "failover", until="whole")
+    one = begin(pair, "failover", until="checking lab health")
     asked = labctl("fault", "inject", "bmc-gone", "node2", "--for", "1s", "--lab", pair.name, check=False)
     one.signal(signal.SIGINT)
     assert one.end(LONG) == INTERRUPTED

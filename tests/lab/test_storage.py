@@ -239,7 +239,11 @@ def test_a_lab_without_shared_disks(make_lab: MakeLab) -> None:
     lab = make_lab("t-chap")
     lab.up("--nodes", "2", "--storage", "none", "--until", "nodes")
     lab.up("--storage", "none")
-    assert lab.json("status")["storage"] == {"driver": None, "reason": "explicitly requested", "disks": []}
+    assert lab.json("status")["storage"] == {
+        "driver": None,
+        "reason": "explicitly requested by an option or the lab file",
+        "disks": [],
+    }
     assert dict(lab.engine.appliances()) == {}
     found = lab.json("validate")
     assert found["failed"] == 0

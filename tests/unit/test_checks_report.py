@@ -47,7 +47,9 @@ def test_json_counts_and_keeps_every_check(lab: Lab) -> None:
     counts = document["passed"] + document["failed"] + document["skipped"]
     assert counts == len(results) == len(document["checks"])
     first = {"id": "node.running", "node": "node4", "status": "failed", "hint": "labctl up --lab spike"}
-    assert {**first, "message": "node4 should be running, but it is switched off."} in document["checks"]
+    assert {**first, "message": "node4 is expected to be running, but it is switched off."} in document[
+        "checks"
+    ]
     assert {"quorum": None}.items() <= {check["id"]: check["node"] for check in document["checks"]}.items()
 
 

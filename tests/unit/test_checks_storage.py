@@ -91,7 +91,7 @@ NODE1 = "iqn.2023-02.com.example:node1.init"
         ("storage.target", of_target(luns={"sdb": GIB2, "sdc": GIB2}), "disk sdd"),
         ("storage.target", of_target(luns={**dict.fromkeys(NAMES, GIB2), "sdb": GIB2 // 2}), "1024"),
         ("storage.access", of_target(acls=(NODE1,)), "node2"),
-        ("storage.access", of_target(chap=True), "should be disabled"),
+        ("storage.access", of_target(chap=True), "CHAP authentication is enabled"),
         ("storage.session node1", of_target(sessions=()), "not logged in"),
         ("storage.session node1", of_target(sessions=((NODE1, "10.0.0.9"),)), "10.0.0.9"),
         ("storage.stranger", of_trial(stranger="x.stranger could log in and read"), "could log in"),
@@ -118,14 +118,14 @@ def test_missing_chap_is_seen(lab: Lab) -> None:
     with_chap = lab.storage.model_copy(update={"chap": Chap(userid="username", password="password")})  # noqa: S106
     result = judge(lab.model_copy(update={"storage": with_chap}), facts(), storage(lab))["storage.access"]
     assert result.failed
-    assert "should be enabled" in result.message
+    assert "CHAP authentication is disabled" in result.message
 
 
 @pytest.mark.parametrize(
     ("seen", "word"),
     [
         (None, "/dev/sdb does not exist"),
-        (DiskFacts("sdb", GIB2 // 2, "wwn-0xsdb"), "2048 MiB, but is 1024 MiB"),
+        (DiskFacts("sdb", GIB2 // 2, "wwn-0xsdb"), "1024 MiB instead of 2048 MiB"),
         (DiskFacts("sdb", GIB2, "wwn-0xsdb", "no answer within 5 s"), "cannot be read: no answer"),
     ],
 )

@@ -111,7 +111,7 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("resolve"),
         lambda own: replace(own, names={**own.names, "node3": ("192.168.100.130",)}),
-        "node3 should resolve to 192.168.90.130, but resolves to 192.168.100.130",
+        "node3 resolves to 192.168.100.130 instead of 192.168.90.130",
     ),
     (
         check("resolve"),
@@ -181,13 +181,13 @@ WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("pcs_hosts", hosts=list(ALL)),
         lambda own: replace(own, pcs_hosts=("node1.example.com",)),
-        "no token for node2.example.com, node3.example.com, node4.example.com (it has node1.example.com)",
+        "token for node2.example.com, node3.example.com, node4.example.com (only for node1.example.com)",
     ),
     (check("links", networks=["storage"]), lambda own: own, "link 0 is 192.168.90.120, not 192.168.100.120"),
     (
         check("links", networks=["internal", "storage"]),
         lambda own: own,
-        "link 1 is missing; it should use 192.168.100.120",
+        "link 1 is missing; expected address: 192.168.100.120",
     ),
     (
         check("links", networks=["internal"]),

@@ -224,7 +224,7 @@ def test_ensure_respects_no_install(monkeypatch: pytest.MonkeyPatch) -> None:
     said: list[str] = []
     with pytest.raises(HostLacks) as caught:
         packages.ensure(["up"], on_line=said.append)
-    assert said == ["missing: nonesuch (a test)"]
+    assert said == ["missing program: nonesuch (purpose: a test)"]
     assert "nonesuch" in caught.value.fix
 
 

@@ -206,7 +206,7 @@ def test_what_the_lab_says_is_korean_with_its_stage(capsys: pytest.CaptureFixtur
             Text(
                 "{node}: {doing} ({reason})",
                 node="node1",
-                doing=Text("creating"),
+                doing=Text("creating the node"),
                 reason=Text("the node does not exist"),
             )
         )

@@ -229,8 +229,8 @@ def test_claims_come_back_as_they_were_and_damaged_ones_are_left_out(tmp_path: P
     ("lab", "root", "expected"),
     [
         ("a", "/labs/a", ""),
-        ("b", "/labs/b", "lab a in /labs/a"),
-        ("a", "/elsewhere/a", "lab a in /labs/a"),
+        ("b", "/labs/b", "lab a (state directory /labs/a)"),
+        ("a", "/elsewhere/a", "lab a (state directory /labs/a)"),
     ],
 )
 def test_one_lab_has_the_kernels_target(tmp_path: Path, lab: str, root: str, expected: str) -> None:

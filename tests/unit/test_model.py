@@ -27,7 +27,7 @@ def test_a_network_is_found_by_name(lab: Lab) -> None:
     assert str(lab.network("storage").subnet) == "192.168.100.0/24"
     with raises_code("network.not_found", UsageError, naming="did you mean internal"):
         lab.network("intern")
-    with raises_code("network.not_found", UsageError, naming="network of node1"):
+    with raises_code("network.not_found", UsageError, naming="network of node node1"):
         lab.nodes[0].address("intrnal")
 
 

@@ -175,7 +175,7 @@ def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: Lab) -> None:
     assert isinstance(found["node1"], NodeFacts)
     assert found["node2"] == ProbeFailure("node2", State.OFF.value, "it is switched off")
     assert found["node3"] == ProbeFailure("node3", "frozen", "it is frozen")
-    assert found["node4"] == ProbeFailure("node4", "missing", "it does not exist")
+    assert found["node4"] == ProbeFailure("node4", "missing", "its container or VM does not exist")
 
 
 @pytest.mark.parametrize(

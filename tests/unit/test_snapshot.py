@@ -351,7 +351,7 @@ def test_discard_first_restores_without_space_for_both(
     said: list[str] = []
     restore.restore(paths, "one", Progress(say=said.append), discard_first=True)
     assert state_of(paths) == spoilt
-    assert any("current state first" in line for line in said)
+    assert any("deleting it first" in line for line in said)
     assert (paths.logs / "podman.log").exists()
     assert swap.last(paths)[0] == "one"
 

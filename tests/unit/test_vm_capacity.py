@@ -43,7 +43,7 @@ def test_a_small_host_shares_out_what_it_can_spare_and_says_so() -> None:
     assert sizes["node1"] % 64 == 0
     assert found.reason == (
         "Only 6.4 GiB of memory is available for 5 virtual machines, so their memory is reduced:"
-        f" node1, node2, node3, node4: {sizes['node1']} MiB instead of 4096 MiB."
+        f" node1, node2, node3, node4: {sizes['node1']} MiB of memory instead of 4096 MiB."
     )
 
 

@@ -102,7 +102,7 @@ def _names(form: ComposePart) -> Iterator[Problem]:
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
         if service.hostname.partition(".")[0] != name:
-            right = Text("must start with the service name, e.g. {name}.example.com", name=name)
+            right = Text("the hostname must start with the service name, e.g. {name}.example.com", name=name)
             yield (*path, "hostname"), "host-name", right
         aliases: KeyPath = (*path, "x-lab", "aliases")
         words = [(word, path) for word in dict.fromkeys((name, service.hostname))]
@@ -278,7 +278,8 @@ def _fencing(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     last = fencing.first_port + max(len(nodes), 1) - 1
     if last > 65535:
         found = Text(
-            "is too high: the last of the {count} BMCs would need port {port}, and the maximum is 65535",
+            "the port is too high: the last of the {count} BMCs would need port {port}, and the maximum is"
+            " 65535",
             count=len(nodes),
             port=last,
         )

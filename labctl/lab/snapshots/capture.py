@@ -112,11 +112,11 @@ def _take(
     fix = Text(
         "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
     )
-    copying.require_space(paths.snapshots, used.disk, Text("snapshot {name}", name=name), fix)
+    copying.require_space(paths.snapshots, used.disk, Text("creating snapshot {name}", name=name), fix)
     partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.on_disk_full(
         Text("The disk became full while creating snapshot {name}; the partial copy was removed.", name=name),
-        Text("The lab uses {size}.", size=copying.format_size(used.disk)),
+        Text("The lab uses {size} of disk space.", size=copying.format_size(used.disk)),
         fix,
     ):
         try:

@@ -87,7 +87,7 @@ def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int 
         raise HostLacks(
             Text("There is not enough disk space for {what}.", what=what),
             details=Text(
-                "Required: {needed}. Available in {folder}: {free}.",
+                "Required disk space: {needed}. Available in {folder}: {free}.",
                 needed=format_size(needed + MARGIN),
                 free=format_size(free),
                 folder=folder,

@@ -57,7 +57,7 @@ def copy_lab(
 ) -> Observed:
     """Copy the lab's files and record its state."""
     if bubble.find(paths) is None:
-        say(Text("copying {amount}", amount=copying.format_size(used.disk)))
+        say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return Observed()
     longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
@@ -111,7 +111,7 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCa
     for _ in range(ROUNDS):
         if left <= FROZEN_COPY_BYTES:
             break
-        say(Text("copying {amount} while the lab runs", amount=copying.format_size(left)))
+        say(Text("copying {amount} of lab data while the lab runs", amount=copying.format_size(left)))
         since = time.time() - TICK
         copying.flush(paths.root)
         content = swap.content(paths)

@@ -48,10 +48,12 @@ def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) 
         folder.mkdir(mode=0o700)
         try:
             needed = sum(engine.held_in_memory(name) for name in active_vms)
-            copying.require_space(folder, needed, Text("the VM memory of lab {lab}", lab=paths.lab), "")
+            copying.require_space(
+                folder, needed, Text("saving the RAM contents of the VMs in lab {lab}", lab=paths.lab), ""
+            )
             say(
                 Text(
-                    "saving VM memory (up to {amount})",
+                    "saving the VMs' RAM contents (up to {amount})",
                     amount=copying.format_size(needed),
                 )
             )
@@ -60,7 +62,8 @@ def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) 
             shutil.rmtree(folder)
             say(
                 Text(
-                    "could not save VM memory, so a restore will boot the VMs: {refused}", refused=error.text
+                    "could not save the VMs' RAM contents, so a restore will boot the VMs: {refused}",
+                    refused=error.text,
                 )
             )
         yield
@@ -88,7 +91,7 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
     if not isinstance(engine, LibvirtEngine):
         return
     names = sorted(path.name for path in folder.iterdir())
-    say(Text("resuming the VMs from their saved memory"))
+    say(Text("resuming the VMs from their saved RAM contents"))
     try:
         in_parallel(lambda name: engine.wake(name, folder / name), names)
     except LabError as error:

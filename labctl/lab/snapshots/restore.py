@@ -133,7 +133,7 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
     if memory.size(snapshot.folder(paths, chosen.name) / memory.MEMORY) != chosen.memory:
         raise BadFile(
             Text(
-                "Snapshot {name} is damaged: its saved VM memory has changed.",
+                "Snapshot {name} is damaged: the saved RAM contents of its VMs have been modified.",
                 name=chosen.name,
             ),
             fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
@@ -176,7 +176,9 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
         raise UsageError(
             Text("Snapshot {name} has different nodes than the lab.", name=chosen.name),
             details=Text(
-                "Snapshot: {kept}. Lab: {nodes}.", kept=", ".join(chosen.nodes), nodes=", ".join(today)
+                "Nodes in the snapshot: {kept}. Nodes in the lab: {nodes}.",
+                kept=", ".join(chosen.nodes),
+                nodes=", ".join(today),
             ),
             fix=f"labctl snapshot list --lab {paths.lab}",
             code="snapshot.other_nodes",
@@ -185,7 +187,8 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
         raise BadFile(
             Text("Snapshot {name} is damaged.", name=chosen.name),
             details=Text(
-                "Its metadata names family {family}, but its lab record names {other}.",
+                "The snapshot's metadata names the distribution {family}, but its saved lab state names"
+                " {other}.",
                 family=chosen.family,
                 other=lab.family,
             ),
@@ -201,7 +204,9 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
                 name=chosen.name,
             ),
             details=Text(
-                "The networks, addresses and sizes in {file} must match the snapshot.", file=lab.source
+                "Each node's networks, IP addresses, memory size and CPU count in {file} must be the same"
+                " as in the snapshot.",
+                file=lab.source,
             ),
             fix=Text(
                 "revert the lab file, or delete the snapshot: labctl snapshot delete {chosen} --lab {lab}",
@@ -218,7 +223,7 @@ Commit = Callable[[LabPaths, Sequence[str], str], None]
 def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Commit:
     """Copy the snapshot next to the lab, and return the function that swaps it in."""
     needed = chosen.size - chosen.memory  # memory is read in place
-    what = Text("a working copy of snapshot {name}", name=chosen.name)
+    what = Text("restoring snapshot {name}", name=chosen.name)
     lab = paths.lab
     fix = Text(
         "delete large files on the nodes, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=lab
@@ -228,9 +233,11 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discar
     )
     try:
         copying.require_space(paths.root, needed, what, fix)
-        progress.say(Text("copying {amount}", amount=copying.format_size(needed)))
+        progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
         with copying.on_disk_full(
-            full, Text("The snapshot's disks use {size}.", size=copying.format_size(needed)), fix
+            full,
+            Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(needed)),
+            fix,
         ):
             try:
                 tree = swap.prepare(paths)
@@ -246,7 +253,8 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discar
     copying.require_space(paths.root, needed, what, fix, freed=old)
     progress.say(
         Text(
-            "not enough disk space for both; deleting the lab's current state first ({amount})",
+            "not enough disk space to keep the lab's current state during the restore; deleting it first"
+            " ({amount})",
             amount=copying.format_size(old),
         )
     )

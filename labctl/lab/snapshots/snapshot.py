@@ -120,7 +120,7 @@ def require(paths: LabPaths, name: str) -> Path:
                 name=name,
                 nearest=did_you_mean(name, existing),
             ),
-            details=Text("Snapshots: {names}", names=", ".join(existing))
+            details=Text("Available snapshots: {names}", names=", ".join(existing))
             if existing
             else Text("The lab has no snapshots."),
             fix=f"labctl snapshot list --lab {paths.lab}",

@@ -27,8 +27,8 @@ def snapshot_name(start: str) -> str:
     """Return the name of the snapshot of a start state. Raises UsageError."""
     if start not in STARTS:
         raise UsageError(
-            Text("Unknown start state {name!r}.", name=start),
-            details=Text("Start states: {names}", names=", ".join(STARTS)),
+            Text("Unknown exercise start state {name!r}.", name=start),
+            details=Text("Exercises can start from these lab states: {names}", names=", ".join(STARTS)),
             code="snapshot.unknown_start",
         )
     return INITIAL_SNAPSHOTS[STARTS[start]]
@@ -54,7 +54,9 @@ def go_to(
             progress.say(Text("{refused} Recreating the lab instead.", refused=error.message))
             snapshot.delete(paths, [name], say=progress.say, lock_timeout=lock_timeout)
     else:
-        progress.say(Text("creating this start state; later resets will restore it from a snapshot"))
+        progress.say(
+            Text("building the exercise's initial lab state; later resets will restore it from a snapshot")
+        )
     what = f"labctl exercise --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
         _recreate(paths, STARTS[start], progress)

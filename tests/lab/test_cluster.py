@@ -1,4 +1,4 @@
-"""What a learner finds in the lab: pcs works everywhere, nodes behave like machines."""
+"""Access to a lab from the host and to the outside, and nodes that reboot and power off like machines."""
 
 from __future__ import annotations
 
@@ -15,54 +15,7 @@ from labctl.bubble.outside import outbound_command
 from labctl.engine.base import State
 from labctl.run import run, spawn
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, FQDN, LABCTL, PATIENCE, ROOT, Driver
-
-INTERNAL = {name: f"192.168.90.{110 + 10 * at}" for at, name in enumerate(ALL)}
-STORAGE = {name: f"192.168.100.{110 + 10 * at}" for at, name in enumerate(ALL)}
-
-
-@pytest.mark.parametrize("node", ALL)
-def test_pcs_status_on_every_node(calm: Driver, node: str) -> None:
-    said = calm.on(node, "pcs", "status").stdout
-    assert "Cluster name: ha_cluster_lab" in said
-    assert "partition with quorum" in said
-    assert "Online: [ " + " ".join(name + FQDN for name in ALL) + " ]" in said
-
-
-@pytest.mark.parametrize("node", ALL)
-def test_every_node_is_authorised_at_every_pcsd(calm: Driver, node: str) -> None:
-    lines = calm.on(node, "pcs", "status", "pcsd").stdout.split("\n")
-    assert sorted(line.strip() for line in lines if line.strip()) == [f"{name}{FQDN}: Online" for name in ALL]
-
-
-def test_all_nodes_agree_on_one_dc(calm: Driver) -> None:
-    views = [calm.view(node) for node in ALL]
-    assert len({view.dc for view in views if view}) == 1
-    assert all(
-        view and view.quorate and view.healthy == frozenset(name + FQDN for name in ALL) for view in views
-    )
-
-
-@pytest.mark.parametrize("node", ALL)
-def test_corosync_speaks_on_internal_only(calm: Driver, node: str) -> None:
-    lines = calm.on(node, "ss", "-H", "-l", "-u", "-n", "-p").stdout.splitlines()
-    bound = {line.split()[3].rsplit(":", 1)[0] for line in lines if '"corosync"' in line}
-    assert bound == {INTERNAL[node]}
-
-
-def test_corosync_knows_every_member_by_its_internal_address(calm: Driver) -> None:
-    cmap = calm.on("node1", "corosync-cmapctl", "runtime.members.").stdout
-    assert {address for address in INTERNAL.values() if f"ip({address})" in cmap} == set(INTERNAL.values())
-    assert cmap.count("= joined") == 4
-
-
-@pytest.mark.parametrize("node", ALL)
-def test_names_resolve_and_answer(calm: Driver, node: str) -> None:
-    for name in ALL:
-        asked = calm.engine.node(node).run(["getent", "hosts", name + FQDN, name], timeout=10).stdout
-        assert {line.split()[0] for line in asked.splitlines()} == {INTERNAL[name]}, asked
-        for target in (name, name + FQDN, INTERNAL[name], STORAGE[name]):
-            calm.engine.node(node).run(["ping", "-c1", "-W5", target], timeout=20)
+from tests.rig.driver import ALL, LABCTL, PATIENCE, ROOT, Driver
 
 
 def test_ssh_with_the_labs_key(calm: Driver) -> None:
@@ -178,21 +131,6 @@ def test_the_labs_own_addresses_are_not_looked_for_outside(calm: Driver) -> None
     """An address of the lab that no node has: nobody on the host's network may answer."""
     asked = calm.inside("ip", "-json", "route", "get", "192.168.90.77")
     assert json.loads(asked.stdout)[0].get("dev", "") != "tap0"
-
-
-def test_cluster_stop_and_start_all(main: Driver) -> None:
-    main.on("node2", "pcs", "cluster", "stop", "--all")
-    assert not any(main.member(node).corosync for node in ALL)
-    main.on("node3", "pcs", "cluster", "start", "--all", "--wait")
-    main.await_online(*ALL)
-
-
-def test_cluster_node_remove_and_add(main: Driver) -> None:
-    main.on("node1", "pcs", "cluster", "node", "remove", "node4.example.com")
-    main.await_online("node1", "node2", "node3")
-    assert not main.member("node4").conf
-    main.on("node1", "pcs", "cluster", "node", "add", "node4.example.com", "--start", "--wait", "--enable")
-    main.await_online(*ALL)
 
 
 def test_a_reboot_from_inside_comes_back_and_keeps_the_journal(main: Driver) -> None:

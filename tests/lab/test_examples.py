@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import importlib.util
 import os
 import re
 import shutil
 import sys
+import venv
 from pathlib import Path
 
 import pytest
@@ -24,9 +26,12 @@ SECONDS = 1800
 def installed_pytest(tmp_path_factory):
     """pytest in a new virtual environment that has labctl's wheel, and no path into the checkout."""
     directory = tmp_path_factory.mktemp("wheel")
-    run([sys.executable, "-m", "venv", "--without-pip", directory / "venv"], timeout=SECONDS)
     python = directory / "venv" / "bin" / "python"
-    pip = [sys.executable, "-m", "pip", "--python", python]
+    # The launcher accepts a Python with either ensurepip or a system-wide pip.
+    own_pip = importlib.util.find_spec("ensurepip") is not None
+    venv.create(directory / "venv", symlinks=True, with_pip=own_pip)
+    system = Path(sys.executable).resolve()
+    pip = [python, "-m", "pip"] if own_pip else [system, "-m", "pip", "--python", python]
     run([*pip, "wheel", "--no-deps", "--wheel-dir", directory, ROOT], timeout=SECONDS)
     [wheel] = directory.glob("labctl-*.whl")
     pinned = ["--constraint", ROOT / "constraints.txt"]

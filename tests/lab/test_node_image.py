@@ -6,32 +6,27 @@ import pytest
 
 from labctl.image.contents import Contents, promised, question
 from labctl.image.family import load_family
-from labctl.lab import resolved
 from labctl.storage import driver
 from labctl.storage.machines import VmLio
-from tests.rig.driver import Driver
-from tests.rig.learner_target import sh
 
 # As AppArmor 4.0's profile unix-chkpwd runs PAM's helper: root, but bound by file modes.
 CONFINED = "setpriv --bounding-set=-dac_override,-dac_read_search --inh-caps=-all"
 
+pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=2, until="nodes", storage="userspace")]
 
-@pytest.fixture(scope="module")
-def lab(image):
-    made = Driver("t-image")
-    made.up("--nodes", "2", "--until", "nodes", "--storage", "userspace", "--no-snapshot")
-    yield made
-    made.down()
+
+def sh(lab, node, script, *, check=True):
+    return lab.node(node).run("sh", "-ec", script, check=check)
 
 
 def test_the_question_lists_exactly_what_a_node_lacks(lab):
-    family = load_family(resolved.load(lab.paths).lab.family)
+    family = load_family(lab.description().family)
     script = question(promised(family, Contents(units=frozenset({"booth@site", "pcsd"}))))
-    assert lab.on("node1", "sh", "-c", script).stdout == ""
+    assert lab.node("node1").run("sh", "-c", script).stdout == ""
     sh(lab, "node1", f"systemctl mask sbd; rm -r {family.paths['web_root']} $(command -v ipmitool)")
     sh(lab, "node1", "rm /usr/lib/labctl/iscsi/bin/iscsi-ls /usr/sbin/fence_ipmilan; rm -f /usr/bin/iscsi-ls")
     sh(lab, "node1", "chmod a-x /usr/lib/ocf/resource.d/heartbeat/IPaddr2")
-    assert lab.on("node1", "sh", "-c", script).stdout.splitlines() == [
+    assert lab.node("node1").run("sh", "-c", script).stdout.splitlines() == [
         "unit sbd.service",
         f"path {family.paths['web_root']}",
         "program ipmitool",
@@ -63,10 +58,10 @@ def test_a_confined_pam_helper_accepts_the_password_also_after_accounts_change(l
 @pytest.mark.parametrize(("code", "configured"), [(0, True), (8, False), (21, True)])
 def test_a_failed_login_is_seen_if_the_unit_ignores_exit_codes(lab, code, configured):
     """As EL's iscsi.service does. `up` then logs the node in instead of waiting for it."""
-    described = resolved.load(lab.paths).lab
+    described = lab.description()
     unit = driver.login_unit(described)
     text = f"[Service]\nType=oneshot\nRemainAfterExit=true\nExecStart=-/bin/sh -c 'exit {code}'"
     sh(lab, "node1", f'echo "{text}" > /etc/systemd/system/{unit}; systemctl daemon-reload')
     sh(lab, "node1", f"systemctl restart {unit}; install -D /dev/null {driver.record_file(described)}")
-    answer = lab.on("node1", "sh", "-c", VmLio().question(described), check=False)
+    answer = lab.node("node1").run("sh", "-c", VmLio().question(described), check=False)
     assert VmLio().answered(answer.stdout.splitlines()).configured == configured

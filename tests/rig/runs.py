@@ -18,7 +18,6 @@ WITHOUT_A_LAB = ("lint", "unit")
 QUICK = (*WITHOUT_A_LAB, "quick")
 FOLDERS = (*QUICK, "lab", "machines", "hosts")  # in this order
 PROCESSES = 2
-SHARED_LABS = frozenset({"_main", "_lab_provider"})  # fixtures that keep a lab running across files
 
 
 def pytest_addoption(parser):
@@ -50,14 +49,19 @@ def pytest_cmdline_main(config):
 def pytest_collection_modifyitems(config, items):
     """The cheapest tests first; with two processes the labs first, as the other process has the rest.
 
-    The lab that many tests share comes late in its folder: it costs a tenth of two processors.
+    An idle lab uses CPU time. So the files that use the plugin's lab come first in their folder (it is
+    removed after the last of them), and the files that share the lab `_main` come last.
     """
     side_by_side = hasattr(config, "workerinput")
-    shared = {item.path for item in items if SHARED_LABS.intersection(getattr(item, "fixturenames", ()))}
+    shared, plugin = (
+        {item.path for item in items if fixture in getattr(item, "fixturenames", ())}
+        for fixture in ("_main", "_lab_provider")
+    )
 
     def place(item):
         folder = item.path.relative_to(TESTS).parts[0]
-        return (side_by_side and folder in WITHOUT_A_LAB, FOLDERS.index(folder), item.path in shared)
+        within_folder = (item.path in shared, item.path not in plugin)
+        return (side_by_side and folder in WITHOUT_A_LAB, FOLDERS.index(folder), within_folder)
 
     items.sort(key=place)
     leave_out(config, items, passed_earlier(config))

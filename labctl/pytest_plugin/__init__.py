@@ -34,8 +34,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="Test this existing lab instead of creating one. It is restored afterwards, never removed.",
     )
     parser.addini("lab_prefix", "Start of the names of the labs that a run creates.", default="pytest")
+    # The type "int" needs pytest 8.4, and loading this plugin must not break suites with an older one.
+    integer: Any = "int" if pytest.version_tuple >= (8, 4) else None
     parser.addini(
-        "lab_journal_lines", "Journal lines per node in a failure report; 0 for none.", "int", default=100
+        "lab_journal_lines",
+        "Journal lines per node in a failure report; 0 for none.",
+        integer,
+        default=100,
     )
 
 
@@ -110,7 +115,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.failed and LAB_OF_TEST in item.stash:
         from labctl.pytest_plugin.report import journals
 
-        report.sections += journals(item.stash[LAB_OF_TEST], item.config.getini("lab_journal_lines"))
+        report.sections += journals(item.stash[LAB_OF_TEST], int(item.config.getini("lab_journal_lines")))
     return report
 
 

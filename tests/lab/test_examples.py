@@ -35,7 +35,7 @@ def installed_pytest(tmp_path_factory):
     run([*pip, "wheel", "--no-deps", "--wheel-dir", directory, ROOT], timeout=SECONDS)
     [wheel] = directory.glob("labctl-*.whl")
     pinned = ["--constraint", ROOT / "constraints.txt"]
-    run([*pip, "install", *pinned, wheel, "pytest", "pytest-testinfra"], timeout=SECONDS)
+    run([*pip, "install", *pinned, f"{wheel}[pytest]"], timeout=SECONDS)
     isolated = ("env", "--unset=PYTHONPATH")
     found = run([*isolated, python, "-c", "import labctl; print(labctl.__file__)"], timeout=60, cwd=directory)
     assert Path(found.stdout.strip()).is_relative_to(directory)

@@ -49,10 +49,13 @@ def test_indirect_dependencies_are_pinned():
     assert set(needed) <= set(applying(LINES, python))
 
 
-def test_every_imported_library_is_declared():
+@pytest.mark.parametrize("with_plugin", [False, True])
+def test_every_imported_library_is_declared(with_plugin):
     imported = set()
+    plugin = set() if with_plugin else set(ROOT.glob("labctl/pytest_plugin/*.py"))
+    required = [*RUNTIME, *(PROJECT["project"]["optional-dependencies"]["pytest"] if with_plugin else ())]
     in_nodes = {*ROOT.glob("labctl/guest/**/*.py"), *ROOT.glob("labctl/course/exercises/**/*.py")}
-    for path in set(ROOT.glob("labctl/**/*.py")) - in_nodes:
+    for path in set(ROOT.glob("labctl/**/*.py")) - in_nodes - plugin:
         for node in ast.walk(ast.parse(path.read_text())):
             if isinstance(node, ast.Import):
                 imported |= {alias.name.partition(".")[0] for alias in node.names}
@@ -60,7 +63,7 @@ def test_every_imported_library_is_declared():
                 imported.add(node.module.partition(".")[0])
     # libvirt comes from the distribution; pydantic_core is a part of pydantic.
     imported -= {*sys.stdlib_module_names, "labctl", "libvirt", "pydantic_core"}
-    declared, providers = applying(RUNTIME, platform.python_version()), metadata.packages_distributions()
+    declared, providers = applying(required, platform.python_version()), metadata.packages_distributions()
     assert not [
         name for name in imported if declared.keys().isdisjoint(map(canonicalize_name, providers[name]))
     ]

@@ -21,6 +21,7 @@ from pathlib import Path
 
 from labctl import files
 from labctl.bubble import switch
+from labctl.bubble.exits import exits
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import PowerSupply
@@ -127,7 +128,7 @@ def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Even
     starts: dict[str, list[float]] = {}
     while not stop.is_set():
         try:
-            for name, code in engine.exits():
+            for name, code in exits(engine, stop):
                 log.info("%s went down with exit code %d", name, code)
                 if name in engine.appliances():
                     # One that was stopped ends with 0, and stays down.
@@ -135,7 +136,7 @@ def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Even
                         engine.start(name)
                 elif code == EXIT_REBOOT:
                     supply.power_on(name)
-        except LabError as error:
+        except (LabError, OSError) as error:
             log.info("watching the nodes: %s", error)
             stop.wait(0.5)
 

@@ -14,6 +14,8 @@ if TYPE_CHECKING:
 LABEL_LAB = "labctl.lab"
 LABEL_SPEC = "labctl.spec"
 LABEL_APPLIANCE = "labctl.appliance"
+# Containers inherit the image's labels, and podman writes them to its event log twice for every command.
+_BLANKED = {"labctl.packages": "", "labctl.empty_cib": ""}
 SIGTERM = 15
 SIGRTMIN_3 = 37  # systemd's orderly halt
 
@@ -43,7 +45,7 @@ def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> 
         "sysctl": dict(extras.sysctls),
         "networks": nics,
         "mounts": [*_binds(()), *_mounts(extras.volumes)],
-        "labels": {LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
+        "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
         # For a systemd container podman mounts a tmpfs here unless something else is: the journal
@@ -63,7 +65,12 @@ def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) ->
         **_common(appliance.name, appliance.hostname, image, limits),
         "networks": {network_name(appliance.network): nic},
         "mounts": _binds(appliance.mounts),
-        "labels": {LABEL_LAB: name, LABEL_SPEC: appliance.spec_hash(image), LABEL_APPLIANCE: appliance.name},
+        "labels": {
+            **_BLANKED,
+            LABEL_LAB: name,
+            LABEL_SPEC: appliance.spec_hash(image),
+            LABEL_APPLIANCE: appliance.name,
+        },
         "systemd": "false",
         "stop_signal": SIGTERM,
         "command": list(appliance.argv),

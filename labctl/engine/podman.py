@@ -12,7 +12,7 @@ import json
 import os
 import signal
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -205,24 +205,6 @@ class PodmanEngine:
 
     def thaw(self, name: str) -> None:
         self._api.call("POST", f"/containers/{name}/unpause")
-
-    def exits(self) -> Iterator[tuple[str, int]]:
-        """Each node that is down, then each that goes down, with its exit code; ends when podman goes."""
-        for item in self._listed():
-            if STATES.get(item["State"], State.OFF) is State.OFF and item["State"] != "created":
-                yield item["Names"][0], int(item.get("ExitCode", 0))
-        filters = json.dumps({"event": ["died"], "label": [f"{LABEL_LAB}={self._lab}"]})
-        answer = self._api.call(
-            "GET", "/events", params={"stream": "true", "filters": filters}, timeout=None, stream=True
-        )
-        for line in self._api.lines(answer):
-            told = json.loads(line)
-            if "Actor" not in told:  # podman lost its event log's place and says so in the stream
-                raise ActionFailed(
-                    Text("podman's event stream failed."), details=str(told)[:500], code="podman.unreachable"
-                )
-            attributes = told["Actor"]["Attributes"]
-            yield attributes["name"], int(attributes["containerExitCode"])
 
     # -- inside ---------------------------------------------------------------------------
 

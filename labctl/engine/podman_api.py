@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 import shlex
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
@@ -50,21 +50,20 @@ class Api:
         params: Mapping[str, Any] | None = None,
         document: Mapping[str, Any] | None = None,
         data: bytes | None = None,
-        timeout: float | None = CALL_TIMEOUT,
-        stream: bool = False,
+        timeout: float = CALL_TIMEOUT,
         accept: Sequence[int] = (),
         what: Sequence[str] = (),
     ) -> Any:
         """One call. accept: error codes that are answers. Raises TimedOut, ActionFailed."""
         import requests
 
-        timeout = None if timeout is None else timeout * self._pace
+        timeout *= self._pace
         body = json.dumps(document).encode() if document is not None else data
         headers = {"Content-Type": "application/json"} if document is not None else {}
         send = getattr(self._client(), method.lower())
         payload = {} if body is None else {"data": body}
         try:
-            answer = send(path, params=params, headers=headers, timeout=timeout, stream=stream, **payload)
+            answer = send(path, params=params, headers=headers, timeout=timeout, **payload)
         except requests.exceptions.RequestException as error:
             if _is_timeout(error):
                 raise TimedOut(
@@ -92,15 +91,6 @@ class Api:
                 fix=f"labctl down --lab {self._lab} && labctl up --lab {self._lab}",
             )
         return answer
-
-    def lines(self, answer: Any) -> Iterator[bytes]:
-        """The lines of a streamed answer. Raises ActionFailed when podman goes in between."""
-        import requests
-
-        try:
-            yield from (line for line in answer.iter_lines() if line)
-        except requests.exceptions.RequestException as error:
-            raise ActionFailed(Text("The lab's podman service has exited."), details=str(error)) from None
 
     def close(self) -> None:
         """Give back this thread's connection."""

@@ -30,6 +30,7 @@ HOST_FILES = (
 )
 # Name more such files. podman reads the second one in addition to ours, so it has to be emptied.
 NAMED_BY = ("CONTAINERS_CONF", "CONTAINERS_CONF_OVERRIDE")
+LAB_TMP_DIR = Path("/run/libpod")  # tmp_dir of a lab's podman, in the lab's own /run
 RUNTIMES = ("crun", "runc")  # as podman prefers them
 # helper_binaries_dir's default.
 HELPERS = (

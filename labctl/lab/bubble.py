@@ -18,6 +18,7 @@ from labctl.engine.domain import Hardware
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.host.callers import callers
 from labctl.host.containers_conf import (
+    LAB_TMP_DIR,
     NETAVARK_WITH_NFTABLES,
     NETAVARK_WITHOUT_FIREWALL,
     containers_conf,
@@ -135,7 +136,7 @@ def _containers_conf(paths: LabPaths) -> str:
     text = containers_conf(
         chosen,
         networks=paths.networks,
-        tmp=Path("/run/libpod"),
+        tmp=LAB_TMP_DIR,
         events="file",
         env={"NETAVARK_FW": "none"} if alone else {},
     )

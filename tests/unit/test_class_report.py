@@ -110,7 +110,7 @@ def test_each_file_that_is_left_out_is_named_with_the_reason(tmp_path: Path) -> 
     wrong = {
         "kim.zip": (b"PK\x03\x04\x80\xff", "UTF-8"),
         "list.json": (b"[1]", "wrong type"),
-        "newer.json": (b'{"format": 2}', "format 2"),
+        "newer.json": (b'{"format": 2}', "version 2"),
         "notes.txt": (b"ask lee\nabout day 2", "not JSON (line 1)"),
         "record.json": (b'{"format": 1, "lab": "x", "exercises": {}}', "key student"),
         "settings.json": (b"{}", "key format"),

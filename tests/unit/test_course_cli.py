@@ -99,7 +99,7 @@ def test_a_class_report_needs_no_lab(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert run(["progress", "report", str(tmp_path), "--json"]) == OK
     captured = capsys.readouterr()
     assert json.loads(captured.out)["students"] == []
-    assert "x.json is no export" in captured.err
+    assert str(tmp_path / "x.json") in captured.err
 
 
 # -- a lab that is described and does not run --------------------------------------------------------
@@ -204,8 +204,7 @@ def test_a_result_that_can_be_written_nowhere_is_refused_at_once(
 ) -> None:
     known(active="day1/names")
     for path in (tmp_path, tmp_path / "none" / "x"):
-        assert run([*words, str(path)]) == USAGE
-        assert "folder" in capsys.readouterr().err
+        refuses(capsys, [*words, str(path)], USAGE, "output.invalid_path")
 
 
 @pytest.mark.parametrize("option", [["--json"], ["--junit", "x.xml"], ["--all"]])

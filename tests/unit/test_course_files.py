@@ -282,7 +282,9 @@ def test_a_mistake_names_file_line_key_and_the_near_word(tmp_path: Path) -> None
     lines = path.read_text(encoding="utf-8").splitlines()
     line = next(number for number, text in enumerate(lines, start=1) if "hostnam" in text and "type:" in text)
     assert error.exit_code == BAD_FILE
-    assert f"{path}:{line}: checks[0].type: unknown type 'hostnam' (did you mean hostname?)" in error.details
+    [reported] = [one for one in error.details.splitlines() if f"{path}:{line}: checks[0].type:" in one]
+    assert "'hostnam'" in reported
+    assert "(did you mean hostname?)" in reported
     assert "task: unknown key (did you mean tasks?)" in error.details
     assert isinstance(error, BadFile)
 

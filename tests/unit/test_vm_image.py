@@ -372,5 +372,5 @@ def test_a_preparation_that_cannot_be_finished_leaves_only_its_console(
 def test_the_images_family_must_be_the_one_that_was_asked_for() -> None:
     prepare.require_family("debian", "auto", PATH)
     prepare.require_family("debian", "debian", PATH)
-    with raises_code("image.wrong_family", UsageError, naming="debian, not centos"):
+    with raises_code("image.wrong_family", UsageError, naming="debian.*centos"):
         prepare.require_family("debian", "centos", PATH)

@@ -21,6 +21,9 @@ SHORTEST_TOKEN_MS = 126
 # After each message the token goes round 30 times as fast as it can before it rests, encrypted at every
 # step: half of what corosync costs an emulated machine.
 ROUNDS_BEFORE_REST = 3
+# Containers share the host's scheduler. While a large ring forms, a few corosyncs at real-time priority keep
+# every CPU busy, and starve the nodes and clients that they are waiting for.
+NOT_REAL_TIME = (("sched_rr", "no"), ("priority", -5))
 
 
 def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
@@ -72,6 +75,7 @@ def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
             "nodelist {\n" + "\n".join(nodes) + "}\n",
             _section("quorum", quorum),
             _section("logging", logging),
+            *([_section("system", NOT_REAL_TIME)] if lab.is_large and lab.has_containers else []),
         ]
     )
 

@@ -91,7 +91,8 @@ def test_a_fast_failover_notices_a_loss_as_soon_with_any_number_of_nodes(nodes: 
 @pytest.mark.parametrize(("nodes", "tuned"), [(6, False), (7, True), (16, True)])
 def test_a_large_cluster_rests_its_token_early_and_probes_no_fence_device(lab, nodes, tuned):
     large = resized(lab, nodes)
-    assert ("seqno_unchanged_const" in corosync_conf(large, cluster_uuid="u", logfile="/l")) is tuned
+    conf = corosync_conf(large, cluster_uuid="u", logfile="/l")
+    assert ("seqno_unchanged_const" in conf, "sched_rr: no" in conf) == (tuned, tuned)
     cib = ET.fromstring(first_cib(large, "<cib/>"))
     unprobed = cib.findall(".//rsc_location[@resource-discovery='never']")
     assert len(unprobed) == (nodes if tuned else 0)

@@ -68,6 +68,11 @@ def test_echo_requests_find_who_answers() -> None:
         assert found == {}  # without CAP_NET_RAW nothing is claimed
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="a raw socket needs root")
+def test_a_reply_counts_if_the_probe_runs_only_after_its_deadline():
+    assert script.ping(["127.0.0.1"], 0.0) == {"127.0.0.1": True}
+
+
 def test_an_echo_request_has_a_right_checksum() -> None:
     packet = script._echo(bytes(range(248, 256)))
     total = sum(int.from_bytes(packet[place : place + 2], "big") for place in range(0, len(packet), 2))

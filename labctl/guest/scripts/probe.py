@@ -28,6 +28,7 @@ FORMAT = 1
 COMMAND_TIMEOUT = 5.0
 POLL = 0.005
 PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
+MAX_ICMP_PACKETS = 10_000
 NAME_SERVER_TIMEOUT = 1.0
 PCSD_TIMEOUT = 3.0
 QNETD_PORT = 5403  # corosync-qnetd(8), -p
@@ -156,8 +157,9 @@ def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
                     raw.sendto(_echo(mark), (address, 0))
                 except OSError:
                     continue
-            while waiting and (left := until - time.monotonic()) > 0:
-                if not select.select([raw], [], [], left)[0]:
+            # Queued replies count after the deadline too: on a busy host the probe may not have run.
+            for _ in range(MAX_ICMP_PACKETS):
+                if not waiting or not select.select([raw], [], [], max(0.0, until - time.monotonic()))[0]:
                     break
                 packet, (sender, _) = raw.recvfrom(2048)
                 header = (packet[0] & 15) * 4

@@ -10,7 +10,7 @@ import json
 import time
 from collections.abc import Mapping
 
-from labctl.cluster import pcs
+from labctl.cluster import passwords, pcs
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.secrets import Secrets
@@ -42,6 +42,7 @@ def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, s
         _text("/var/lib/pcsd/pcsd.crt", secrets.pcsd_certificate, mode=0o600),
         _text("/var/lib/pcsd/pcsd.key", secrets.pcsd_key, mode=0o600),
         _text("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={node.initiator}\n", mode=0o600),
+        *passwords.first_boot_files(lab),
         *pcs.unit_files(),
         *_settings(node),
         *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if _has_arbitrator(lab) else []),

@@ -9,10 +9,11 @@ from labctl.bubble import daemon
 from labctl.cluster.cib import cluster_properties, fence_monitor
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import chrony_conf
+from labctl.cluster.passwords import set_passwords
 from labctl.description.model import Lab
 from labctl.engine.base import File, Node
 from labctl.image.family import load_family
-from labctl.lab.apply import Context, set_passwords, together
+from labctl.lab.apply import Context, together
 from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Changes, Component
 from labctl.lab.heal import member, write_fence_devices

@@ -15,7 +15,7 @@ from labctl.cluster.files import QNETD, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
 from labctl.description.model import Lab, NodeSpec
-from labctl.engine.base import Engine, File, Node
+from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.pace import EMULATED
 from labctl.errors import ActionFailed, LabError, TimedOut
@@ -39,7 +39,6 @@ START_QNETD = (
     "chown coroqnetd: /etc/corosync/qnetd;"
     f" [ -e /etc/corosync/qnetd/nssdb ] || corosync-qnetd-certutil -i; systemctl enable --now {QNETD}"
 )
-IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/lab-file.md)
 
 BUILDING = frozenset({Do.REMOVE_NODE, Do.CREATE_NODE})
 DOING = {
@@ -290,25 +289,15 @@ def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) 
 
 
 def _first_boot(context: Context, node: NodeSpec, setup: ClusterSetup) -> None:
-    engine, lab = context.engine, context.lab
     if setup is ClusterSetup.JOIN:
         _await_departure(context, node.name)
     _start(context, node)
-    wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
-    if set(wanted.values()) != {IMAGE_PASSWORD}:
-        set_passwords(engine.node(node.name), wanted)
 
 
 def _start(context: Context, node: NodeSpec) -> None:
     context.engine.start(node.name)
     if context.driver and node.is_member and context.until.with_storage:
         context.driver.started(context.engine, context.lab, node)
-
-
-def set_passwords(node: Node, wanted: Mapping[str, str]) -> None:
-    """Give accounts their passwords; an empty one leaves what there is (chpasswd(8))."""
-    if lines := "".join(f"{user}:{password}\n" for user, password in wanted.items() if password):
-        node.run(["chpasswd"], stdin=lines, timeout=30)
 
 
 def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> list[File]:

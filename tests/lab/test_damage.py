@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from labctl.errors import BAD_FILE, BUSY, FAILED, INTERRUPTED, OK
+from labctl.wait import wait_until
 from tests.rig.driver import PATIENCE, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 
@@ -108,6 +109,20 @@ def test_a_lock_of_a_dead_labctl_holds_nobody(make_lab: MakeLab) -> None:
     begun.await_words("starting the lab's namespaces")
     begun.kill()
     lab.up(*TWO)
+
+
+def test_a_killed_start_still_sets_the_labs_passwords(make_lab: MakeLab, tmp_path: Path) -> None:
+    lab = make_lab("t-int")
+    file = tmp_path / "passwords.yaml"
+    file.write_text("x-lab: {credentials: {root_password: 'r00t %n \"x', hacluster_password: other}}")
+    begun = lab.begin("up", *TWO, "--override", str(file))
+    begun.await_words("node2: creating")
+    wait_until("a node to exist", lab.engine.observe, timeout=PATIENCE, every=0.01)
+    begun.kill()
+    lab.up(*TWO, "--override", str(file))
+    checks = lab.json("validate", check=False)["checks"]
+    assert {one["status"] for one in checks if one["id"] in {"login.password", "login.pcsd"}} == {"passed"}
+    assert lab.on("node1", "grep", "-rl", "r00t", "/etc", check=False).stdout == ""
 
 
 def test_ctrl_c_in_the_middle(make_lab: MakeLab) -> None:

@@ -86,7 +86,7 @@ def table(rounds: Sequence[dict[str, Any]], nodes: int) -> str:
 
 
 def _image(family: str) -> float:
-    """Seconds to make the machines' disk anew from the node image that is there."""
+    """Seconds to rebuild the machines' disk from the existing node image."""
     store = ImageStore(image_store())
     image = find_image(family, store=store)
     if image is None:

@@ -47,24 +47,24 @@ class Bed:
     folder: Path
     say: ProgressCallback
 
-    def make(self, *, anew: bool = False) -> None:
+    def make(self, *, rebuild: bool = False) -> None:
         """Build the system's disk with this clone on it, and the disk with the node images. Raises LabError.
 
-        Ends a running machine, whose disks these are. anew: use nothing of an earlier build.
+        Ends a running machine, whose disks these are. rebuild: use nothing of an earlier build.
         """
         for program, package in PROGRAMS.items():
             if shutil.which(program) is None:
                 raise HostLacks(f"The program {program} is not installed.", fix=f"apt-get install {package}")
         self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.stop()
-        tree = system.make(self.folder, self.say, anew=anew)
+        tree = system.make(self.folder, self.say, rebuild=rebuild)
         self.say("packing the system")
         pack_folder(tree, self.folder / "disk.img", spare_mib=SYSTEM_SPARE_MIB, label="root")
         os.environ["LABCTL_FAMILY_PATH"] = str(ROOT / "tests/families")
         store = ImageStore(image_store())
         images = " ".join(build(family, store=store, on_line=self.say).id for family in FAMILIES)
         stamp = self.folder / "images.of"
-        if anew or not stamp.is_file() or stamp.read_text() != images:
+        if rebuild or not stamp.is_file() or stamp.read_text() != images:
             self.say("packing the node images")
             stamp.unlink(missing_ok=True)
             with store.locked(self.say):

@@ -155,7 +155,7 @@ def step_partitions() -> str:
 
 
 def step_reboot() -> str:
-    """A node that reboots itself logs in anew, by the lab's daemon alone."""
+    """A node that reboots itself logs in again, by the lab's daemon alone."""
     first = node("node1", "cat /run/labctl-iscsi/sessions/lio.json").stdout
     node("node1", "echo once > /var/tmp/before; nohup sh -c 'sleep 1; systemctl reboot' >/dev/null 2>&1 &")
     wait_until(

@@ -57,11 +57,11 @@ systemctl disable iscsid.service
 """
 
 
-def make(folder: Path, say: ProgressCallback, *, anew: bool) -> Path:
+def make(folder: Path, say: ProgressCallback, *, rebuild: bool) -> Path:
     """Create or update folder/tree, and root's ssh key folder/key. Raises CommandFailed, TimedOut."""
     os.umask(0o022)
     tree, key = folder / "tree", folder / "key"
-    _install_packages(tree, say, anew=anew)
+    _install_packages(tree, say, rebuild=rebuild)
     say("installing this clone")
     copy_clone(f"{tree}{CLONE}")
     _write(tree, {name: Path("/", name).read_text() for name in ("etc/resolv.conf", "etc/hosts")})
@@ -82,10 +82,10 @@ def copy_clone(destination: str, *options: str) -> None:
     run.run([*copy, f"{ROOT}/", destination], timeout=300)
 
 
-def _install_packages(tree: Path, say: ProgressCallback, *, anew: bool) -> None:
+def _install_packages(tree: Path, say: ProgressCallback, *, rebuild: bool) -> None:
     packages = " ".join(shlex.split((HERE / "packages.txt").read_text(), comments=True))
     stamp, early = tree.with_name("system.of"), tree.with_name("early")
-    if not anew and stamp.is_file() and stamp.read_text() == f"{SUITE} {packages}":
+    if not rebuild and stamp.is_file() and stamp.read_text() == f"{SUITE} {packages}":
         return
     say("installing the system's packages")
     stamp.unlink(missing_ok=True)

@@ -29,7 +29,7 @@ def main() -> int:
                                  "ssh", "proof"))  # fmt: skip
     parser.add_argument("words", nargs=argparse.REMAINDER)
     parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
-    parser.add_argument("--anew", action="store_true", help="build the disks again")
+    parser.add_argument("--rebuild", action="store_true", help="build the disks again")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
@@ -48,7 +48,7 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
         case "all":
             return _whole(bed, arguments)
         case "make":
-            bed.make(anew=arguments.anew)
+            bed.make(rebuild=arguments.rebuild)
         case "boot":
             bed.boot()
         case "sync":
@@ -69,7 +69,7 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
 
 def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
     try:
-        bed.make(anew=arguments.anew)
+        bed.make(rebuild=arguments.rebuild)
         bed.boot()
         return _proof(bed, arguments.words)
     finally:

@@ -126,7 +126,7 @@ def _prepare(command: Any, ctx: Any) -> None:
             value = _value_name(parameter, ctx)
         parameter.display_type_rich = lambda ctx, value=value: value  # noqa: ARG005 (passed by keyword)
         parameter._get_number_range_help_str = lambda: None
-    command.get_params = lambda _: parameters  # typer may create --help anew at each call
+    command.get_params = lambda _: parameters  # typer may create a new --help at each call
 
 
 def _value_name(option: TyperOption, ctx: Any) -> str:

@@ -164,7 +164,7 @@ def cluster_pace_files(pace: float) -> list[File]:
     if pace <= EMULATED:
         return []
     limit = f"{SYSTEMD_SECONDS * pace:.0f}"
-    delay, timeout_unit = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-patience.service"
+    delay, timeout_unit = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-timeout.service"
     pacemaker = PACEMAKER_DROP_IN.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
     return [
         # A link to nothing takes the dependency away (systemd.unit(5)).

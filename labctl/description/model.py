@@ -92,7 +92,7 @@ class NodeSpec(Frozen):
     """One machine of the lab; interfaces are in the order of their names.
 
     role: what it is if no member of a cluster.
-    cluster: the name of a member's cluster, "" for that of x-lab.cluster.
+    cluster: the name of a member's or remote node's cluster, "" for that of x-lab.cluster.
     """
 
     name: NodeName
@@ -114,6 +114,11 @@ class NodeSpec(Frozen):
     def is_member(self) -> bool:
         """Whether it belongs to a cluster: corosync and Pacemaker run on it."""
         return self.role == "member"
+
+    @property
+    def is_remote(self) -> bool:
+        """Whether it is a Pacemaker Remote node: it runs its cluster's resources, but not corosync."""
+        return self.role == "remote"
 
     def address(self, network: str) -> IPv4Address:
         """The node's address in a network; UsageError when it has none there."""
@@ -161,6 +166,8 @@ class Lab(LabSections):
     source: Path | None
     nodes: tuple[NodeSpec, ...]
     networks: tuple[Network, ...]
+    # Set only in a cluster's view, whose nodes are the members; never stored.
+    remotes_of_view: tuple[NodeSpec, ...] = Field(default=(), exclude=True, repr=False)
 
     @property
     def members(self) -> tuple[NodeSpec, ...]:
@@ -169,8 +176,13 @@ class Lab(LabSections):
 
     @property
     def others(self) -> tuple[NodeSpec, ...]:
-        """The machines that belong to no cluster."""
+        """The machines that do not run corosync, remote nodes among them."""
         return tuple(node for node in self.nodes if not node.is_member)
+
+    @property
+    def remotes(self) -> tuple[NodeSpec, ...]:
+        """The Pacemaker Remote nodes of all clusters, or in a cluster's view those of that cluster."""
+        return self.remotes_of_view or tuple(node for node in self.nodes if node.is_remote)
 
     @property
     def is_one_cluster(self) -> bool:
@@ -193,7 +205,8 @@ class Lab(LabSections):
         if len(nodes) == len(self.nodes):
             return self
         cluster = self.cluster.model_copy(update={"name": name or self.cluster.name})
-        return self.model_copy(update={"nodes": nodes, "cluster": cluster})
+        remotes = tuple(node for node in self.remotes if node.cluster == name)
+        return self.model_copy(update={"nodes": nodes, "cluster": cluster, "remotes_of_view": remotes})
 
     @property
     def bmc_address(self) -> IPv4Address:

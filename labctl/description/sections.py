@@ -40,7 +40,7 @@ MAX_NODES = 16
 MODES = ("container", "vm")
 
 Mode = Annotated[Literal["container", "vm"], AnyCase]
-Role = Annotated[Literal["member", "qnetd", "arbitrator", "client"], AnyCase]
+Role = Annotated[Literal["member", "remote", "qnetd", "arbitrator", "client"], AnyCase]
 StorageDriver = Annotated[Literal["auto", "lio", "userspace", "none"], AnyCase]
 
 

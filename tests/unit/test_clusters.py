@@ -112,6 +112,7 @@ def test_the_number_of_nodes_is_for_one_cluster() -> None:
     [
         ("{node1: , node2: , node3: {x-lab: {cluster: b}}}", "cluster-size", "services.node3.x-lab.cluster"),
         ("{a: , b: , q: {x-lab: {role: qnetd, cluster: b}}}", "no-member", "services.q.x-lab.cluster"),
+        ("{a: , b: , r: {x-lab: {role: remote, cluster: b}}}", "unknown-cluster", "services.r.x-lab.cluster"),
         ("{a: , q: {x-lab: {role: qnetd}}}", "node-count", "services"),
         ("{a: , b: , q: {x-lab: {role: quorum}}}", "", "services.q.x-lab.role"),
     ],

@@ -73,16 +73,26 @@ def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     for name, service in form.services.items():
         if service.x_lab.role == "member":
             sizes.setdefault(service.x_lab.cluster or form.x_lab.cluster.name, []).append(name)
-        elif service.x_lab.cluster:
+        elif service.x_lab.cluster and service.x_lab.role != "remote":
             found = Text(
-                "only a node with role member can belong to a cluster, but this node has role {role}",
+                "only a member or a remote node can belong to a cluster, but this node has role {role}",
                 role=service.x_lab.role,
             )
             yield ("services", name, "x-lab", "cluster"), "no-member", found
-    if len(form.services) < len(nodes) or len(sizes) < 2:
+    if len(form.services) < len(nodes):
         return
+    for name, service in form.services.items():
+        cluster = service.x_lab.cluster or form.x_lab.cluster.name
+        if service.x_lab.role == "remote" and sizes and cluster not in sizes:
+            found = Text(
+                "this remote node belongs to cluster {name}, which has no members; the clusters are: {names}",
+                name=cluster,
+                names=", ".join(sizes),
+            )
+            key = "cluster" if service.x_lab.cluster else "role"
+            yield ("services", name, "x-lab", key), "unknown-cluster", found
     for cluster, members in sizes.items():
-        if len(members) < MIN_NODES:
+        if len(sizes) > 1 and len(members) < MIN_NODES:
             found = Text("cluster {name} needs at least {least} nodes", name=cluster, least=MIN_NODES)
             yield ("services", members[0], "x-lab", "cluster"), "cluster-size", found
 

@@ -31,6 +31,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
     "console": (("labctl.console", "labctl.streams"), ("text", "errors", "context")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
+    "cibfile": (("labctl.cibfile",), ("text", "errors")),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
     "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family")),
     "engine.base": (("labctl.engine.base",), ("description", "run", "text", "errors")),
@@ -84,7 +85,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("labctl.api",),
         ("exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
          "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
-         "agents", *GROUND),
+         "agents", "cibfile", *GROUND),
     ),
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "cli": (

@@ -1,0 +1,147 @@
+"""The XML of a CIB within a text that may also hold shell prompts."""
+
+from __future__ import annotations
+
+import re
+from xml.etree import ElementTree as ET
+from xml.parsers import expat
+
+from labctl.cibfile.encoding import UNDECODED
+from labctl.errors import BadFile
+from labctl.text import Text
+
+MAX_DEPTH = 64
+MAX_ELEMENTS = 250_000
+
+SAVE = Text("On a cluster node, run: pcs cluster cib > cib.xml")
+COMMENT_OR_ROOT = re.compile(r"<!--|<(?:cib|configuration)(?=\s+[\w:.-]+\s*=|\s*/?>)")
+DECLARATION = re.compile(r"<!(?:DOCTYPE|ENTITY)", re.IGNORECASE)
+# Files that are sent in place of a CIB.
+LOOKALIKES = (
+    (r"<(?:crm_mon|pacemaker-result)\b", Text("It is the status output of crm_mon or pcs.")),
+    (
+        r"<(?:resources|constraints|nodes|crm_config|status|primitive|group|clone)\b",
+        Text("It is only a part of a configuration."),
+    ),
+    (r"(?m)^[ \t]*totem[ \t]*\{", Text("It is a corosync.conf.")),
+    (r"(?m)^(?:primitive|property) \S", Text("It is the text output of `crm configure show`.")),
+    (r"(?m)^(?:Cluster [Nn]ame:|Resources:)", Text("It is the text output of pcs.")),
+    (r"\A\s*\Z", Text("It is empty.")),
+)
+
+
+class _RootEnded(Exception):
+    """Stops the parser before the text that follows the document."""
+
+
+def parse(text: str, path: str) -> ET.Element:
+    """The <cib> or <configuration> element. path: for messages."""
+    start = _root_position(text)
+    if DECLARATION.search(text, 0, len(text) if start < 0 else start):
+        raise _entities(path)
+    if start < 0:
+        known = (what for pattern, what in LOOKALIKES if re.search(pattern, text[:100_000]))
+        raise _not_a_cib(path, next(known, Text("It has no <cib> or <configuration> element.")))
+    # The empty lines keep the line numbers of errors true.
+    data = ("\n" * text.count("\n", 0, start) + text[start:]).encode(errors="surrogatepass")
+    root, end = _build(data, path)
+    if _root_position(data[end:].decode(errors="replace")) > 0:
+        raise BadFile(
+            Text("{path} holds more than one CIB.", path=path),
+            fix=Text("Remove all but one from the file."),
+            code="cib.several",
+        )
+    if root.tag == "cib" and root.find("configuration") is None:
+        raise _not_a_cib(path, Text("It has no <configuration> section."))
+    return root
+
+
+def _root_position(text: str) -> int:
+    """The start of the first root element outside of comments; -1 if there is none."""
+    position = 0
+    while found := COMMENT_OR_ROOT.search(text, position):
+        if found[0] != "<!--":
+            return found.start()
+        position = text.find("-->", found.end())
+        if position < 0:
+            break
+    return -1
+
+
+def _build(data: bytes, path: str) -> tuple[ET.Element, int]:
+    """The tree, and the offset of its end. The data starts at the root, so it cannot declare entities."""
+    builder, parser = ET.TreeBuilder(), expat.ParserCreate("utf-8")
+    depth = count = end = 0
+
+    def opened(tag: str, attributes: dict[str, str]) -> None:
+        nonlocal depth, count
+        depth, count = depth + 1, count + 1
+        if depth > MAX_DEPTH:
+            raise BadFile(
+                Text("{path} nests elements more than {limit} deep.", path=path, limit=MAX_DEPTH),
+                fix=SAVE,
+                code="cib.too_deep",
+            )
+        if count > MAX_ELEMENTS:
+            raise BadFile(
+                Text("{path} has more than {limit} XML elements.", path=path, limit=MAX_ELEMENTS),
+                fix=Text("Save the configuration without the status: pcs cluster cib --config > cib.xml"),
+                code="cib.too_large",
+            )
+        builder.start(tag, attributes)
+
+    def closed(tag: str) -> None:
+        nonlocal depth, end
+        builder.end(tag)
+        depth -= 1
+        if not depth:
+            end = parser.CurrentByteIndex - 1
+            raise _RootEnded
+
+    parser.StartElementHandler, parser.EndElementHandler = opened, closed
+    parser.CharacterDataHandler = builder.data
+    try:
+        parser.Parse(data, True)
+    except _RootEnded:
+        pass
+    except expat.ExpatError as error:
+        raise _malformed(data[parser.ErrorByteIndex :], error, path) from None
+    return builder.close(), end
+
+
+def _malformed(rest: bytes, error: expat.ExpatError, path: str) -> BadFile:
+    """rest: the data from the error on."""
+    reason = expat.ErrorString(error.code)
+    line = rest.split(b"\n", 1)[0].decode(errors="surrogatepass")
+    if reason == expat.errors.XML_ERROR_UNDEFINED_ENTITY or re.match(r"(<!)?(DOCTYPE|ENTITY)", line):
+        return _entities(path)
+    if UNDECODED.search(line):
+        return BadFile(
+            Text("Line {line} of {path} is neither UTF-8 nor UTF-16.", line=error.lineno, path=path),
+            fix=Text("Convert the file, e.g.: iconv -f CP949 -t UTF-8"),
+            code="cib.encoding",
+        )
+    if reason in (expat.errors.XML_ERROR_NO_ELEMENTS, expat.errors.XML_ERROR_UNCLOSED_TOKEN):
+        return BadFile(
+            Text("{path} ends in the middle of the CIB, at line {line}.", path=path, line=error.lineno),
+            fix=SAVE,
+            code="cib.truncated",
+        )
+    return BadFile(
+        Text("Line {line} of {path} is invalid XML: {reason}.", line=error.lineno, path=path, reason=reason),
+        details=repr(line[:80]),
+        fix=SAVE,
+        code="cib.malformed",
+    )
+
+
+def _entities(path: str) -> BadFile:
+    return BadFile(
+        Text("{path} has a DOCTYPE or an XML entity, which Pacemaker never writes.", path=path),
+        fix=SAVE,
+        code="cib.entities",
+    )
+
+
+def _not_a_cib(path: str, details: str) -> BadFile:
+    return BadFile(Text("{path} is not a CIB.", path=path), details=details, fix=SAVE, code="cib.not_a_cib")

@@ -1,0 +1,48 @@
+"""The text of a file that has passed through editors, terminals and other operating systems."""
+
+from __future__ import annotations
+
+import codecs
+import contextlib
+import re
+
+from labctl.text import without_colours
+
+# UTF-32 first: its little-endian mark begins with that of UTF-16.
+MARKS = (
+    (codecs.BOM_UTF32_LE, "utf-32"),
+    (codecs.BOM_UTF32_BE, "utf-32"),
+    (codecs.BOM_UTF16_LE, "utf-16"),
+    (codecs.BOM_UTF16_BE, "utf-16"),
+)
+DECLARED = re.compile(rb"""<\?xml[^>]{0,100}encoding=["']([\w.-]{1,40})["']""")
+# What errors="surrogateescape" makes of a byte that is invalid in the encoding.
+UNDECODED = re.compile("[\ud800-\udfff]")
+
+
+def decode(data: bytes) -> str:
+    """The text with Unix line ends. Invalid bytes match UNDECODED: they are harmless in a shell prompt."""
+    return re.sub(r"\r+\n?", "\n", without_colours(_characters(data))).replace("\ufeff", "")
+
+
+def _characters(data: bytes) -> str:
+    """An XML declaration counts last, because an editor that converts a file leaves it unchanged."""
+    wide = next((name for mark, name in MARKS if data.startswith(mark)), "") or _unmarked_utf16(data[:400])
+    if wide:
+        return data.decode(wide, errors="replace")
+    with contextlib.suppress(UnicodeDecodeError):
+        return data.decode()
+    if declared := DECLARED.search(data[:4096]):
+        with contextlib.suppress(LookupError, ValueError):
+            name = codecs.lookup(declared[1].decode()).name
+            if name.startswith(("iso", "cp", "euc", "shift", "gb", "big5", "koi8")):
+                return data.decode(name)
+    return data.decode(errors="surrogateescape")
+
+
+def _unmarked_utf16(start: bytes) -> str:
+    """In UTF-16, every second byte of ASCII text is zero."""
+    even, odd = start[::2].count(0), start[1::2].count(0)
+    if max(even, odd) <= len(start) // 4:
+        return ""
+    return "utf-16-be" if even > odd else "utf-16-le"

@@ -28,7 +28,8 @@ from labctl.image.store import ImageStore
 from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 3600.0
-_FACTS = ("/usr/lib/labctl/packages.list", "/usr/lib/labctl/empty-cib.xml")
+EMPTY_CIB = "/usr/lib/labctl/empty-cib.xml"
+_FACTS = ("/usr/lib/labctl/packages.list", EMPTY_CIB)
 
 
 @dataclass(frozen=True)

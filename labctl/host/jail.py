@@ -1,0 +1,97 @@
+"""Runs one command in a read-only image: without network, privileges, or any file or process of the host.
+
+Uses the system calls directly, because mount(8) of util-linux 2.39 limits the list of layers to 256 bytes.
+Runs alone, with nothing but the standard library, so that it starts quickly.
+
+Run as root: python -I -S jail.py DIRECTORY LAYER:LAYER… COMMAND …
+The layers are relative to the directory, the topmost first.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import resource
+import sys
+
+SETUP_FAILED = 125  # as in podman-run(1)
+NOBODY = 65534
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "HOME": "/tmp"}  # noqa: S108
+SCRATCH = "mode=1777,size=1g"
+LIMITS = {resource.RLIMIT_AS: 4 * 1024**3, resource.RLIMIT_NPROC: 4096, resource.RLIMIT_CORE: 0}
+# From linux/sched.h (the mount, UTS, IPC, PID and network namespaces), linux/mount.h and linux/prctl.h.
+NAMESPACES = 0x00020000 | 0x04000000 | 0x08000000 | 0x20000000 | 0x40000000
+MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
+MS_BIND, MS_MOVE, MS_REC, MS_PRIVATE = 0x1000, 0x2000, 0x4000, 0x40000
+PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS = 1, 38
+SIGKILL, SIGPIPE = 9, 13  # the module signal is slow to import
+
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+def main(directory: str, layers: str, *command: str) -> int:
+    """The command's exit code. Everything that it started ends with it, or with the caller."""
+    _check(_libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "prctl")
+    _check(_libc.unshare(NAMESPACES), "unshare")
+    if init := os.fork():
+        return _wait(init)
+    _check(_libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "prctl")
+    _enter(directory, layers)
+    # PID 1 stays root, so the command cannot keep it alive.
+    if child := os.fork():
+        return _wait(child)
+    _drop_privileges()
+    _libc.signal(SIGPIPE, None)  # Python ignores it, and the command would inherit that
+    # env(1) searches PATH, because os.execvpe() imports a module, and the host's files are gone.
+    return os.execve("/usr/bin/env", ["env", "--", *command], ENVIRONMENT)  # noqa: S606 (no shell is wanted)
+
+
+def _enter(directory: str, layers: str) -> None:
+    _mount("none", "/", "", MS_REC | MS_PRIVATE)
+    os.chdir(directory)
+    _mount("overlay", directory, "overlay", MS_RDONLY | MS_NOSUID | MS_NODEV, f"lowerdir={layers}")
+    os.chdir(directory)
+    _mount("proc", "proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, "hidepid=2")
+    _mount("tmpfs", "tmp", "tmpfs", MS_NOSUID | MS_NODEV, SCRATCH)
+    _mount("tmp", "var/tmp", "", MS_BIND)
+    _mount("tmpfs", "dev", "tmpfs", MS_NOSUID, "mode=755,size=64k")
+    for name in ("null", "zero", "urandom"):
+        os.close(os.open(f"dev/{name}", os.O_CREAT))
+        _mount(f"/dev/{name}", f"dev/{name}", "", MS_BIND)
+    _mount(".", "/", "", MS_MOVE)
+    os.chroot(".")
+    os.chdir(ENVIRONMENT["HOME"])
+
+
+def _drop_privileges() -> None:
+    for kind, wanted in LIMITS.items():
+        hard = resource.getrlimit(kind)[1]
+        limit = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+        resource.setrlimit(kind, (limit, limit))
+    _check(_libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "prctl")
+    os.setgroups([])
+    os.setgid(NOBODY)
+    os.setuid(NOBODY)
+
+
+def _wait(pid: int) -> int:
+    code = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    return code if code >= 0 else 128 - code
+
+
+def _mount(source: str, target: str, kind: str, flags: int, data: str = "") -> None:
+    names = [os.fsencode(each) or None for each in (source, target, kind)]
+    _check(_libc.mount(*names, ctypes.c_ulong(flags), os.fsencode(data) or None), f"mount {target}")
+
+
+def _check(answer: int, what: str) -> None:
+    if answer != 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), what)
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(*sys.argv[1:]))
+    except OSError as failure:
+        sys.stderr.write(f"jail: {failure}\n")
+        sys.exit(SETUP_FAILED)

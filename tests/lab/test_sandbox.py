@@ -1,0 +1,73 @@
+"""A node image's programs run without a lab, and reach nothing of the host."""
+
+import os
+import socket
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from labctl.api.sandbox import pacemaker_sandbox
+from labctl.context import Context
+from labctl.errors import CommandFailed, HostLacks, TimedOut
+
+
+@pytest.fixture
+def sandbox(image):
+    return pacemaker_sandbox(Context(), image.rpartition(":")[2])
+
+
+def shell(sandbox, script, *arguments, **options):
+    return sandbox.run(["sh", "-c", script, "sh", *map(str, arguments)], **{"timeout": 60, **options})
+
+
+def test_pacemakers_tools_read_a_cib(sandbox):
+    empty = sandbox.run(["cibadmin", "--empty"], timeout=60).stdout
+    assert f'crm_feature_set="{".".join(map(str, sandbox.feature_set))}"' in empty
+    simulate = ["crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml"]
+    assert "<revised_cluster_status" in sandbox.run(simulate, timeout=60, stdin=empty).stdout
+    with pytest.raises(CommandFailed) as raised:
+        sandbox.run(["crm_verify", "--xml-pipe"], timeout=60, stdin="<cib")
+    assert raised.value.details.startswith("$ crm_verify")
+
+
+def test_a_command_has_no_privileges_files_or_variables_of_the_host(sandbox, tmp_path, monkeypatch):
+    monkeypatch.setenv("SECRET", "value")
+    status = shell(sandbox, "cat /proc/self/status").stdout
+    assert "CapEff:\t0000000000000000" in status
+    assert "NoNewPrivs:\t1" in status
+    assert not shell(sandbox, 'test -e "$1"', tmp_path, check=False).ok
+    assert not shell(sandbox, 'test -e "/proc/$1"', os.getpid(), check=False).ok
+    assert not shell(sandbox, "touch /run/lock/file", check=False).ok
+    assert "SECRET" not in shell(sandbox, "env").stdout
+
+
+def test_each_command_starts_with_an_empty_directory(sandbox):
+    assert shell(sandbox, "touch file; ls").stdout == "file\n"
+    assert shell(sandbox, "ls").stdout == ""
+
+
+def test_a_listener_on_the_host_is_unreachable(sandbox):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        code = f"import socket; socket.create_connection({server.getsockname()}, 5)"
+        assert "unreachable" in sandbox.run(["python3", "-c", code], timeout=60, check=False).stderr
+
+
+def test_nothing_outlives_the_timeout(sandbox):
+    marker = f"600.{os.getpid()}"
+    with pytest.raises(TimedOut):
+        shell(sandbox, 'setsid sleep "$1" & sleep "$1"', marker, timeout=2)
+    assert not [path for path in Path("/proc").glob("[0-9]*/cmdline") if marker in _text(path)]
+
+
+def test_a_missing_layer_is_an_error_of_the_host(sandbox):
+    with pytest.raises(HostLacks) as raised:
+        replace(sandbox, layers=("l/none", *sandbox.layers)).run(["true"], timeout=60, check=False)
+    assert raised.value.code == "host.sandbox_failed"
+
+
+def _text(path):
+    try:
+        return path.read_text(errors="replace")
+    except OSError:  # the process has ended
+        return ""

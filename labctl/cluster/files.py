@@ -74,8 +74,8 @@ def _settings(node: NodeSpec) -> list[File]:
 
 def hosts_with(lab: Lab, present: str) -> File:
     """/etc/hosts with the lab's names as they should be, and with the lines that somebody has added."""
-    own = {"localhost", *(name for node in lab.nodes for name in (node.hostname, node.name, *node.aliases))}
-    added = [line for line in present.splitlines() if line.strip() and not own & set(line.split())]
+    own = {"localhost", *(name.lower() for node in lab.nodes for name in lab.host_names(node))}
+    added = [line for line in present.splitlines() if line.strip() and not own & set(line.lower().split())]
     return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
 
 

@@ -202,7 +202,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
                 interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
                 aliases=service.x_lab.aliases,
                 ports=tuple(ports),
-                initiator=part.storage.initiator.replace("{node}", node),
+                initiator=part.storage.initiator.replace("{node}", node.lower()),
                 bmc_port=part.fencing.first_port + index - 1,
                 memory_mib=service.x_lab.memory or part.vm.memory,
                 cpus=service.x_lab.cpus or part.vm.cpus,

@@ -120,6 +120,11 @@ class NodeSpec(Frozen):
         """Whether it is a Pacemaker Remote node: it runs its cluster's resources, but not corosync."""
         return self.role == "remote"
 
+    @property
+    def member_name(self) -> str:
+        """The name that `up` gives it in its cluster; labctl.checks.roster knows the name that it has."""
+        return self.hostname
+
     def address(self, network: str) -> IPv4Address:
         """The node's address in a network; UsageError when it has none there."""
         for interface in self.interfaces:
@@ -229,9 +234,12 @@ class Lab(LabSections):
         return any(node.mode == "container" for node in self.nodes)
 
     def node(self, name: str) -> NodeSpec:
-        """A node by short or full name; UsageError names the nearest and lists all."""
+        """A node by any name that the lab file gives it; UsageError names the nearest and lists all."""
         for node in self.nodes:
             if name in (node.name, node.hostname):
+                return node
+        for node in self.nodes:
+            if name.lower() in map(str.lower, (*self.host_names(node), node.member_name)):
                 return node
         raise unknown(Text("node"), name, [node.name for node in self.nodes], code="node.not_found")
 
@@ -244,12 +252,23 @@ class Lab(LabSections):
             Text("network"), name, [network.name for network in self.networks], code="network.not_found"
         )
 
+    def host_names(self, node: NodeSpec) -> tuple[str, ...]:
+        """The names that resolve to a node; the first label of its host name only if that is unambiguous."""
+        short = node.hostname.partition(".")[0]
+        taken = {
+            name.lower()
+            for other in self.nodes
+            if other.name != node.name
+            for name in (other.name, other.hostname.partition(".")[0], *other.aliases)
+        }
+        own = (node.hostname, node.name, *node.aliases, *([] if short.lower() in taken else [short]))
+        return tuple(dict.fromkeys(own))
+
     def hosts_table(self) -> str:
         """/etc/hosts of every node: names lead to the cluster's first link, so corosync binds there."""
         lines = ["127.0.0.1 localhost", "::1 localhost ip6-localhost ip6-loopback"]
-        for node in self.nodes:
-            names = dict.fromkeys((node.hostname, node.name, *node.aliases))
-            lines.append(f"{node.address(self.cluster.links[0])} {' '.join(names)}")
+        link = self.cluster.links[0]
+        lines += [f"{node.address(link)} {' '.join(self.host_names(node))}" for node in self.nodes]
         return "\n".join(lines) + "\n"
 
     def with_mode(self, mode: Mode) -> Lab:

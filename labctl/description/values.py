@@ -16,6 +16,7 @@ from labctl.text import Text
 
 # RFC 1123, section 2.1: labels of letters, digits and inner hyphens.
 _LABEL: Final = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
+_HOST_LABEL: Final = _LABEL.replace("a-z", "A-Za-z")
 # RFC 3720, section 3.2.6.3.1: iqn.YYYY-MM.reversed-domain[:string], at most 223 bytes.
 _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LABEL})*(?::[a-z0-9.:_-]+)?")
 # Also as Compose's byte values: 512m, 2gb (compose-spec, 11-extension.md).
@@ -143,18 +144,15 @@ HostName = Annotated[
     str,
     Field(max_length=253),
     _matching(
-        rf"{_LABEL}(\.{_LABEL})*",
-        Text("must be a valid hostname (RFC 1123): lowercase letters, digits, and hyphens between them"),
+        rf"{_HOST_LABEL}(\.{_HOST_LABEL})*",
+        Text("must be a valid hostname (RFC 1123): letters, digits, and hyphens between them"),
     ),
 ]
 NodeName = Annotated[
     str,
     _matching(
-        _LABEL,
-        Text(
-            "must be a short hostname without dots (RFC 1123): lowercase letters, digits, and hyphens"
-            " between them"
-        ),
+        _HOST_LABEL,
+        Text("must be a short hostname without dots (RFC 1123): letters, digits, and hyphens between them"),
     ),
 ]
 Address = Annotated[IPv4Address, BeforeValidator(_address, json_schema_input_type=str)]

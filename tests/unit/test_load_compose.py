@@ -376,3 +376,15 @@ def test_a_property_of_a_newer_pacemaker_is_accepted_and_named(write) -> None:
     assert "hana_site" in said[0]
     assert "stonith-timeout" not in said[0]
     assert "stonith-timeout" in KNOWN
+
+
+def test_host_names_may_have_capitals_and_differ_from_the_services(write) -> None:
+    services = "first: {hostname: HA-1.Prod.example}, DB2: {hostname: db.a}, third: {hostname: db.b}"
+    lab, _ = load(write(f"services: {{{services}}}"))
+    assert [line.split()[1:] for line in lab.hosts_table().splitlines()[2:]] == [
+        ["HA-1.Prod.example", "first", "HA-1"],
+        ["db.a", "DB2"],
+        ["db.b", "third"],
+    ]
+    assert [lab.node(name).name for name in ("ha-1", "db2", "db.b")] == ["first", "DB2", "third"]
+    assert ":db2" in lab.node("DB2").initiator

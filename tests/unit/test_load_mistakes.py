@@ -144,7 +144,7 @@ networks:
         [("    password: centos\n", "    password: more-than-twenty-bytes\n")],
     ),
     ("value", "services.node1.hostname", [("node1.example.com", "node_1.example.com")]),
-    ("host-name", "services.node1.hostname", [("node1.example.com", "nodeone.example.com")]),
+    ("duplicate-name", "services.node2.hostname", [("node1.example.com", "NODE2.example.com")]),
     ("duplicate-name", "services.node4.x-lab.aliases", [("[storage, cli]", "[storage, node1]")]),
     ("value", "x-lab.storage.target", [("iqn.2023-02.com.example:blocks", "iqn.2023-13.com.example:blocks")]),
     ("value", "x-lab.storage.target", [("iqn.2023-02.com.example:blocks", "iqn.2023-02.com.example:a_B c")]),
@@ -229,7 +229,7 @@ def test_all_mistakes_are_told_at_once(tmp_path: Path) -> None:
 
 
 def test_a_node_that_cannot_be_read_is_still_a_node(tmp_path: Path) -> None:
-    file = changed(tmp_path, ("node4.example.com", "NODE4"))
+    file = changed(tmp_path, ("node4.example.com", "node_4"))
     assert found(file) == [("value", "services.node4.hostname")]
 
 

@@ -111,16 +111,17 @@ def _names(form: ComposePart) -> Iterator[Problem]:
     taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
-        if service.hostname.partition(".")[0] != name:
-            right = Text("the hostname must start with the service name, e.g. {name}.example.com", name=name)
-            yield (*path, "hostname"), "host-name", right
-        aliases: KeyPath = (*path, "x-lab", "aliases")
-        words = [(word, path) for word in dict.fromkeys((name, service.hostname))]
-        for word, place in [*words, *((alias, aliases) for alias in service.x_lab.aliases)]:
-            if word in taken:
-                found = Text("the name {name} is already used by {other}", name=word, other=taken[word])
+        words = [(name, path), (service.hostname, (*path, "hostname"))]
+        if service.hostname.lower() == name.lower():
+            words.pop()
+        for word, place in [
+            *words,
+            *((alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases),
+        ]:
+            if other := taken.get(word.lower()):  # the resolver and Pacemaker ignore case
+                found = Text("the name {name} is already used by {other}", name=word, other=other)
                 yield place, "duplicate-name", found
-            taken.setdefault(word, f"services.{name}")
+            taken.setdefault(word.lower(), f"services.{name}")
 
 
 def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, failed, in_node, judged, skipped
+from labctl.checks.roster import rosters
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
 from labctl.text import Joined, Text
@@ -19,27 +20,32 @@ def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
     return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
 
 
-def reference_node(lab: Lab, seen: Mapping[str, ClusterView]) -> str | None:
-    """The node whose view counts (labctl.probe.facts.authoritative_node). seen: node → its view."""
-    by_host = {lab.node(name).hostname: name for name in seen}
+def reference_node(lab: Lab, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
+    """The node whose view counts (labctl.probe.facts.authoritative_node).
+
+    seen: node → its view.  names: node → its name in the cluster, if that is known.
+    """
+    by_host = {names.get(name) or lab.node(name).member_name: name for name in seen}
     host = authoritative_node({host: seen[name] for host, name in by_host.items()})
     return by_host[host] if host is not None else None
 
 
 def best(lab: Lab, seen: Mapping[str, ClusterView]) -> ClusterView | None:
     """The authoritative one of these cluster statuses."""
-    name = reference_node(lab, seen)
+    name = reference_node(lab, seen, {})
     return seen[name] if name is not None else None
 
 
 def best_view(lab: Lab, facts: Facts) -> ClusterView | None:
     """The cluster status of the reference node."""
-    return best(lab, views(lab, facts))
+    seen = reference_facts(lab, facts)
+    return seen[1].cluster if seen else None
 
 
 def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
     """The reference node's name and facts; None if Pacemaker responds on no node."""
-    name = reference_node(lab, views(lab, facts))
+    names = {one.machine: one.name for roster in rosters(lab, facts) for one in roster.members}
+    name = reference_node(lab, views(lab, facts), names)
     own = facts.get(name) if name is not None else None
     return (name, own) if name is not None and isinstance(own, NodeFacts) else None
 

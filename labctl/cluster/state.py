@@ -6,11 +6,18 @@ Checks use the full facts of labctl.probe instead; member_of() converts those.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import ActionFailed, LabError
-from labctl.probe.facts import ClusterView, NodeFacts, parse_crm_mon
+from labctl.probe.facts import (
+    ClusterView,
+    Membership,
+    NodeFacts,
+    parse_connections,
+    parse_crm_mon,
+    parse_hosts,
+)
 from labctl.text import Text
 
 ASK_TIMEOUT = 15.0
@@ -50,16 +57,22 @@ FORMED = r"""
 # A started device may still be in its first monitor: pending="Monitoring".
 FENCING = r"""! printf '%s\n' "$seen" | grep 'agent="stonith:' | grep -qE '(role="Stopped"|pending="[^M])'"""
 
-# One shell for everything: the units' states, what is still being started, corosync.conf, crm_mon's XML.
+# corosync.conf, /etc/hosts, crm_mon's XML, and the resources if some of them are remote nodes.
+MEMBERSHIP = r"""
+[ -e /etc/corosync/corosync.conf ] || exit 0
+sed 's/^/conf /' /etc/corosync/corosync.conf; echo; sed 's/^/hosts /' /etc/hosts; echo
+seen=$(crm_mon --output-as=xml --inactive 2>/dev/null)
+printf 'xml\n%s\n' "$seen"
+case $seen in *'type="remote"'*) echo cib; cibadmin --query --scope=resources 2>/dev/null ;; esac
+exit 0
+"""
+# One shell for everything: the units' states, what is still being started, and MEMBERSHIP.
 ASK = """
 set -- $(systemctl is-active corosync pacemaker pcsd corosync-qnetd)
 echo units $*
 state=$(systemctl is-system-running)
 echo "boot $state"
 [ "$state $3" = "running active" ] || systemctl list-jobs --no-legend --plain | sed 's/^ *[0-9]* */job /'
-if [ -e /etc/corosync/corosync.conf ]; then sed 's/^/conf /' /etc/corosync/corosync.conf; fi
-if systemctl -q is-active pacemaker; then echo xml; crm_mon --output-as=xml 2>/dev/null; fi
-exit 0
 """
 
 # The state of the DC's controller; fails where no Pacemaker runs.
@@ -73,6 +86,7 @@ class Member:
     booted: all units have started, except perhaps pcsd.  pcsd: it is running or starting.
     pcsd_ready: it accepts requests.  qnetd: corosync-qnetd is running.
     silent: why the node did not answer.  rest: the output of the caller's own script (see ask).
+    details: the rest of `membership`.
     """
 
     conf: str = ""
@@ -85,6 +99,11 @@ class Member:
     view: ClusterView | None = None
     silent: str = ""
     rest: tuple[str, ...] = ()
+    details: Membership = field(default_factory=Membership)
+
+    @property
+    def membership(self) -> Membership:
+        return replace(self.details, conf=self.conf, view=self.view)
 
     @property
     def cluster_name(self) -> str:
@@ -103,9 +122,14 @@ def ask(node: Node, more: str = "") -> Member:
     more: a shell fragment to run first. Each line of its output must begin with a distinctive word.
     """
     try:
-        return parse(node.run(["sh", "-c", more + ASK], timeout=ASK_TIMEOUT).stdout)
+        return parse(node.run(["sh", "-c", more + ASK + MEMBERSHIP], timeout=ASK_TIMEOUT).stdout)
     except LabError as error:
         return Member(silent=error.message)
+
+
+def membership(node: Node) -> Membership:
+    """What one machine knows about its cluster; cheaper than ask(). Raises LabError."""
+    return parse(node.run(["sh", "-c", MEMBERSHIP], timeout=ASK_TIMEOUT).stdout).membership
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -153,6 +177,7 @@ def member_of(facts: NodeFacts) -> Member:
         qnetd=_is(facts, "corosync-qnetd", "active"),
         view=facts.cluster,
         rest=facts.answers,
+        details=facts.membership,
     )
 
 
@@ -182,7 +207,9 @@ def _until(look: str, pace: float) -> str:
 def parse(text: str) -> Member:
     """Member from the output of ASK."""
     head, _, xml = text.partition("\nxml\n")
+    xml, _, cib = xml.partition("\ncib\n")
     units: dict[str, str] = {}
+    hosts: list[str] = []
     conf: list[str] = []
     others: list[str] = []
     jobs: set[str] = set()
@@ -197,7 +224,9 @@ def parse(text: str) -> Member:
             jobs.add(rest.split()[0])
         elif word == "conf":
             conf.append(rest)
-        else:
+        elif word == "hosts":
+            hosts.append(rest)
+        elif line:
             others.append(line)
     return Member(
         conf="\n".join(conf) + "\n" if conf else "",
@@ -210,6 +239,7 @@ def parse(text: str) -> Member:
         qnetd=units.get("corosync-qnetd") == "active",
         view=parse_crm_mon(xml.strip()),
         rest=tuple(others),
+        details=Membership(hosts=parse_hosts("\n".join(hosts)), connections=parse_connections(cib)),
     )
 
 

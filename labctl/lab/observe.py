@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from labctl.checks.cluster import best
+from labctl.checks.roster import Roster, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
-from labctl.errors import ActionFailed
+from labctl.errors import ActionFailed, LabError
 from labctl.paths import LabPaths
-from labctl.probe.facts import ClusterView, Facts, NodeFacts
+from labctl.probe.facts import ClusterView, Facts, Membership, NodeFacts
 from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
 from labctl.storage.driver import Driver
@@ -76,6 +78,21 @@ class Observed:
         """The authoritative view of the cluster. lab: that cluster's part of the lab."""
         seen = {name: member.view for name, member in self.members.items() if member.view}
         return best(lab, {node.name: seen[node.name] for node in lab.nodes if node.name in seen})
+
+
+def current_rosters(engine: Engine, lab: Lab) -> tuple[Roster, ...]:
+    """The lab's clusters, from one short command in each machine that is on. Raises LabError."""
+    machines = engine.observe()
+    on = [node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON]
+    known: dict[str, Membership] = {}
+
+    def ask(name: str) -> None:
+        with suppress(LabError):  # it may lose power at any time
+            known[name] = state.membership(engine.node(name))
+
+    with ThreadPool(max_workers=max(1, len(on))) as pool:
+        list(pool.map(ask, on))
+    return rosters_from(lab, known)
 
 
 def observe(

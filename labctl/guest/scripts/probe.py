@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 FORMAT = 1
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
 COMMAND_TIMEOUT = 5.0
 POLL = 0.005
 PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
@@ -68,13 +69,13 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         "cmap": ["corosync-cmapctl", *CMAP_KEYS],
         "crm_mon": ["crm_mon", "--output-as=xml", "-r"],
         "cib": ["cibadmin", "--query", "--scope=configuration"],
-        "controller": ["crmadmin", f"--timeout={2 * pace:.0f}s", "-S", socket.gethostname()],
+        "controller": controller(f"--timeout={2 * pace:.0f}s"),
     }
     if request.get("resources_only"):
         found = {name: found[name] for name in OF_RESOURCES}
     if request.get("blocks"):  # with more columns, lsblk would read from every disk
         found["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
-    if not request.get("member", True):
+    if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):  # noqa: PTH110
         found = {name: words for name, words in found.items() if name not in OF_MEMBERS}
     elif request.get("since"):  # seconds ago: what has happened since, and what the scheduler thinks now
         programs = [word for name in JOURNALS for word in ("-t", name)]
@@ -99,6 +100,14 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         timeout = ["-N", f"{pace:.0f}", "-R", "2"]
         found[f"bmc:{bmc['node']}"] = ["ipmitool", *where, *timeout, "chassis", "power", "status"]
     return found
+
+
+def controller(timeout: str, conf: str = COROSYNC_CONF) -> list[str]:
+    """The command for the state of this node's controller, which must be asked by its name in the cluster."""
+    host = socket.gethostname()
+    if any(line.split() == ["name:", host] for line in _lines(conf)):
+        return ["crmadmin", timeout, "-S", host]
+    return ["sh", "-c", f'name=$(crm_node --name) && exec crmadmin {timeout} -S "$name"']
 
 
 def run_all(
@@ -352,8 +361,9 @@ def collect(request: Mapping[str, Any]) -> dict[str, Any]:
         "pcs_hosts": pcs_hosts(),
         "at_boot": at_boot(),
         "disks": disks(request["disks"]),
-        "corosync_conf": os.path.exists("/etc/corosync/corosync.conf"),  # noqa: PTH110
-        "conf": "".join(f"{line}\n" for line in _lines("/etc/corosync/corosync.conf")),
+        "corosync_conf": os.path.exists(COROSYNC_CONF),  # noqa: PTH110
+        "conf": "".join(f"{line}\n" for line in _lines(COROSYNC_CONF)),
+        "hosts": "\n".join(_lines("/etc/hosts")),
         "commands": outputs,
     }
     end = time.monotonic() + (PCSD_TIMEOUT + NAME_SERVER_TIMEOUT) * pace

@@ -25,6 +25,7 @@ from labctl.probe.facts.corosync import Corosync, Link, parse_corosync
 from labctl.probe.facts.disks import DataTestFacts, DiskFacts, StorageFacts, TargetFacts
 from labctl.probe.facts.elements import PROMOTED, UNPROMOTED
 from labctl.probe.facts.history import OF_NODES, Event, history
+from labctl.probe.facts.membership import Connection, Listed, Membership, parse_connections, parse_hosts
 from labctl.probe.facts.node import (
     FORMAT,
     TIMED_OUT,
@@ -48,6 +49,7 @@ __all__ = [
     "ClusterNode",
     "ClusterView",
     "Configuration",
+    "Connection",
     "Corosync",
     "DataTestFacts",
     "Dependency",
@@ -60,7 +62,9 @@ __all__ = [
     "FenceSetup",
     "Fencing",
     "Link",
+    "Listed",
     "Location",
+    "Membership",
     "Nic",
     "NodeFacts",
     "ProbeFailure",
@@ -75,7 +79,9 @@ __all__ = [
     "is_fencing_on",
     "parse_cib",
     "parse_configuration",
+    "parse_connections",
     "parse_corosync",
     "parse_crm_mon",
+    "parse_hosts",
     "parse_node",
 ]

@@ -27,6 +27,7 @@ class ClusterNode:
 
     failed_there: a failure has put it into standby (on-fail=standby), and ends that when it is cleaned up.
     health: "green", "yellow" or "red"; always green without the property node-health-strategy.
+    id: a corosync member's node id, a remote node's name.  remote: a Pacemaker Remote or guest node.
     """
 
     name: str
@@ -37,6 +38,8 @@ class ClusterNode:
     unclean: bool
     failed_there: bool = False
     health: str = "green"
+    id: str = ""
+    remote: bool = False
 
 
 @dataclass(frozen=True)
@@ -236,6 +239,8 @@ def _node(item: ET.Element) -> ClusterNode:
         unclean=yes(item, "unclean"),
         failed_there=yes(item, "standby_onfail"),
         health=item.get("health", "green"),
+        id=item.get("id", ""),
+        remote=item.get("type") == "remote",
     )
 
 

@@ -27,6 +27,7 @@ class Corosync:
     nodelist: node id → (name, addresses by link) as configured in the running daemon.
     needed: the votes that make a quorum.  flags: votequorum's words, such as "WaitForAll" (votequorum(5)).
     device: the model of the quorum device in the running daemon's configuration, "" without one.
+    id: this node's.
     """
 
     links: tuple[Link, ...] = ()
@@ -39,6 +40,7 @@ class Corosync:
     needed: int = 0
     flags: frozenset[str] = frozenset()
     device: str = ""
+    id: int = 0
 
     @property
     def waits_for_all(self) -> bool:
@@ -64,6 +66,7 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
         needed=_number(fields.get("Quorum", "")),
         flags=frozenset(fields.get("Flags", "").split()),
         device=values.get("quorum.device.model", ""),
+        id=_number(fields.get("Node ID", "")),
     )
 
 

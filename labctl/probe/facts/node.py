@@ -16,6 +16,7 @@ from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
 from labctl.probe.facts.configuration import Configuration, FenceSetup, parse_cib, parse_configuration
 from labctl.probe.facts.corosync import Corosync, parse_corosync
 from labctl.probe.facts.disks import DiskFacts, parse_disks
+from labctl.probe.facts.membership import Connection, Membership, parse_connections, parse_hosts
 from labctl.probe.facts.scores import Scores, parse_scores
 
 FORMAT = 1
@@ -87,6 +88,7 @@ class NodeFacts:
     qnetd: address → "" when the corosync-qnetd there answered this node, else the reason.
     at_boot: the units that systemd starts by itself.  filters: whether the node has packet filter rules.
     conf: corosync.conf, "" without one.  boot: of `systemctl is-system-running`.
+    hosts: lowercase name → address, from /etc/hosts.  connections: the CIB's remote and guest nodes.
     answers: the lines that the request's own question gave (gather.request).
     scores: resource → host name → the scheduler's.  journal: lines about events; both only where asked for.
     """
@@ -128,6 +130,14 @@ class NodeFacts:
     answers: tuple[str, ...] = ()
     scores: Scores = field(default_factory=dict)
     journal: tuple[str, ...] = ()
+    hosts: Mapping[str, str] = field(default_factory=dict)
+    connections: tuple[Connection, ...] = ()
+
+    @property
+    def membership(self) -> Membership:
+        addresses = tuple(one.partition("/")[0] for nic in self.nics.values() for one in nic.addresses)
+        own = tuple(address for address in addresses if not address.startswith("127."))
+        return Membership(self.conf, self.hosts, own, self.corosync, self.cluster, self.connections)
 
     def unit(self, *names: str) -> Unit | None:
         """The first of these units that the node has: families name some differently."""
@@ -207,6 +217,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         answers=tuple(_rows(out, "question")),
         scores=parse_scores(good.get("scores", "")),
         journal=tuple(_rows(good, "journal")),
+        hosts=parse_hosts(str(document.get("hosts", ""))),
+        connections=parse_connections(good.get("cib", "")),
     )
 
 

@@ -1,0 +1,230 @@
+"""Which machine of the lab is which node of which cluster. Pure: no I/O.
+
+The lab file describes machines; corosync and the CIB describe clusters. A node is matched to its machine by
+address or node id, never by an expected name.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from ipaddress import ip_address
+from typing import Literal
+
+from labctl.description.model import Lab, NodeSpec
+from labctl.probe.facts import ClusterView, Facts, Listed, Membership, NodeFacts, authoritative_node
+
+Kind = Literal["member", "remote", "guest"]
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A node of a cluster.
+
+    name: as Pacemaker spells it.  machine: the lab's name for it, "" if it is no machine of the lab.
+    id, addresses: a member's in corosync's nodelist; a remote node has only the address of its connection.
+    """
+
+    name: str
+    machine: str
+    kind: Kind = "member"
+    id: int = 0
+    addresses: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Roster:
+    """The nodes of one cluster.
+
+    lab: the view of the lab whose nodes are the machines of this cluster's corosync members.
+    name: the cluster's own.  found: a machine has its corosync.conf; otherwise all is as in the lab file.
+    reference: the machine whose Pacemaker is most reliable, and view: its status; None if none responds.
+    """
+
+    lab: Lab
+    name: str
+    entries: tuple[Entry, ...]
+    found: bool = False
+    reference: str | None = None
+    view: ClusterView | None = None
+
+    @property
+    def members(self) -> tuple[Entry, ...]:
+        """The nodes in corosync's nodelist."""
+        return tuple(one for one in self.entries if one.kind == "member")
+
+    @property
+    def machines(self) -> tuple[str, ...]:
+        """The machines of all nodes, remote ones included."""
+        return tuple(one.machine for one in self.entries if one.machine)
+
+    @property
+    def is_as_described(self) -> bool:
+        """Whether the cluster and its members have the names that `up` gives them."""
+        described = {node.name: node.member_name for node in self.lab.nodes}
+        return self.name == self.lab.cluster.name and all(
+            one.name == described[one.machine] for one in self.members if one.machine
+        )
+
+    def entry(self, machine: str) -> Entry | None:
+        return next((one for one in self.entries if machine and one.machine == machine), None)
+
+    def name_of(self, machine: str) -> str | None:
+        """Pacemaker's name for a machine; None if it is not in this cluster."""
+        entry = self.entry(machine)
+        return entry.name if entry else None
+
+    def machine_of(self, name: str) -> str | None:
+        """The machine of a node, whose name Pacemaker compares without case; None if it has none."""
+        return next((one.machine for one in self.entries if one.name.lower() == name.lower()), "") or None
+
+
+def rosters(lab: Lab, facts: Facts) -> tuple[Roster, ...]:
+    """The lab's clusters according to the probe; at least one."""
+    return rosters_from(
+        lab, {name: own.membership for name, own in facts.items() if isinstance(own, NodeFacts)}
+    )
+
+
+def rosters_from(lab: Lab, known: Mapping[str, Membership]) -> tuple[Roster, ...]:
+    """The lab's clusters, in the order of their first machines; at least one. known: by machine.
+
+    A machine is in one cluster at most. If nodelists disagree, the one with quorum counts, then that of a
+    running Pacemaker, then that of most machines: a node that was removed while it was off keeps the old one.
+    """
+    machines = _Machines(lab, known)
+    lists = {
+        node.name: members
+        for node in lab.nodes
+        if node.name in known and (members := machines.members(node.name, known[node.name]))
+    }
+    sets = {name: {one.machine for one in members if one.machine} for name, members in lists.items()}
+
+    def rank(name: str) -> tuple[bool, bool, int]:
+        view = known[name].view
+        return bool(view and view.quorate), bool(view), list(sets.values()).count(sets[name])
+
+    found: list[Roster] = []
+    taken: set[str] = set()
+    for name in sorted(lists, key=rank, reverse=True):
+        if taken.isdisjoint(sets[name]):
+            taken |= sets[name]
+            found.append(_found(lab, known[name].cluster_name, lists[name], known))
+    for place, roster in enumerate(found):
+        remotes = machines.remotes(roster, known, taken)
+        found[place] = replace(roster, entries=(*roster.entries, *remotes))
+        taken.update(found[place].machines)
+    found += [
+        _described(cluster, known)
+        for cluster in lab.clusters
+        if taken.isdisjoint(node.name for node in cluster.nodes)
+    ]
+    order = [node.name for node in lab.nodes]
+    return tuple(sorted(found, key=lambda roster: order.index(roster.lab.nodes[0].name)))
+
+
+def roster_of(clusters: Iterable[Roster], machine: str) -> Roster | None:
+    """The cluster that a machine is in, as a member or as a remote node."""
+    return next((roster for roster in clusters if roster.entry(machine)), None)
+
+
+def find_machine(lab: Lab, clusters: Iterable[Roster], name: str) -> NodeSpec | None:
+    """The machine that a user means: by a name from the lab file, else by its name in a cluster."""
+    for node in lab.nodes:
+        if name in (node.name, node.hostname, *node.aliases):
+            return node
+    return next((lab.node(machine) for one in clusters if (machine := one.machine_of(name))), None)
+
+
+def _found(lab: Lab, name: str, members: tuple[Entry, ...], known: Mapping[str, Membership]) -> Roster:
+    names = {one.machine for one in members}
+    nodes = [node for node in lab.nodes if node.name in names]
+    view = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
+    if tuple(nodes) != view.nodes:
+        same = {"role": "member", "cluster": view.nodes[0].cluster}
+        view = view.model_copy(update={"nodes": tuple(node.model_copy(update=same) for node in nodes)})
+    return _with_reference(Roster(view, name, members, found=True), known)
+
+
+def _described(cluster: Lab, known: Mapping[str, Membership]) -> Roster:
+    members = tuple(Entry(node.member_name, node.name) for node in cluster.nodes)
+    roster = _with_reference(Roster(cluster, cluster.cluster.name, members), known)
+    return replace(roster, entries=(*members, *_described_remotes(cluster, ())))
+
+
+def _described_remotes(cluster: Lab, taken: Iterable[str]) -> Iterator[Entry]:
+    return (
+        Entry(node.member_name, node.name, "remote") for node in cluster.remotes if node.name not in taken
+    )
+
+
+def _with_reference(roster: Roster, known: Mapping[str, Membership]) -> Roster:
+    views = {
+        one.name: view for one in roster.members if one.machine in known and (view := known[one.machine].view)
+    }
+    name = authoritative_node(views)
+    return roster if name is None else replace(roster, reference=roster.machine_of(name), view=views[name])
+
+
+class _Machines:
+    """Finds machines by address and by node id."""
+
+    def __init__(self, lab: Lab, known: Mapping[str, Membership]) -> None:
+        self._lab, self._known = lab, known
+        self._by_address = {address: name for name, own in known.items() for address in own.addresses}
+        self._by_address |= {str(nic.address): node.name for node in lab.nodes for nic in node.interfaces}
+        self._by_name = {
+            name.lower(): node.name
+            for node in lab.nodes
+            for name in (node.hostname, node.name, *node.aliases)
+        }
+
+    def at(self, address: str, own: Membership) -> str:
+        """The machine at an address or host name, as one machine resolves it; "" if there is none."""
+        name = address.lower()
+        return self._by_address.get(own.hosts.get(name, name)) or self._by_name.get(name, "")
+
+    def members(self, machine: str, own: Membership) -> tuple[Entry, ...]:
+        """The nodelist that one machine has."""
+        by_pacemaker = {node.id: node.name for node in (own.view.nodes if own.view else ()) if node.name}
+        found = []
+        for listed in own.nodelist:
+            at = (self.at(address, own) for address in listed.addresses or (listed.name,))
+            there = self._running(listed) or next(filter(None, at), "")
+            name = by_pacemaker.get(str(listed.id)) or self._name(listed, there)
+            found.append(Entry(name, there, "member", listed.id, listed.addresses))
+        return tuple(found) if any(one.machine == machine for one in found) else ()
+
+    def _running(self, listed: Listed) -> str:
+        """The machine whose corosync runs as this node. Other clusters use the same ids."""
+        for name, own in self._known.items():
+            running = own.corosync
+            if running and running.nodelist.get(running.id) == (listed.name, listed.addresses):
+                return name
+        return ""
+
+    def _name(self, listed: Listed, machine: str) -> str:
+        """As Pacemaker chooses it (lib/cluster/corosync.c, pcmk__corosync_name; else uname)."""
+        names = [name for name in (listed.name, *listed.addresses[:1]) if name]
+        if chosen := next((name for name in names if not _is_address(name)), ""):
+            return chosen
+        return self._lab.node(machine).hostname if machine else next(iter(names), str(listed.id))
+
+    def remotes(self, roster: Roster, known: Mapping[str, Membership], taken: set[str]) -> list[Entry]:
+        """The remote and guest nodes; without a CIB to read, those of the lab file."""
+        if roster.reference is None:
+            return list(_described_remotes(roster.lab, taken))
+        own, found = known[roster.reference], []
+        for one in own.connections:
+            machine = self.at(one.address, own)
+            kind: Kind = "guest" if one.guest else "remote"
+            found.append(Entry(one.name, "" if machine in taken else machine, kind, 0, (one.address,)))
+        return found
+
+
+def _is_address(text: str) -> bool:
+    try:
+        ip_address(text)
+    except ValueError:
+        return False
+    return True

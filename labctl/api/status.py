@@ -46,6 +46,19 @@ class ResourceStatus(Result):
     blocked: bool
 
 
+class CloneStatus(Result):
+    """A clone. The lists have one node name per instance, and omit failed instances."""
+
+    id: str
+    resources: list[str] = Field(description="The cloned primitive, or the members of the cloned group.")
+    promotable: bool
+    max: int = Field(description="clone-max; by default the number of nodes.")
+    promoted_max: int | None = Field(description="Null unless the clone is promotable.")
+    running: list[str] = Field(description="In any role.")
+    promoted: list[str]
+    unpromoted: list[str]
+
+
 class FailedAction(Result):
     resource: str
     task: str
@@ -64,6 +77,7 @@ class ClusterStatus(Result):
     fencing: Literal["enabled", "disabled"]
     maintenance: bool
     resources: list[ResourceStatus]
+    clones: list[CloneStatus]
     failures: list[FailedAction]
     configured: bool | None = Field(description="Null if no node answers.")
     found: str | None = Field(description="The name of the running cluster.")

@@ -76,6 +76,8 @@ def _print(result: Status) -> None:
     for cluster in result.clusters or [result.cluster]:
         if cluster.resources:
             console.table(*text.resource_table(cluster.resources))
+        for clone in cluster.clones:
+            console.line(text.clone_line(clone))
     for line in text.storage_lines(result.storage):
         console.line(line)
     if result.problems:

@@ -11,7 +11,14 @@ from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.api.cluster_events import ClusterEvent
-    from labctl.api.status import ClusterStatus, NodeStatus, ResourceStatus, Status, StorageStatus
+    from labctl.api.status import (
+        CloneStatus,
+        ClusterStatus,
+        NodeStatus,
+        ResourceStatus,
+        Status,
+        StorageStatus,
+    )
 
 MAX_EVENTS = 20
 WITHOUT_CLUSTER = ("stopped", "absent", "nodes")
@@ -145,9 +152,29 @@ def address_legend(status: Status) -> list[str]:
 
 
 def resource_table(resources: Sequence[ResourceStatus]) -> tuple[list[str], list[list[str]]]:
-    """Roles are not translated, so that they match the output of pcs."""
-    rows = [[each.id, each.agent, _state(each), _short(each.nodes)] for each in resources]
+    """A clone's instances in the same state share a row. Roles are not translated, to match pcs."""
+    nodes: dict[tuple[str, str, str], list[str]] = {}
+    for each in resources:
+        nodes.setdefault((each.id, each.agent, _state(each)), []).extend(each.nodes)
+    rows = [[*key, _short(sorted(own))] for key, own in nodes.items()]
     return [Text("resource"), Text("agent"), Text("state"), Text("runs on")], rows
+
+
+def clone_line(clone: CloneStatus) -> str:
+    running = Text(
+        "clone {clone}: {count} of {most} instances running",
+        clone=clone.id,
+        count=len(clone.running),
+        most=clone.max,
+    )
+    if clone.promoted_max is None:
+        return running
+    if not clone.promoted:
+        return Text("{running}, none promoted", running=running)
+    values = {"running": running, "nodes": _short(clone.promoted), "most": clone.promoted_max}
+    if len(clone.promoted) > clone.promoted_max:
+        return Text("{running}, promoted on {nodes}, although promoted-max is {most}", **values)
+    return Text("{running}, {count} of {most} promoted on {nodes}", count=len(clone.promoted), **values)
 
 
 def _state(resource: ResourceStatus) -> str:

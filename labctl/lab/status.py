@@ -8,6 +8,7 @@ from typing import Any, Literal
 from labctl.checks.cluster import best_view
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Machine, State
+from labctl.lab.clones import clone_documents
 from labctl.probe.facts import ClusterView, Facts, NodeFacts, Resource
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
@@ -28,6 +29,8 @@ def status_document(
     seen = [(cluster, best_view(cluster, facts)) for cluster in lab.clusters]
     views = {node.name: view for cluster, view in seen for node in cluster.nodes}
     clusters = [_cluster(cluster, view, dead) | _cluster_found(cluster, facts) for cluster, view in seen]
+    for document, (_, view) in zip(clusters, seen, strict=True):
+        document["clones"] = clone_documents(view, facts, dead)
     return {
         "lab": lab.name,
         "mode": lab.nodes[0].mode,

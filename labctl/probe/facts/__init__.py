@@ -1,5 +1,6 @@
 """What is known about a node: typed facts, parsed from the probe's one JSON document."""
 
+from labctl.probe.facts.clones import Clone, parse_clones, primitive_of
 from labctl.probe.facts.cluster import (
     ClusterNode,
     ClusterView,
@@ -46,6 +47,7 @@ __all__ = [
     "PROMOTED",
     "TIMED_OUT",
     "UNPROMOTED",
+    "Clone",
     "ClusterNode",
     "ClusterView",
     "Configuration",
@@ -78,10 +80,12 @@ __all__ = [
     "history",
     "is_fencing_on",
     "parse_cib",
+    "parse_clones",
     "parse_configuration",
     "parse_connections",
     "parse_corosync",
     "parse_crm_mon",
     "parse_hosts",
     "parse_node",
+    "primitive_of",
 ]

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
+from labctl.probe.facts.clones import Clone, parse_clones
 from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
 from labctl.probe.facts.configuration import Configuration, FenceSetup, parse_cib, parse_configuration
 from labctl.probe.facts.corosync import Corosync, parse_corosync
@@ -121,6 +122,7 @@ class NodeFacts:
     power: Mapping[str, str] = field(default_factory=dict)
     silent: Mapping[str, str] = field(default_factory=dict)
     configuration: Configuration | None = None
+    clones: tuple[Clone, ...] = ()
     pcsd: Mapping[str, str] = field(default_factory=dict)
     qnetd: Mapping[str, str] = field(default_factory=dict)
     at_boot: frozenset[str] = frozenset()
@@ -217,6 +219,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         answers=tuple(_rows(out, "question")),
         scores=parse_scores(good.get("scores", "")),
         journal=tuple(_rows(good, "journal")),
+        clones=parse_clones(good.get("cib", "")),
         hosts=parse_hosts(str(document.get("hosts", ""))),
         connections=parse_connections(good.get("cib", "")),
     )

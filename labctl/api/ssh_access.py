@@ -52,8 +52,17 @@ class SshConfig(Result):
         return "".join(f"{line}\n" for line in lines)
 
 
+class Bmc(Result):
+    """A node's IPMI 2.0 BMC, as the other nodes reach it: the options of fence_ipmilan(8)."""
+
+    address: str
+    port: int
+    username: str
+    password: str
+
+
 class HostVariables(Result):
-    """Ansible's connection variables for one node."""
+    """Ansible's connection variables for one node, and what a role needs to build a cluster on it."""
 
     ansible_host: str
     ansible_port: int
@@ -63,6 +72,10 @@ class HostVariables(Result):
     ansible_ssh_timeout: int
     ansible_pipelining: bool
     ansible_python_interpreter: str
+    labctl_hostname: str
+    labctl_addresses: dict[str, str] = Field(description="By network.")
+    labctl_cluster_addresses: list[str] = Field(description="Those meant for corosync, by link.")
+    labctl_bmc: Bmc
 
 
 class InventoryGroup(Result):
@@ -118,7 +131,7 @@ def ssh_config(lab: LabHandle) -> SshConfig:
 
 @operation
 def inventory(lab: LabHandle) -> Inventory:
-    config = ssh_config(lab)
+    config, description = ssh_config(lab), lab.description()
     options = shlex.join(word for name, value in config.options.items() for word in ("-o", f"{name}={value}"))
     hostvars = {
         host.node: HostVariables(
@@ -130,10 +143,20 @@ def inventory(lab: LabHandle) -> Inventory:
             ansible_ssh_timeout=ANSIBLE_CONNECT_SECONDS,
             ansible_pipelining=True,  # one connection per task; root needs no terminal for sudo
             ansible_python_interpreter="/usr/bin/python3",
+            labctl_hostname=node.hostname,
+            labctl_addresses={nic.network: str(nic.address) for nic in node.interfaces},
+            labctl_cluster_addresses=[str(node.address(link)) for link in description.cluster.links],
+            labctl_bmc=Bmc(
+                address=str(description.bmc_address),
+                port=node.bmc_port,
+                username=description.fencing.user,
+                password=description.fencing.password,
+            ),
         )
         for host in config.hosts
+        for node in [description.node(host.node)]
     }
-    groups = {name: {"hosts": hosts} for name, hosts in inventory_groups(lab.description(), hostvars).items()}
+    groups = {name: {"hosts": hosts} for name, hosts in inventory_groups(description, hostvars).items()}
     return Inventory.model_validate({"meta": InventoryMeta(hostvars=hostvars), **groups})
 
 

@@ -204,8 +204,10 @@ def table(columns: Sequence[str], rows: Sequence[Sequence[str]], *, title: str =
 def checks(results: Sequence[Any], *, every: bool = False) -> None:
     """Check results (id, node, status, message, hint), failed ones with their hint.
 
-    A check with the same status on all nodes takes one line, unless every is set.
+    A check with the same status on all nodes takes one line, unless every is set. A failure that follows from
+    another is shown under that one.
     """
+    following = [result for result in results if getattr(result, "caused_by", None)]
     by_id: dict[str, list[Any]] = {}
     for result in results:
         by_id.setdefault(result.id, []).append(result)
@@ -216,22 +218,40 @@ def checks(results: Sequence[Any], *, every: bool = False) -> None:
             or len({result.status for result in alike}) > 1
             or str(alike[0].status) == "failed"
         ):
-            _each(alike)
+            for result in alike:
+                if result not in following:
+                    _with_hint(result)
+                    _consequences([one for one in following if result.explains(one)], every=every)
         else:
             same = len({result.message for result in alike}) == 1
             first = translate(alike[0].message)
             _check(alike[0], translate(Text("all nodes")), first if same else f"{alike[0].node}: {first} …")
 
 
-def _each(results: Sequence[Any]) -> None:
+def _where(result: Any) -> str:
+    return translate(result.node or getattr(result, "cluster", None) or "")
+
+
+def _with_hint(result: Any) -> None:
+    _check(result, _where(result), translate(result.message))
+    if str(result.status) == "failed" and result.hint:
+        _out().print(_styled((f"    → {command(translate(result.hint))}", "cyan")))
+
+
+def _consequences(results: Sequence[Any], *, every: bool) -> None:
+    """One line for each check, with the message of its first node; every: one for each node."""
+    lines: dict[object, list[Any]] = {}
     for result in results:
-        _check(
-            result,
-            translate(result.node or getattr(result, "cluster", None) or ""),
-            translate(result.message),
+        lines.setdefault((result.id, result.node if every else None), []).append(result)
+    for alike in lines.values():
+        where = ", ".join(filter(None, map(_where, alike)))
+        more = " …" if len({result.message for result in alike}) > 1 else ""
+        text = Text(
+            "    as a result, {check}: {message}",
+            check=f"{alike[0].id} ({where})" if where else alike[0].id,
+            message=alike[0].message,
         )
-        if str(result.status) == "failed" and result.hint:
-            _out().print(_styled((f"    → {command(translate(result.hint))}", "cyan")))
+        _out().print(_styled((command(translate(text)) + more, "dim")))
 
 
 def _check(result: Any, where: str, words: str) -> None:

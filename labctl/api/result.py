@@ -56,6 +56,14 @@ class Result(BaseModel):
         return self.model_dump(mode="json", context=load(language))
 
 
+class Cause(Result):
+    """Names another check of the same document."""
+
+    id: str
+    node: str | None
+    cluster: str | None = optional()
+
+
 class Check(Result):
     """One check of one node, or of the whole lab if `node` is null."""
 
@@ -65,10 +73,15 @@ class Check(Result):
     message: Message
     hint: Message
     cluster: str | None = optional(description="Only in a lab with several clusters.")
+    caused_by: Cause | None = optional(
+        description="Only if this failure follows from another: the root cause."
+    )
 
     @classmethod
     def of(cls, result: CheckResult) -> Self:
+        root = result.cause
         return cls(
+            caused_by=Cause(id=root.id, node=root.node, cluster=root.cluster or None) if root else None,
             id=result.id,
             node=result.node,
             status=result.status.value,
@@ -76,6 +89,10 @@ class Check(Result):
             hint=result.hint,
             cluster=result.cluster or None,
         )
+
+    def explains(self, other: Check) -> bool:
+        """Whether this failed check is the root cause of the other."""
+        return other.caused_by == Cause(id=self.id, node=self.node, cluster=self.cluster)
 
 
 class ForwardedPort(Result):

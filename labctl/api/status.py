@@ -26,6 +26,10 @@ class NodeStatus(Result):
     cluster: Literal["online", "offline", "standby", "maintenance", "pending", "unclean"] | None = Field(
         description="Null if Pacemaker answers on no node."
     )
+    member_name: str | None = Field(
+        description="Its name in its cluster; null if it is not known to be in one."
+    )
+    member_kind: Literal["member", "remote", "guest"] | None
 
 
 class NodeStatusWithRole(NodeStatus):
@@ -69,7 +73,7 @@ class FailedAction(Result):
 class ClusterStatus(Result):
     """One cluster. Nodes have the names that Pacemaker uses."""
 
-    name: str = Field(description="According to the lab file.")
+    name: str = Field(description="According to the lab file, unless that has fewer clusters than there are.")
     quorate: bool
     dc: str | None
     online: list[str]

@@ -204,7 +204,7 @@ def _result(outcome: Outcome, progress: Progress, until: Until, exercise: str) -
             created=progress.fresh,
             family=lab.family,
             nodes=[node.name for node in lab.nodes],
-            clusters=[each.cluster.name for each in lab.clusters],
+            clusters=list(outcome.clusters or (each.cluster.name for each in lab.clusters)),
             until=until.value,
             fencing=outcome.fencing,
             hacluster_password=lab.credentials.hacluster_password,

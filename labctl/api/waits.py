@@ -9,7 +9,8 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Literal, TypeVar, get_args
 
 from pydantic import Field
@@ -17,13 +18,15 @@ from pydantic import Field
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
 from labctl.checks.resource_state import find, short
+from labctl.checks.roster import Roster, find_machine, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.cluster.pcs import await_pcsd
 from labctl.description.model import Lab as Description
 from labctl.description.model import NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError, UsageError, did_you_mean, unknown
-from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
+from labctl.lab.observe import current_rosters
+from labctl.probe.facts import ClusterView, Membership, Resource
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -33,13 +36,6 @@ NodeState = Literal["online", "standby", "offline", "booted"]
 
 DEFAULT_SECONDS = 120.0
 ASK_SECONDS = 10.0
-CRM_MON = ("crm_mon", "--output-as=xml", "--inactive")
-# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too, as `crm_resource --wait` does.
-IDLE = f"""
-graph=$(mktemp) && trap 'rm -f "$graph"' EXIT
-crm_simulate --live-check --simulate --quiet --save-graph "$graph" >/dev/null &&
-  ! grep -q '<synapse' "$graph" && [ "$({state.DC_STATE})" = S_IDLE ]
-"""
 
 
 class Waited(Result):
@@ -75,36 +71,55 @@ class _NotYet(Exception):
 
 @dataclass(frozen=True)
 class _Snapshot:
-    """One attempt's access to the lab. on: the nodes that have power."""
+    """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
 
     engine: Engine
     description: Description
     on: Collection[str]
+    known: dict[str, Membership] = field(default_factory=dict)
 
-    def name_of(self, member: str) -> str:
-        """The lab's name for a node that Pacemaker names."""
-        nodes = self.description.nodes
-        return next((n.name for n in nodes if member in (n.name, n.hostname, *n.aliases)), short(member))
-
-    def view(self, nodes: Collection[NodeSpec]) -> tuple[str, ClusterView]:
-        """The first of these nodes that has quorum, else the first that answers, and its cluster status."""
-        views = []
-        for node in (each for each in nodes if each.name in self.on):
+    def ask(self, machine: str) -> Membership:
+        if machine in self.on and machine not in self.known:
+            self.known[machine] = Membership()
             with suppress(LabError):
-                xml = self.engine.node(node.name).run(CRM_MON, timeout=ASK_SECONDS, check=False).stdout
-                if (view := parse_crm_mon(xml)) and view.dc:
-                    views.append((node.name, view))
-                    if view.quorate:
-                        break
-        if not views:
+                self.known[machine] = state.membership(self.engine.node(machine))
+        return self.known.get(machine, Membership())
+
+    @cached_property
+    def clusters(self) -> tuple[Roster, ...]:
+        """Asks one machine after another, but no more of a cluster once one of them has quorum."""
+        done: set[str] = set()
+        for node in self.description.nodes:
+            if node.name not in done and (view := self.ask(node.name).view) and view.quorate and view.dc:
+                roster = roster_of(rosters_from(self.description, self.known), node.name)
+                done.update(roster.machines if roster else ())
+        return rosters_from(self.description, self.known)
+
+    def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
+        """The cluster's status if it is up to date: the most reliable one, or that of one machine."""
+        view = self.ask(seen_by).view if seen_by else roster.view
+        if view is None or not view.dc:
             raise _NotYet(Text("Pacemaker is not running or has not elected a DC"))
-        name, view = max(views, key=lambda each: each[1].quorate)
-        machines = {node.name for node in self.description.nodes}  # a bundle's guest nodes have none
-        if stale := sorted(machines.intersection(map(self.name_of, view.online)).difference(self.on)):
+        if stale := sorted({one for name in view.online if (one := roster.machine_of(name))} - {*self.on}):
             raise _NotYet(
                 Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale))
             )
-        return name, view
+        return view
+
+
+def _name_of(roster: Roster, member: str) -> str:
+    """The lab's name for a node that Pacemaker names. A bundle's guest nodes have no machine."""
+    return roster.machine_of(member) or short(member)
+
+
+def _machine(lab: LabHandle, name: str) -> NodeSpec:
+    """The machine with this name in the lab file or in its cluster. Raises UsageError."""
+    description = lab.description()
+    found = find_machine(description, (), name)
+    if found is None and lab.running:
+        with lab.engine() as engine:
+            found = find_machine(description, current_rosters(engine, description), name)
+    return found or description.node(name)
 
 
 def _wait(
@@ -152,15 +167,15 @@ def wait_for_resource(
 ) -> ResourceWaited:
     """Wait until a resource, every member of a group, or an instance of a clone has this state."""
     _require_choice(state, get_args(ResourceState))
-    wanted, avoided = (name and lab.description().node(name).name for name in (on, not_on))
+    wanted, avoided = (name and _machine(lab, name).name for name in (on, not_on))
     if (state == "stopped" and (on or not_on)) or (wanted and wanted == avoided):
         raise UsageError(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
         )
 
     def attempt(now: _Snapshot) -> list[str]:
-        view = _view_with(now, resource)
-        nodes = _nodes_in_state(now, view, find(view, resource), state)
+        roster, view = _cluster_with(now, resource)
+        nodes = _nodes_in_state(roster, view, find(view, resource), state)
         if (wanted and wanted not in nodes) or avoided in nodes:
             raise _NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
@@ -174,17 +189,17 @@ def wait_for_resource(
     return ResourceWaited(lab=lab.name, seconds=seconds, resource=resource, state=state, nodes=nodes)
 
 
-def _view_with(now: _Snapshot, resource: str) -> ClusterView:
-    """The status of the cluster that has this resource; if several do, of one that runs it."""
+def _cluster_with(now: _Snapshot, resource: str) -> tuple[Roster, ClusterView]:
+    """The cluster that has this resource, and its status; if several do, one that runs it."""
     views, problem = [], None
-    for cluster in now.description.clusters:
+    for roster in now.clusters:
         try:
-            views.append(now.view(cluster.nodes)[1])
+            views.append((roster, now.view(roster)))
         except _NotYet as found:
             problem = found
-    if having := [view for view in views if find(view, resource)]:
-        return max(having, key=lambda view: any(each.runs for each in find(view, resource)))
-    known = {name for view in views for each in view.resources for name in (each.id, *each.parents)}
+    if having := [(roster, view) for roster, view in views if find(view, resource)]:
+        return max(having, key=lambda one: any(each.runs for each in find(one[1], resource)))
+    known = {name for _, view in views for each in view.resources for name in (each.id, *each.parents)}
     raise problem or _NotYet(
         Text(
             "there is no resource {resource}{nearest}",
@@ -195,7 +210,7 @@ def _view_with(now: _Snapshot, resource: str) -> ClusterView:
 
 
 def _nodes_in_state(
-    now: _Snapshot, view: ClusterView, instances: list[Resource], wanted: ResourceState
+    roster: Roster, view: ClusterView, instances: list[Resource], wanted: ResourceState
 ) -> list[str]:
     def reached(each: Resource) -> bool:
         if each.pending not in ("", "Monitoring") or each.failed or view.lost.intersection(each.nodes):
@@ -211,11 +226,13 @@ def _nodes_in_state(
         done = {_primitive(each) for each in there} == {_primitive(each) for each in instances}
     if not done:
         found = (
-            " ".join([each.id, "FAILED" if each.failed else each.role, *map(now.name_of, each.nodes)])
+            " ".join(
+                [each.id, "FAILED" if each.failed else each.role, *(_name_of(roster, n) for n in each.nodes)]
+            )
             for each in instances
         )
         raise _NotYet(", ".join(found))
-    return sorted({now.name_of(node) for each in there for node in each.nodes})
+    return sorted({_name_of(roster, node) for each in there for node in each.nodes})
 
 
 def _primitive(instance: Resource) -> str:
@@ -228,8 +245,8 @@ def wait_for_node(
 ) -> NodeWaited:
     """Wait until a node has this state. "offline" means fenced or cleanly stopped, not merely lost."""
     _require_choice(state, get_args(NodeState))
-    spec = lab.description().node(node)
-    if state != "booted" and not spec.is_member:
+    spec = _machine(lab, node)
+    if state != "booted" and not (spec.is_member or spec.is_remote or _was_added(lab, spec)):
         raise UsageError(
             Text("{node} is not a cluster member.", node=spec.name),
             fix=f"labctl wait node {spec.name} --state booted{lab.flag}",
@@ -240,6 +257,14 @@ def wait_for_node(
     return NodeWaited(lab=lab.name, seconds=seconds, node=spec.name, state=state)
 
 
+def _was_added(lab: LabHandle, node: NodeSpec) -> bool:
+    """Whether a user has added a machine to a cluster."""
+    if not lab.running:
+        return False
+    with lab.engine() as engine:
+        return roster_of(current_rosters(engine, lab.description()), node.name) is not None
+
+
 def _require_node_state(now: _Snapshot, node: NodeSpec, wanted: NodeState) -> None:
     if wanted != "offline" and node.name not in now.on:
         raise _NotYet(Text("{node} is not running.", node=node.name))
@@ -247,17 +272,25 @@ def _require_node_state(now: _Snapshot, node: NodeSpec, wanted: NodeState) -> No
         if not state.ask(now.engine.node(node.name)).booted:
             raise _NotYet(Text("{node} is still booting", node=node.name))
     else:
-        # The others may still list a node that has just rebooted, so it must confirm its membership itself.
-        _, view = now.view(now.description.cluster_of(node).nodes if wanted == "offline" else [node])
-        found = _membership(now, view, node.name)
+        found = _membership(now, node.name, confirmed=wanted != "offline")
         if found != wanted:
             raise _NotYet(Text("{node} is {state}", node=node.name, state=found))
     if wanted != "offline":
         await_pcsd(now.engine.node(node.name), ASK_SECONDS)
 
 
-def _membership(now: _Snapshot, view: ClusterView, name: str) -> str:
-    member = next((each for each in view.nodes if now.name_of(each.name) == name), None)
+def _membership(now: _Snapshot, machine: str, *, confirmed: bool) -> str:
+    """A machine's state in its cluster; "offline" if it is in none.
+
+    confirmed: by the member itself, because the others may still list one that has just rebooted.
+    """
+    roster = roster_of(now.clusters, machine)
+    if roster is None or (entry := roster.entry(machine)) is None:
+        for each in now.clusters:  # which machines are remote nodes, only a running cluster can tell
+            now.view(each)
+        return "offline"
+    view = now.view(roster, seen_by=machine if confirmed and entry.kind == "member" else "")
+    member = next((each for each in view.nodes if each.name == entry.name), None)
     if member is None:
         return "offline"
     states = {
@@ -274,9 +307,9 @@ def wait_for_quorum(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until every cluster of the lab has quorum and a DC."""
 
     def attempt(now: _Snapshot) -> None:
-        for cluster in now.description.clusters:
-            if not now.view(cluster.nodes)[1].quorate:
-                raise _NotYet(Text("cluster {name} has no quorum", name=cluster.cluster.name))
+        for roster in now.clusters:
+            if not now.view(roster).quorate:
+                raise _NotYet(Text("cluster {name} has no quorum", name=roster.name))
 
     return Waited(lab=lab.name, seconds=_wait(lab, Text("quorum"), attempt, timeout)[1])
 
@@ -286,10 +319,10 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until no cluster of the lab has an action to run."""
 
     def attempt(now: _Snapshot) -> None:
-        for cluster in now.description.clusters:
-            name, _ = now.view(cluster.nodes)
-            if not now.engine.node(name).run(["sh", "-c", IDLE], timeout=ASK_SECONDS, check=False).ok:
-                raise _NotYet(Text("cluster {name} has pending actions", name=cluster.cluster.name))
+        for roster in now.clusters:
+            now.view(roster)
+            if not (roster.reference and state.is_idle(now.engine.node(roster.reference))):
+                raise _NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
     return Waited(lab=lab.name, seconds=_wait(lab, Text("the cluster to become idle"), attempt, timeout)[1])
 

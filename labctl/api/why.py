@@ -11,9 +11,13 @@ from labctl.api.faults import FaultInfo, active_faults
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result
 from labctl.checks import explain
+from labctl.checks.explain_node import of_node
+from labctl.checks.roster import find_machine, rosters
 from labctl.description.model import Lab as Description
+from labctl.engine.base import Engine
 from labctl.errors import unknown
 from labctl.lab.examine import Examined, examine, examine_resources
+from labctl.lab.resolved import ResolvedLab
 from labctl.paths import for_lab
 from labctl.text import Text
 
@@ -52,13 +56,13 @@ def why(lab: LabHandle, name: str) -> Explanation:
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:
-        if any(name in (node.name, node.hostname, *node.aliases) for node in known.lab.nodes):
-            seen = examine(engine, known, active_tests=False, since=HISTORY_SECONDS)
-        else:
-            seen = examine_resources(engine, known, since=HISTORY_SECONDS)
+        seen = _examine(engine, known, name)
     answer = _explain(known.lab, seen, name)
     if answer is None:
-        names = [each for cluster in known.lab.clusters for each in explain.names(cluster, seen.facts)]
+        names = [
+            each for one in rosters(known.lab, seen.facts) for each in explain.names(one.lab, seen.facts)
+        ]
+        names += [node.name for node in known.lab.nodes if node.name not in names]
         raise unknown(
             Text("resource or node"), name, names, fix=f"labctl status{lab.flag}", code="why.not_found"
         )
@@ -83,12 +87,21 @@ def why(lab: LabHandle, name: str) -> Explanation:
     )
 
 
+def _examine(engine: Engine, known: ResolvedLab, name: str) -> Examined:
+    """A node needs all checks. Only its cluster knows a node by a name that is not in the lab file."""
+    if find_machine(known.lab, (), name) is None:
+        seen = examine_resources(engine, known, since=HISTORY_SECONDS)
+        if find_machine(known.lab, rosters(known.lab, seen.facts), name) is None:
+            return seen
+    return examine(engine, known, active_tests=False, since=HISTORY_SECONDS)
+
+
 def _explain(description: Description, seen: Examined, name: str) -> explain.Answer | None:
-    for cluster in description.clusters:
-        if answer := explain.of_resource(cluster, seen.facts, name, seen.events):
+    clusters = rosters(description, seen.facts)
+    for roster in clusters:
+        # A remote node and the resource that connects to it have the same name.
+        is_remote = any(one.name == name and one.kind == "remote" and one.machine for one in roster.entries)
+        if not is_remote and (answer := explain.of_resource(roster.lab, seen.facts, name, seen.events)):
             return answer
-    for node in description.nodes:
-        if name in (node.name, node.hostname, *node.aliases):
-            cluster = description.cluster_of(node) if node.is_member else description
-            return explain.of_node(cluster, seen.facts, node, seen.results, seen.events)
-    return None
+    node = find_machine(description, clusters, name)
+    return of_node(description, seen.facts, node, seen.results, seen.events) if node else None

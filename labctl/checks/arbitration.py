@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from labctl.checks.result import CheckResult, Fix, in_node, judged, skipped
+from labctl.checks.causes import QUORUM_DEVICE, of_machines, of_unit
+from labctl.checks.result import CheckResult, Fix, Problem, in_node, judged, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.text import Text
@@ -28,11 +29,15 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
             reasons.setdefault(reason, []).append(node)
     values = {"host": host.name, "port": PORT}
     problems = [
-        Text(
-            "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
-            **values,
-            nodes=", ".join(nodes),
-            reason=reason,
+        Problem(
+            Text(
+                "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
+                **values,
+                nodes=", ".join(nodes),
+                reason=reason,
+            ),
+            QUORUM_DEVICE,
+            of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
         )
         for reason, nodes in reasons.items()
     ]

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from labctl.checks.result import CheckResult, judged, skipped
+from collections.abc import Sequence
+
+from labctl.checks.causes import TARGET, of_machine, of_machines
+from labctl.checks.result import CheckResult, Problem, judged, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import DiskFacts, Facts, NodeFacts, StorageFacts
 from labctl.text import Joined, Text
@@ -38,7 +41,7 @@ def target(lab: Lab, storage: StorageFacts) -> CheckResult:
         target=lab.storage.target,
         disks=", ".join(disk.name for disk in lab.storage.disks),
     )
-    return judged(check, None, problems, good=good, hint=TARGET_LOG)
+    return judged(check, None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG)
 
 
 def access(lab: Lab, storage: StorageFacts) -> CheckResult:
@@ -67,7 +70,14 @@ def access(lab: Lab, storage: StorageFacts) -> CheckResult:
         if lab.storage.chap
         else Text("The iSCSI target's ACL allows {count} initiators.", count=len(wanted))
     )
-    return judged("storage.access", None, problems, good=good, hint=TARGET_LOG)
+    return judged(
+        "storage.access", None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG
+    )
+
+
+def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[Problem]:
+    own = of_machine(node.name, "disks")
+    return [Problem(text, own, own | TARGET) for text in texts]
 
 
 def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
@@ -91,7 +101,7 @@ def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     return judged(
         "storage.session",
         node.name,
-        problems,
+        _of_node(node, problems),
         good=Text("Logged in to the iSCSI target as {initiator}.", initiator=node.initiator),
         hint=hint,
     )
@@ -123,7 +133,7 @@ def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks),
     )
     hint = f"labctl exec {node.name} -- iscsiadm -m session -P 3"
-    return judged("storage.disks", node.name, problems, good=good, hint=hint)
+    return judged("storage.disks", node.name, _of_node(node, problems), good=good, hint=hint)
 
 
 def same(lab: Lab, facts: Facts) -> CheckResult:
@@ -182,7 +192,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
     trial = storage.trial
     if trial.untried:
         return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
-    problems = [trial.stranger] if trial.stranger else []
+    problems = [Problem(trial.stranger, after=TARGET)] if trial.stranger else []
     good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
@@ -215,7 +225,10 @@ def data(storage: StorageFacts) -> CheckResult:
         reader=trial.reader,
         writer=trial.writer,
     )
-    return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
+    after = TARGET | of_machines([trial.writer, trial.reader], "disks")
+    return judged(
+        "storage.data", None, [Problem(text, after=after) for text in problems], good=good, hint=TARGET_LOG
+    )
 
 
 def none(lab: Lab, reason: str) -> list[CheckResult]:

@@ -2,30 +2,26 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from labctl.checks.cluster import reference_facts, trouble
+from labctl.checks.cluster import reference_facts
 from labctl.checks.placement import BUSY, Reason, anywhere, first, on_node, summarise, why_stopped
 from labctl.checks.resource_state import find, is_held, names_of, short, where
-from labctl.checks.result import CheckResult, in_node
-from labctl.checks.timeline import concerning, last_fencing
-from labctl.description.model import Lab, NodeSpec
+from labctl.checks.result import in_node
+from labctl.checks.timeline import concerning
+from labctl.description.model import Lab
 from labctl.probe.facts import (
     INFINITY,
     ClusterView,
     Configuration,
     Event,
     Facts,
-    ProbeFailure,
     Resource,
     Scores,
 )
 from labctl.text import Joined, Text
 
-# Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
-BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})
 HELD = ("blocked", "maintenance", "unmanaged")  # what the cluster leaves as it is, also when it fails
 
 
@@ -189,48 +185,3 @@ def points(score: int | None) -> str:
     if score is None:
         return "-"
     return "INFINITY" if score >= INFINITY else "-INFINITY" if score <= -INFINITY else str(score)
-
-
-def of_node(
-    lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[Event]
-) -> Answer:
-    """Explain a node's cluster state, its failed checks and its last fencing.
-
-    lab: the view of the node's cluster.
-    """
-    seen, own = scene(lab, facts), facts.get(node.name)
-    view = seen.view if seen else None
-    known = next((one for one in view.nodes if one.name == node.hostname), None) if view else None
-    lines: list[tuple[str, str]] = []
-    state = trouble(known) if known else Text("unknown to the cluster")
-    if not node.is_member:
-        lines.append(
-            (Text("{node} is not a cluster member; its role is {role}.", node=node.name, role=node.role), "")
-        )
-    elif isinstance(own, ProbeFailure):
-        lines.append((Text("{node} is not running: {reason}.", node=node.name, reason=own.reason), ""))
-    elif not state:
-        lines.append((Text("{node} is online.", node=node.name), ""))
-    else:
-        lines.append((Text("{node} is {state}.", node=node.name, state=state), ""))
-    lines += [
-        (result.message, result.hint)
-        for result in results
-        if result.failed and (result.node == node.name or (result.node is None and _is_about(result, node)))
-    ]
-    if last := last_fencing(events, node.hostname):
-        lines.append((Text("The node was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
-    there = view.resources if view and node.hostname not in view.lost else ()
-    running = [one for one in there if one.runs and node.hostname in one.nodes]
-    if known and known.online and not running:
-        lines.append((Text("No resources are running on this node."), ""))
-    here = tuple(dict.fromkeys(one.id for one in running))
-    return Answer(node.name, "node", here, tuple(lines), (), tuple(concerning(events, node.hostname)))
-
-
-def _is_about(result: CheckResult, node: NodeSpec) -> bool:
-    if result.id == "fencing.enabled" or node.hostname in result.message:
-        return True
-    return result.id in BY_SHORT_NAME and bool(
-        re.search(rf"(?<!\w){re.escape(node.name)}(?!\w)", result.message)
-    )

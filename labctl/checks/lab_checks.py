@@ -2,20 +2,40 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Literal
 
-from labctl.checks import arbitration, cluster, disks, fencing, network, nodes, resources, settings
-from labctl.checks.result import CheckResult, skipped
+from labctl.checks import (
+    arbitration,
+    causes,
+    cluster,
+    corosync,
+    disks,
+    fencing,
+    network,
+    nodes,
+    pcs,
+    resources,
+    settings,
+)
+from labctl.checks.bmc import bmc
+from labctl.checks.daemons import daemons
+from labctl.checks.result import CheckResult, in_node, skipped
+from labctl.checks.roster import Roster, roster_of, rosters
 from labctl.description.model import Lab, NodeSpec
 from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 from labctl.text import Text
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
-OfNode = Callable[[NodeSpec, NodeFacts], CheckResult]
+OfNode = Callable[[NodeFacts], CheckResult]
 
+OF_MACHINE = (
+    "node.units", "daemons", "names.hostname", "names.resolve", "time.source", "time.agree", "disk.room",
+    "network.addresses", "network.reachable", "network.outside",
+)  # fmt: skip
 OF_MEMBER = ("corosync.links", "corosync.members", "corosync.internal-only", "corosync.conf")
 CLUSTER_OF_NODE = (*OF_MEMBER, "pcs.hosts", "pcs.reach")
 CLUSTER_OF_LAB = (
@@ -23,6 +43,7 @@ CLUSTER_OF_LAB = (
     "fencing.enabled", "fencing.running",
 )  # fmt: skip
 FENCING_OF_NODE = ("fencing.devices", "bmc.answers")
+NO_CLUSTER_YET = Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
 
 
 def validate(
@@ -32,55 +53,90 @@ def validate(
     stage: Stage = "all",
     no_outside: str = Text("external connectivity was not tested"),
     storage: StorageFacts | None = None,
+    faults: Sequence[causes.Injected] = (),
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
     facts: of labctl.probe.gather.gather; a lab's node without an entry is skipped.
-    stage: how far the lab was brought up; what comes later is skipped with that reason.
+    stage: how far the lab was brought up; what comes later is skipped, except a cluster that a user built.
     storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
     no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
     """
-    return [_addressed(result, lab) for result in _every(lab, facts, stage, no_outside, storage)]
+    results = [
+        *_every(lab, facts, no_outside, set_up=stage != "nodes"),
+        *_storage(lab, facts, stage, storage),
+    ]
+    return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
 
 
 def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
-    """The result with --lab added to its hint, which would otherwise address the default lab."""
-    return replace(result, hint=for_lab(lab.name, result.hint)) if result.hint else result
+    """The result with --lab added to its commands, which would otherwise address the default lab."""
+    if not result.failed:
+        return result
+    look = result.look or f"labctl logs {result.node or lab.nodes[0].name}"
+    return replace(result, hint=for_lab(lab.name, result.hint), look=for_lab(lab.name, look))
 
 
-def _every(
-    lab: Lab, facts: Facts, stage: Stage, no_outside: str, storage: StorageFacts | None
-) -> list[CheckResult]:
+def _every(lab: Lab, facts: Facts, no_outside: str, *, set_up: bool) -> list[CheckResult]:
+    """set_up: the lab was brought up beyond bare nodes."""
+    clusters = [one for one in rosters(lab, facts) if one.found or set_up]
     results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
-    for name, check in _of_node(lab, facts, stage, no_outside).items():
-        asked = lab.members if name in OF_MEMBER else lab.nodes
-        results += [_apply(name, check, node, facts) for node in asked]
-    if stage == "nodes":
-        why = Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
-        of_node = [*CLUSTER_OF_NODE, *FENCING_OF_NODE]
-        results += [skipped(name, node.name, why) for name in of_node for node in lab.members]
-        results += [skipped(name, None, why) for name in CLUSTER_OF_LAB]
-        return results + _storage(lab, facts, stage, storage)
-    several = len(lab.clusters) > 1
-    for one in lab.clusters:
-        name = one.cluster.name if several else ""
-        results += [result if result.node else replace(result, cluster=name) for result in _of(one, facts)]
-    results += [arbitration.qnetd(lab, facts, node) for node in lab.others if node.role == "qnetd"]
-    return results + _storage(lab, facts, stage, storage)
+    checks = {
+        node.name: _of_machine(lab, facts, node, roster_of(clusters, node.name), no_outside, set_up=set_up)
+        | _of_cluster_node(lab, facts, node, clusters, set_up=set_up)
+        for node in lab.nodes
+    }
+    for name in (*OF_MACHINE, *CLUSTER_OF_NODE):
+        for node in lab.nodes:
+            if check := checks[node.name].get(name):
+                results.append(_apply(name, check, node, facts))
+            elif node.is_member:
+                results.append(skipped(name, node.name, _outside(lab, clusters, node)))
+    for roster in clusters:
+        name = roster.name if len(clusters) > 1 else ""
+        found = _of(lab, roster, facts, set_up=set_up)
+        results += [result if result.node else replace(result, cluster=name) for result in found]
+    results += [
+        skipped(name, node.name, _outside(lab, clusters, node))
+        for name in FENCING_OF_NODE
+        for node in lab.members
+        if roster_of(clusters, node.name) is None
+    ]
+    if not clusters:
+        results += [skipped(name, None, NO_CLUSTER_YET) for name in CLUSTER_OF_LAB]
+    return results + [
+        arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"
+    ]
 
 
-def _of(lab: Lab, facts: Facts) -> list[CheckResult]:
-    """The cluster-wide checks. lab: the view of one cluster."""
+def _outside(lab: Lab, clusters: Sequence[Roster], node: NodeSpec) -> str:
+    """Why the checks of a member do not apply to a machine that the lab file describes as one."""
+    if not clusters:
+        return NO_CLUSTER_YET
+    if roster_of(clusters, node.name):
+        return Text("{node} is a Pacemaker Remote node.", node=node.name)
+    near = next((one for one in clusters if one.lab.nodes[0].cluster == node.cluster), clusters[0])
+    add = ("pcs", "cluster", "node", "add", node.hostname, "--start", "--enable")
+    return Text(
+        "{node} is in no cluster. To add it: {command}",
+        node=node.name,
+        command=for_lab(lab.name, in_node(near.reference or near.lab.nodes[0].name, *add)),
+    )
+
+
+def _of(lab: Lab, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckResult]:
+    """The checks of one whole cluster."""
+    fenced = [one for one in roster.entries if one.machine and one.kind != "guest"]
     return [
-        cluster.quorum(lab, facts),
-        cluster.coordinator(lab, facts),
-        cluster.online(lab, facts),
-        settings.properties(lab, facts),
-        *resources.every(lab, facts),
-        fencing.enabled(lab, facts),
-        *(fencing.devices(lab, facts, node) for node in lab.nodes),
-        fencing.running(lab, facts),
-        *(fencing.bmc(lab, facts, node) for node in lab.nodes),
+        corosync.quorum(roster, facts),
+        cluster.coordinator(roster, facts),
+        cluster.online(roster, set_up=set_up),
+        settings.properties(roster, facts),
+        *resources.every(roster, facts),
+        fencing.enabled(roster, facts),
+        *(fencing.devices(roster, facts, one) for one in fenced),
+        fencing.running(roster, facts),
+        *(bmc(lab, facts, lab.node(one.machine)) for one in fenced),
     ]
 
 
@@ -99,44 +155,52 @@ def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None)
     return disks.every(lab, facts, storage)
 
 
-def _of_node(lab: Lab, facts: Facts, stage: Stage, no_outside: str) -> dict[str, OfNode]:
-    """Check id → the check of one node that answered its probe."""
-    with_cluster = stage != "nodes"
-    found: dict[str, OfNode] = {
-        "node.units": lambda node, own: nodes.units(node, own, _of_cluster(lab, facts, node, own)),
-        "daemons": lambda node, own: nodes.daemons(node, own, cluster=with_cluster),
-        "names.hostname": nodes.hostname,
-        "names.resolve": lambda node, own: nodes.resolve(lab, node, own),
-        "time.source": lambda node, own: nodes.time_source(lab, node, own),
-        "time.agree": lambda node, own: nodes.time_agree(lab, facts, node, own),
-        "disk.room": nodes.disk_space,
-        "network.addresses": lambda node, own: network.addresses(lab, node, own),
-        "network.reachable": lambda node, own: network.reachable(facts, lab, node, own),
-        "network.outside": lambda node, own: network.outside(lab, node, own, no_outside),
+def _of_machine(
+    lab: Lab, facts: Facts, node: NodeSpec, roster: Roster | None, no_outside: str, *, set_up: bool
+) -> dict[str, OfNode]:
+    """Check id → the check of a machine that answered its probe. roster: the machine's cluster."""
+    return {
+        "node.units": lambda own: nodes.units(node, own, resources.started_by(roster) if roster else ()),
+        "daemons": lambda own: daemons(node, facts, own, roster, set_up=set_up),
+        "names.hostname": lambda own: nodes.hostname(
+            node, own, roster.name_of(node.name) if roster else None
+        ),
+        "names.resolve": partial(nodes.resolve, lab, node),
+        "time.source": partial(nodes.time_source, lab, node),
+        "time.agree": partial(nodes.time_agree, lab, facts, node),
+        "disk.room": partial(nodes.disk_space, node),
+        "network.addresses": partial(network.addresses, lab, node),
+        "network.reachable": partial(network.reachable, facts, lab, node),
+        "network.outside": lambda own: network.outside(lab, node, own, no_outside),
     }
-    if with_cluster:
+
+
+def _of_cluster_node(
+    lab: Lab, facts: Facts, node: NodeSpec, clusters: Sequence[Roster], *, set_up: bool
+) -> dict[str, OfNode]:
+    """The same for the checks of corosync and pcs that apply to the machine."""
+    roster = next((one for one in clusters if any(each.machine == node.name for each in one.members)), None)
+    labs_own = set_up and all(one.is_as_described for one in ([roster] if roster else clusters))
+    found: dict[str, OfNode] = {}
+    if roster:
         found |= {
-            "corosync.links": lambda node, own: network.links(lab.cluster_of(node), facts, node, own),
-            "corosync.members": lambda node, own: network.members(lab.cluster_of(node), node, own),
-            "corosync.internal-only": lambda node, own: network.internal_only(lab, node, own),
-            "corosync.conf": lambda node, _: settings.corosync_conf(lab.cluster_of(node), facts, node),
-            "pcs.hosts": lambda node, own: cluster.pcs_hosts(lab, node, own),
-            "pcs.reach": lambda node, own: cluster.pcs_reach(lab, facts, node, own),
+            "corosync.links": partial(corosync.links, roster, facts, node, labs_own=labs_own),
+            "corosync.members": partial(corosync.members, roster, facts, node),
+            "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
+            "corosync.conf": lambda _: settings.corosync_conf(roster.lab, facts, node),
+        }
+    if wanted := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
+        found |= {
+            "pcs.hosts": lambda own: pcs.hosts(lab, node, own, wanted),
+            "pcs.reach": lambda own: pcs.reach(lab, facts, node, own, wanted),
         }
     return found
-
-
-def _of_cluster(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> frozenset[str]:
-    """The units that the node's cluster starts; looked for only where one has failed."""
-    if not (node.is_member and own.failed_units):
-        return frozenset()
-    return resources.started_by(lab.cluster_of(node), facts)
 
 
 def _apply(name: str, check: OfNode, node: NodeSpec, facts: Facts) -> CheckResult:
     own = facts.get(node.name)
     if isinstance(own, NodeFacts):
-        return check(node, own)
+        return check(own)
     return skipped(
         name,
         node.name,

@@ -1,15 +1,14 @@
-"""Network checks: addresses, reachability, external connectivity and corosync links."""
+"""Network checks: addresses, reachability and external connectivity."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
-from labctl.checks.result import CheckResult, Fix, failed, in_node, judged, passed, skipped
+from labctl.checks.causes import of_link, of_machine, of_machines
+from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged, passed, skipped
 from labctl.description.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
+from labctl.probe.facts import Facts, NodeFacts
 from labctl.text import Text
-
-PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 
 
 def address_problems(
@@ -51,8 +50,22 @@ def address_problems(
 def addresses(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
-    problems = address_problems(lab, node, facts)
+    problems = [
+        Problem(text, _carried(lab, nic.network, node.name))
+        for nic in node.interfaces
+        for text in address_problems(lab, node, facts, [nic.network])
+    ]
     return judged("network.addresses", node.name, problems, good=good, hint=_interface_fix(lab, node, facts))
+
+
+def _carried(lab: Lab, network: str, *machines: str) -> frozenset[Part]:
+    """What these machines lose with a network. A user's own cluster may use any but that of the disks."""
+    parts = of_link(network, *machines)
+    if network == lab.storage.network:
+        parts |= of_machines(machines, "disks")
+    if network != lab.storage.network or network in lab.cluster.links:
+        parts |= of_machines(machines, "reach", "ring")
+    return parts
 
 
 def _interface_fix(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
@@ -86,11 +99,15 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
             Text("The node is not permitted to send pings (ICMP echo requests)."),
         )
     mute = [
-        Text(
-            "{node} does not respond to ping on network {network} ({address})",
-            node=other.name,
-            network=nic.network,
-            address=nic.address,
+        Problem(
+            Text(
+                "{node} does not respond to ping on network {network} ({address})",
+                node=other.name,
+                network=nic.network,
+                address=nic.address,
+            ),
+            _carried(lab, nic.network, node.name, other.name),
+            of_link(nic.network, node.name, other.name),
         )
         for other, nic in targets
         if not own.reach.get(str(nic.address), False)
@@ -120,9 +137,8 @@ def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckRe
         )
     hint = f"labctl exec {node.name} -- ip route"
     if not facts.gateway:
-        return failed(
-            check, node.name, Text("The node has no default route, although the host has one."), hint
-        )
+        found = Text("The node has no default route, although the host has one.")
+        return failed(check, node.name, Problem(found, after=of_machine(node.name, "reach")), hint)
     if facts.outside is None:
         return skipped(
             check,
@@ -139,88 +155,5 @@ def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckRe
             Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
         )
     found = Text("The host can reach a DNS server, but the node cannot.")
-    return failed(check, node.name, found, f"labctl exec {node.name} -- cat /etc/resolv.conf")
-
-
-def links(lab: Lab, all_facts: Facts, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """corosync.links: every link of every other member is connected."""
-    hint = in_node(node.name, "corosync-cfgtool", "-s")
-    if facts.corosync is None or not facts.corosync.links:
-        return failed(
-            "corosync.links", node.name, Text("corosync is not responding."), f"labctl logs {node.name}"
-        )
-    problems: list[str] = []
-    for link in facts.corosync.links:
-        for peer, state in link.peers.items():
-            if state in {"connected", "localhost"}:
-                continue
-            name, addresses_ = facts.corosync.nodelist.get(peer, (f"node {peer}", ()))
-            values = {"number": link.number, "peer": name, "state": state, "port": PORT + link.number}
-            other = next((each.name for each in lab.nodes if each.hostname == name), "")
-            if _is_filtered(all_facts.get(other), facts, addresses_[link.number : link.number + 1]):
-                filtering = other if not facts.filters else node.name
-                hint = in_node(filtering, "nft", "list", "ruleset")
-                found = Text(
-                    "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
-                    " runs corosync: a packet filter blocks UDP port {port}",
-                    **values,
-                )
-                problems.append(found)
-            else:
-                problems.append(Text("corosync link {number} to {peer} is {state}", **values))
-    have, want = len(facts.corosync.links), len(lab.cluster.links)
-    if have < want:
-        problems.append(
-            Text(
-                "the lab file defines {wanted} corosync links, but corosync has {found}",
-                wanted=want,
-                found=have,
-            )
-        )
-    good = Text("corosync is connected to all peers (links: {count}).", count=have)
-    return judged("corosync.links", node.name, problems, good=good, hint=hint)
-
-
-def _is_filtered(other: NodeFacts | ProbeFailure | None, own: NodeFacts, addresses: Sequence[str]) -> bool:
-    """Whether a peer with a failed link responds to ping, and either side has a packet filter."""
-    if not isinstance(other, NodeFacts) or other.corosync is None or not (own.filters or other.filters):
-        return False
-    return any(own.reach.get(address, False) for address in addresses)
-
-
-def members(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """corosync.members: the membership is the lab's nodes, all of them and no other."""
-    if facts.corosync is None:
-        return failed(
-            "corosync.members", node.name, Text("corosync is not responding."), f"labctl logs {node.name}"
-        )
-    wanted, found = {other.hostname for other in lab.nodes}, set(facts.corosync.members.values())
-    problems = [Text("{host} is not a corosync member", host=name) for name in sorted(wanted - found)]
-    problems += [
-        Text("{host} is a corosync member, but is not in the lab file", host=name)
-        for name in sorted(found - wanted)
-    ]
-    hint = "labctl up" if wanted - found else in_node(node.name, "corosync-quorumtool", "-s")
-    good = Text("All {count} nodes are corosync members.", count=len(wanted))
-    return judged("corosync.members", node.name, problems, good=good, hint=hint)
-
-
-def internal_only(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """corosync.internal-only: corosync is bound to the described networks' addresses and no others."""
-    if facts.corosync is None or not facts.corosync.links:
-        found = Text("corosync is not responding.")
-        return failed("corosync.internal-only", node.name, found, f"labctl logs {node.name}")
-    wanted = {number: str(node.address(name)) for number, name in enumerate(lab.cluster.links)}
-    problems = [
-        Text(
-            "corosync link {number} uses address {found} instead of {right}",
-            number=link.number,
-            right=wanted.get(link.number, "nothing"),
-            found=link.address,
-        )
-        for link in facts.corosync.links
-        if link.address != wanted.get(link.number)
-    ]
-    good = Text("corosync uses only these networks: {networks}.", networks=", ".join(lab.cluster.links))
-    hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
-    return judged("corosync.internal-only", node.name, problems, good=good, hint=hint)
+    problem = Problem(found, after=of_machine(node.name, "reach"))
+    return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")

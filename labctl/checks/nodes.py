@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from labctl.checks.result import CheckResult, Fix, failed, judged, passed, skipped
+from labctl.checks.causes import of_machine, of_unit
+from labctl.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 from labctl.text import Text
 
-NODE_DAEMONS = (("sshd", "ssh"), ("chronyd", "chrony"))
-CLUSTER_DAEMONS = (("corosync",), ("pacemaker",), ("pcsd",))
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
-OTHERS_DAEMONS = {"qnetd": (("corosync-qnetd",), ("pcsd",))}  # of machines that are no members, by role
 # These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is
 # gone by then, and "linked" makes a unit known, no more.
 ENABLED = frozenset({"enabled", "alias", "static", "generated"})
@@ -34,12 +32,9 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
     if facts is None:
         return skipped("node.running", node.name, Text("No data was collected from {node}.", node=node.name))
     hint = f"labctl logs {node.name}" if facts.state == "on" else "labctl up"
-    return failed(
-        "node.running",
-        node.name,
-        Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason),
-        hint,
-    )
+    found = Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason)
+    everything = of_machine(node.name, "reach", "ring", "pacemaker", "time")
+    return failed("node.running", node.name, Problem(found, everything), hint)
 
 
 def units(node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = ()) -> CheckResult:
@@ -47,7 +42,10 @@ def units(node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = ()) ->
 
     of_cluster: what the cluster starts, where it wants it: it may be running on another node.
     """
-    broken = [Text("{name} has failed", name=unit) for unit in facts.failed_units]
+    broken = [
+        Problem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit))
+        for unit in facts.failed_units
+    ]
     # systemd starts it again and again while `pcs quorum device remove` takes the device away.
     left = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
     unwanted = left.union(of_cluster)
@@ -57,61 +55,15 @@ def units(node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = ()) ->
     return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
 
 
-def daemons(node: NodeSpec, facts: NodeFacts, *, cluster: bool) -> CheckResult:
-    """daemons: all active or starting, and enabled at boot; those of the cluster only where one is wanted."""
-    if reason := facts.silent.get("units"):
-        found = Text("systemd is not responding: {reason}", reason=reason)
-        return failed("daemons", node.name, found, f"labctl logs {node.name}")
-    own = CLUSTER_DAEMONS if node.is_member else OTHERS_DAEMONS.get(node.role, (("pcsd",),))
-    device = ((QDEVICE,),) if facts.corosync and facts.corosync.device else ()
-    wanted = [*NODE_DAEMONS, *((*own, *device) if cluster else ())]
-    problems, culprit = [], ""
-    starting: list[str] = []
-    for names in wanted:
-        unit = facts.unit(*names)
-        if unit is None:
-            problems.append(Text("systemd unit {unit} is not installed", unit=names[0]))
-        elif facts.is_starting(unit.name):
-            starting.append(unit.name)
-            continue
-        elif unit.active != "active":
-            problems.append(
-                Text("systemd unit {unit} is {state} instead of active", unit=unit.name, state=unit.active)
-            )
-        elif unit.enabled not in ENABLED:
-            problems.append(
-                Text(
-                    "{unit} is running, but will not start at boot ({state})",
-                    unit=unit.name,
-                    state=unit.enabled or "disabled",
-                )
-            )
-        else:
-            continue
-        culprit = culprit or (unit.name if unit else names[0])
-    good = Text(
-        "These services are active and enabled: {units}.", units=", ".join(names[0] for names in wanted)
-    )
-    if starting and not problems:
-        return skipped(
-            "daemons",
-            node.name,
-            Text("These services are still starting: {units}.", units=", ".join(starting)),
-        )
-    masked = (unit := facts.unit(culprit)) is not None and unit.enabled.startswith("masked")
-    enable = ("systemctl", "unmask" if masked else "enable", "--now", culprit)
-    return judged("daemons", node.name, problems, good=good, hint=Fix(node.name, enable))
-
-
-def hostname(node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """names.hostname: the node has its full name, which is its name in the cluster."""
+def hostname(node: NodeSpec, facts: NodeFacts, in_cluster: str | None) -> CheckResult:
+    """names.hostname: the node has the host name from the lab file, or its name in the cluster."""
     problems = []
-    if facts.hostname != node.hostname:
+    if facts.hostname not in (node.hostname, in_cluster):
         problems.append(
             Text("the hostname is {found} instead of {right}", right=node.hostname, found=facts.hostname)
         )
     fix = Fix(node.name, ("hostnamectl", "set-hostname", node.hostname))
-    good = Text("The hostname is {host}.", host=node.hostname)
+    good = Text("The hostname is {host}.", host=facts.hostname)
     return judged("names.hostname", node.name, problems, good=good, hint=fix)
 
 
@@ -134,7 +86,9 @@ def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list
 
 def resolve(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
-    problems = name_problems(lab, lab.nodes, facts)
+    problems = [
+        Problem(text, of_machine(node.name, "names")) for text in name_problems(lab, lab.nodes, facts)
+    ]
     count = sum(2 + len(other.aliases) for other in lab.nodes)
     good = Text("All {count} hostnames resolve correctly.", count=count)
     return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
@@ -146,13 +100,15 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
     stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
     if stopped or facts.stratum is None:
-        return failed(check, node.name, Text("chronyd is not responding."), f"labctl logs {node.name}")
+        own = of_machine(node.name, "time")
+        silent = Problem(Text("chronyd is not responding."), own, own)
+        return failed(check, node.name, silent, f"labctl logs {node.name}")
     if node.name == server.name:
         if 0 < facts.stratum < 16:
             serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
             return passed(check, node.name, serves)
         found = Text("This node is the lab's time server, but its own clock is not synchronised.")
-        return failed(check, node.name, found, hint)
+        return failed(check, node.name, Problem(found, of_machine(node.name, "time")), hint)
     addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in addresses), None)
     values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
@@ -173,7 +129,8 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     unknown = Text(
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
-    return failed(check, node.name, mute if source else unknown, hint)
+    path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
+    return failed(check, node.name, Problem(mute if source else unknown, after=path), hint)
 
 
 def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from enum import StrEnum
+from typing import TypeAlias
 
 from labctl.text import Joined
+
+Part: TypeAlias = tuple[str, str, str]  # an aspect, its machine, a name; made by labctl.checks.causes
 
 
 class Status(StrEnum):
@@ -27,6 +30,15 @@ class Fix:
 
 
 @dataclass(frozen=True)
+class Problem:
+    """One finding. breaks: the parts that do not work.  after: any of these, if broken, explains it."""
+
+    text: str
+    breaks: frozenset[Part] = frozenset()
+    after: frozenset[Part] = frozenset()
+
+
+@dataclass(frozen=True)
 class CheckResult:
     """One check of one node, or of the lab as a whole (node is None).
 
@@ -34,6 +46,9 @@ class CheckResult:
     that differs.  hint: a command that fixes it, or shows more; empty unless failed.
     fix: the same as `up` runs it; None where that would undo what somebody wanted, or would not help.
     cluster: whose it is, of a result that is no node's, in a lab of several clusters.
+    look: a command that shows more, for when the hint has been tried.
+    restorable: False if it concerns what a user made, which `up` cannot write again from the lab file.
+    cause: the failed check that explains all of its problems (labctl.checks.causes).
     """
 
     id: str
@@ -43,6 +58,10 @@ class CheckResult:
     hint: str = ""
     fix: Fix | None = None
     cluster: str = ""
+    look: str = ""
+    restorable: bool = True
+    problems: tuple[Problem, ...] = ()
+    cause: CheckResult | None = None
 
     @property
     def failed(self) -> bool:
@@ -53,10 +72,11 @@ def passed(check: str, node: str | None, message: str) -> CheckResult:
     return CheckResult(check, node, Status.PASSED, message)
 
 
-def failed(check: str, node: str | None, message: str, hint: str | Fix) -> CheckResult:
-    if isinstance(hint, Fix):
-        return CheckResult(check, node, Status.FAILED, message, in_node(hint.node, *hint.argv), hint)
-    return CheckResult(check, node, Status.FAILED, message, hint)
+def failed(check: str, node: str | None, found: str | Problem, hint: str | Fix) -> CheckResult:
+    """found: a whole sentence."""
+    problem = _problem(found)
+    fix, command = (hint, in_node(hint.node, *hint.argv)) if isinstance(hint, Fix) else (None, hint)
+    return CheckResult(check, node, Status.FAILED, problem.text, command, fix, problems=(problem,))
 
 
 def skipped(check: str, node: str | None, reason: str) -> CheckResult:
@@ -64,12 +84,30 @@ def skipped(check: str, node: str | None, reason: str) -> CheckResult:
 
 
 def judged(
-    check: str, node: str | None, problems: Sequence[str], *, good: str, hint: str | Fix
+    check: str,
+    node: str | None,
+    problems: Sequence[str | Problem],
+    *,
+    good: str,
+    hint: str | Fix,
+    look: str = "",
 ) -> CheckResult:
     """Failed with all the problems in one message, passed when there are none."""
-    if problems:
-        return failed(check, node, Joined("; ", problems, end="."), hint)
-    return passed(check, node, good)
+    if not problems:
+        return passed(check, node, good)
+    found = tuple(map(_problem, problems))
+    message = Joined("; ", [problem.text for problem in found], end=".")
+    return replace(failed(check, node, message, hint), look=look, problems=found)
+
+
+def _problem(found: str | Problem) -> Problem:
+    return found if isinstance(found, Problem) else Problem(found)
+
+
+def in_order(commands: Iterable[Sequence[str]]) -> tuple[str, ...]:
+    """One argv that runs these commands, each once, until one fails."""
+    distinct = list(dict.fromkeys(map(tuple, commands)))
+    return distinct[0] if len(distinct) == 1 else ("sh", "-ec", "; ".join(map(shlex.join, distinct)))
 
 
 def in_node(node: str, *argv: str) -> str:

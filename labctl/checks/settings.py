@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 
-from labctl.checks.cluster import NO_CLUSTER, reference_facts
+from labctl.checks.cluster import NO_CLUSTER
 from labctl.checks.result import CheckResult, in_node, judged, skipped
+from labctl.checks.roster import Roster
 from labctl.description.file.properties import replaced_values, wrong_properties
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts
@@ -38,19 +39,19 @@ def _settings(conf: str) -> tuple[str, ...]:
     return tuple(line for line in lines if line and not line.startswith("#"))
 
 
-def properties(lab: Lab, facts: Facts) -> CheckResult:
+def properties(roster: Roster, facts: Facts) -> CheckResult:
     """cluster.properties: all names and values are valid, so Pacemaker does not fall back to a default.
 
     An unreadable value of the lab file is named by `up`, and is no fault of the cluster.
     """
-    check, seen = "cluster.properties", reference_facts(lab, facts)
-    if seen is None or seen[1].configuration is None:
+    check, asked = "cluster.properties", roster.reference or ""
+    if not isinstance(own := facts.get(asked), NodeFacts) or own.configuration is None:
         return skipped(check, None, NO_CLUSTER)
-    have, file = seen[1].configuration.properties, lab.cluster.properties
+    have, file = own.configuration.properties, roster.lab.cluster.properties
     wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(have)]
     wrong += replaced_values({name: value for name, value in have.items() if file.get(name) != value})
     problems = [Text("{name}: {problem}", name=name, problem=problem) for name, problem in wrong]
-    hint = in_node(seen[0], "pcs", "property", "unset", *(name for name, _ in wrong))
+    hint = in_node(asked, "pcs", "property", "unset", *(name for name, _ in wrong))
     return judged(
         check, None, problems, good=Text("All cluster properties have valid names and values."), hint=hint
     )

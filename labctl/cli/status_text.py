@@ -113,6 +113,7 @@ def _with_cluster(lab: str, cluster: ClusterStatus, nodes: Sequence[NodeStatus])
 def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
     """The cluster property is useless without a device. If all nodes are in standby, none can be running."""
     members = [node for node in nodes if getattr(node, "cluster_name", cluster.name) == cluster.name]
+    members = [node for node in members if node.member_kind != "remote"]  # it runs no fence device
     idle = all(node.cluster in ("standby", "offline") for node in members)
     has_device = any(
         each.agent.startswith("stonith:") and (each.nodes or (idle and not each.disabled))
@@ -124,7 +125,8 @@ def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
 
 
 def _short(hosts: Sequence[str]) -> str:
-    return " ".join(host.partition(".")[0] for host in hosts)
+    """Without their domains. A cluster may also name a node by its address."""
+    return " ".join(host if host.replace(".", "").isdecimal() else host.partition(".")[0] for host in hosts)
 
 
 def node_table(status: Status) -> tuple[list[str], list[list[str]]]:
@@ -133,16 +135,30 @@ def node_table(status: Status) -> tuple[list[str], list[list[str]]]:
     for node in status.nodes:
         cluster = clusters.get(getattr(node, "cluster_name", ""), status.cluster)
         membership = "-" if cluster.configured is False else STATES[node.cluster or "offline"]
-        if (role := getattr(node, "role", "member")) != "member":
+        role = getattr(node, "role", "member")
+        if node.member_name is None and role != "member":
             membership = role
-        elif clusters:
-            membership = Text("{name}: {state}", name=cluster.name, state=membership)
+        elif node.member_name is None and cluster.configured:
+            membership = Text("not a member")
+        else:
+            membership = _with_identity(membership, node)
+            membership = (
+                Text("{name}: {state}", name=cluster.name, state=membership) if clusters else membership
+            )
         addresses = [
             address if node.addresses_set[network] else f"({address})"
             for network, address in node.addresses.items()
         ]
         rows.append([node.name, STATES[node.state], membership, "  ".join(addresses)])
     return [Text("node"), Text("machine"), Text("cluster"), Text("addresses")], rows
+
+
+def _with_identity(state: str, node: NodeStatus) -> str:
+    """A node's state, with its kind and its name in the cluster unless they are the obvious ones."""
+    notes = [node.member_kind] if node.member_kind in ("remote", "guest") else []
+    name = _short([node.member_name]) if node.member_name else node.name
+    more = [*notes, *([] if name == node.name else [name])]
+    return Text("{role} ({notes})", role=state, notes=", ".join(more)) if more else state
 
 
 def address_legend(status: Status) -> list[str]:
@@ -189,7 +205,9 @@ def _state(resource: ResourceStatus) -> str:
 
 
 def problem_lines(status: Status) -> list[str]:
-    return [Text("{check}: {message}", check=each.id, message=each.message) for each in status.problems]
+    """The root causes."""
+    roots = [each for each in status.problems if each.caused_by is None]
+    return [Text("{check}: {message}", check=each.id, message=each.message) for each in roots]
 
 
 def print_events(events: Sequence[ClusterEvent]) -> None:

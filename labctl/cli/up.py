@@ -202,18 +202,21 @@ def _print_summary(result: UpResult) -> None:
 
 
 def _print_unrepaired(result: UpResult) -> None:
-    if result.unrepaired and result.summary.exercise:  # details would give the solution away
+    roots = [check for check in result.unrepaired if check.caused_by is None]
+    if roots and result.summary.exercise:  # details would give the solution away
         console.line(
             Text(
                 "{count} problems were not repaired because they may be tasks of exercise {exercise}. See:"
                 " {check}",
-                count=len(result.unrepaired),
+                count=len(roots),
                 exercise=result.summary.exercise,
                 check=f"labctl check{lab_flag(result.lab)}",
             )
         )
         return
-    for check in result.unrepaired:
+    for check in roots:
         on_node = Text("{node}: {message}", node=check.node, message=check.message)
         console.line(Text("not repaired: {what}", what=on_node if check.node else check.message))
         console.line(Text("  → {command}", command=check.hint))
+        if ids := dict.fromkeys(each.id for each in result.unrepaired if check.explains(each)):
+            console.line(Text("  as a result, these checks fail too: {checks}", checks=", ".join(ids)))

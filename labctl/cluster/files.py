@@ -9,6 +9,8 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
 
 from labctl.cluster import passwords, pcs
 from labctl.cluster.cib import first_cib
@@ -21,6 +23,8 @@ from labctl.engine.base import File, at_boot
 HACLUSTER = 189
 HACLIENT = 189
 CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
+KNOWN_HOSTS, PCS_USERS = PCS_FILES = ("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf")
+SHARED = ("/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # by all members
 QNETD = "corosync-qnetd.service"
 # Debian 12's Booth asks the kernel for its IPv6 addresses first. Since Linux 6.9 the end of the list comes in
 # the same message as the addresses, and Booth waits for it forever (ClusterLabs/booth, commit 7d93365).
@@ -93,21 +97,28 @@ def chrony_conf(lab: Lab, node: NodeSpec) -> str:
     return f"{role}driftfile /var/lib/chrony/drift\nmakestep 1.0 3\n"
 
 
-def pcs_token_files(lab: Lab, secrets: Secrets) -> list[File]:
-    """What `pcs host auth` writes: the token for each host, and the token that this node accepts."""
-    hosts = {
-        node.hostname: {
+def pcs_token_files(
+    lab: Lab, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
+) -> list[File]:
+    """What `pcs host auth` writes: the token for each host, and the token that this node accepts.
+
+    names: more names for machines of the lab.  present: the node's PCS_FILES, whose other entries are kept.
+    """
+    before = _json(present.get(KNOWN_HOSTS), dict)
+    hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
+    known_as = {name: node for node in lab.nodes for name in lab.host_names(node) if name in hosts}
+    for name, node in {**{node.hostname: node for node in lab.nodes}, **known_as, **names}.items():
+        hosts[name] = {
             "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
             "token": secrets.pcs_token,
         }
-        for node in lab.nodes
-    }
-    known = {"format_version": 1, "data_version": 1, "known_hosts": hosts}
+    known = {"format_version": 1, "data_version": before.get("data_version", 1), "known_hosts": hosts}
     created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
-    users = [{"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"}]
+    users = [one for one in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(one)]
+    users.append({"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"})
     return [
-        _text("/var/lib/pcsd/known-hosts", json.dumps(known, indent=2), mode=0o600),
-        _text("/var/lib/pcsd/pcs_users.conf", json.dumps(users, indent=2), mode=0o600),
+        _text(KNOWN_HOSTS, json.dumps(known, indent=2), mode=0o600),
+        _text(PCS_USERS, json.dumps(users, indent=2), mode=0o600),
     ]
 
 
@@ -154,16 +165,16 @@ def cluster_files(
     empty_cib: str,
     corosync_log: str,
     first: bool,
-    conf: str = "",
+    living: Mapping[str, bytes] = {},
     whole: Lab | None = None,
 ) -> list[File]:
     """The files that make a node a cluster member and start the cluster at boot.
 
     lab: as its cluster sees it.  whole: all of the lab, whose machines pcs is to know.
     first: this is a new cluster, so the node gets the first CIB; one that joins a running cluster
-    gets the CIB from the others.  conf: a running member's corosync.conf, if there is one.
+    gets the CIB from the others.  living: path → content of the SHARED files of the cluster that it joins.
     """
-    conf = conf or corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)
+    conf = corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)
     files = [
         _text("/etc/corosync/corosync.conf", conf),
         File("/etc/corosync/authkey", secrets.corosync_key, mode=0o400),
@@ -175,7 +186,16 @@ def cluster_files(
     if first:
         cib = first_cib(lab, empty_cib).encode()
         files.append(File("/var/lib/pacemaker/cib/cib.xml", cib, mode=0o600, uid=HACLUSTER, gid=HACLIENT))
-    return files
+    return [replace(file, content=living.get(file.path, file.content)) for file in files]
+
+
+def _json(content: bytes | None, kind: type[Any]) -> Any:
+    """A JSON document of this type; an empty one for anything else."""
+    try:
+        found = json.loads(content or b"")
+    except ValueError:
+        return kind()
+    return found if isinstance(found, kind) else kind()
 
 
 def _text(path: str, text: str, *, mode: int = 0o644) -> File:

@@ -51,7 +51,8 @@ FORMED = r"""
   systemctl -q is-active pacemaker || break
   seen=$(crm_mon --output-as=xml 2>/dev/null)
   printf '%s\n' "$seen" | grep -q 'with_quorum="true"' &&
-    ! printf '%s\n' "$seen" | grep '<node ' | grep -qE '(online="false"|pending="true"|unclean="true")' &&
+    ! printf '%s\n' "$seen" | grep '<node ' | grep -v 'type="remote"' |
+      grep -qE '(online="false"|pending="true"|unclean="true")' &&
     FENCING && break
 """
 # A started device may still be in its first monitor: pending="Monitoring".
@@ -77,6 +78,12 @@ echo "boot $state"
 
 # The state of the DC's controller; fails where no Pacemaker runs.
 DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc"'
+# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too, as `crm_resource --wait` does.
+IDLE = f"""
+graph=$(mktemp) && trap 'rm -f "$graph"' EXIT
+crm_simulate --live-check --simulate --quiet --save-graph "$graph" >/dev/null &&
+  ! grep -q '<synapse' "$graph" && [ "$({DC_STATE})" = S_IDLE ]
+"""
 
 
 @dataclass(frozen=True)
@@ -105,16 +112,6 @@ class Member:
     def membership(self) -> Membership:
         return replace(self.details, conf=self.conf, view=self.view)
 
-    @property
-    def cluster_name(self) -> str:
-        """The cluster name in its corosync.conf; "" without one."""
-        return next((value for key, value in _pairs(self.conf) if key == "cluster_name"), "")
-
-    @property
-    def nodelist(self) -> frozenset[str]:
-        """Host names in its corosync.conf."""
-        return frozenset(value for key, value in _pairs(self.conf) if key == "name")
-
 
 def ask(node: Node, more: str = "") -> Member:
     """Query one node. If it does not answer, the reason is in `silent`.
@@ -130,6 +127,11 @@ def ask(node: Node, more: str = "") -> Member:
 def membership(node: Node) -> Membership:
     """What one machine knows about its cluster; cheaper than ask(). Raises LabError."""
     return parse(node.run(["sh", "-c", MEMBERSHIP], timeout=ASK_TIMEOUT).stdout).membership
+
+
+def is_idle(node: Node) -> bool:
+    """Whether the node's cluster has no action to run. Raises LabError."""
+    return node.run(["sh", "-c", IDLE], timeout=ASK_TIMEOUT, check=False).ok
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -206,7 +208,7 @@ def _until(look: str, pace: float) -> str:
 
 def parse(text: str) -> Member:
     """Member from the output of ASK."""
-    head, _, xml = text.partition("\nxml\n")
+    head, _, xml = f"\n{text}".partition("\nxml\n")
     xml, _, cib = xml.partition("\ncib\n")
     units: dict[str, str] = {}
     hosts: list[str] = []
@@ -306,12 +308,3 @@ def is_recovering(peers: Iterable[Node]) -> bool:
         if result.ok:
             return result.stdout.strip() not in ("S_IDLE", "")
     return False
-
-
-def _pairs(conf: str) -> list[tuple[str, str]]:
-    pairs = []
-    for line in conf.splitlines():
-        key, colon, value = line.strip().partition(":")
-        if colon:
-            pairs.append((key.strip(), value.strip()))
-    return pairs

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from labctl.bubble import daemon
+from labctl.cluster import state
 from labctl.cluster.cib import cluster_properties, fence_monitor
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import chrony_conf
@@ -114,7 +115,8 @@ def _corosync(context: Context, _: Lab) -> None:
 def _is_edited(context: Context, before: Lab) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
     ours = {_conf(context, lab) for lab in (before, context.lab)}
-    return any(context.engine.node(node.name).get(COROSYNC) not in ours for node in context.lab.nodes)
+    found = (state.membership(context.engine.node(node.name)).conf for node in context.lab.nodes)
+    return any(conf.encode() not in ours for conf in found)
 
 
 def _conf(context: Context, lab: Lab) -> bytes:

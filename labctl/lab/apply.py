@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import TypeVar
 
 from labctl.bubble import start as bubble
+from labctl.checks.roster import rosters_from
 from labctl.cluster import state
-from labctl.cluster.files import QNETD, base_files, cluster_files, other_files
+from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
 from labctl.description.model import Lab, NodeSpec
@@ -55,6 +56,7 @@ DOING = {
 }
 
 T = TypeVar("T")
+Contents = Mapping[str, bytes]  # of files, by path
 
 
 @dataclass(frozen=True)
@@ -137,11 +139,9 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         for user in settings.callers:
             lent_key.lend(context.paths, user)
         hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
-    living = {
-        node.cluster: member.conf
-        for node in reversed(context.lab.members)
-        if (member := members.get(node.name)) and member.corosync
-    }
+    living = _cluster_configuration(
+        [one.node for one in actions if one.setup is ClusterSetup.JOIN], context, members
+    )
     # No node starts until all exist: a booting cluster takes the CPU from podman, and every node that
     # arrives late costs the others a new ring.
     _by_node([one for one in actions if one.do in BUILDING], lambda one: _build(one, context, living))
@@ -150,6 +150,26 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
     rest = [one for one in actions if one.do is not Do.REMOVE_NODE]
     for stage in ([one for one in rest if one.do not in late], [one for one in rest if one.do in late]):
         _by_node(stage, lambda one: _perform(one, context, living))
+
+
+def _cluster_configuration(
+    joining: Sequence[str], context: Context, members: Mapping[str, Member]
+) -> dict[str, Contents]:
+    """For each joining node, the corosync.conf and the keys of a member: a user's cluster has its own."""
+    found: dict[str, Contents] = {}
+    known = {name: member.membership for name, member in members.items()}
+    for roster in rosters_from(context.lab, known) if joining else ():
+        having = [node.name for node in roster.lab.nodes if node.name in known and known[node.name].conf]
+        if not having or not set(joining) & set(roster.machines):
+            continue
+        source = max(having, key=lambda name: (name == roster.reference, members[name].corosync))
+        conf, *keys = SHARED
+        files = {conf: members[source].conf.encode()}
+        for path in keys:
+            with contextlib.suppress(LabError):  # a cluster may do without
+                files[path] = context.engine.node(source).get(path)
+        found |= dict.fromkeys(roster.machines, files)
+    return found
 
 
 def _by_node(actions: Sequence[Action], perform: Callable[[Action], None]) -> None:
@@ -168,17 +188,17 @@ def _announce(action: Action, context: Context) -> None:
         context.say(Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason))
 
 
-def _build(action: Action, context: Context, living: Mapping[str, str]) -> None:
-    """Remove a node, or create it powered off. living: the corosync.conf of each running cluster."""
+def _build(action: Action, context: Context, living: Mapping[str, Contents]) -> None:
+    """Remove a node, or create it powered off. living: see _cluster_configuration()."""
     _announce(action, context)
     if action.do is Do.REMOVE_NODE:
         context.engine.remove(action.node)
     else:
         node = context.lab.node(action.node)
-        _create(context, node, action.setup, living.get(node.cluster, ""))
+        _create(context, node, action.setup, living.get(node.name, {}))
 
 
-def _perform(action: Action, context: Context, living: Mapping[str, str]) -> None:
+def _perform(action: Action, context: Context, living: Mapping[str, Contents]) -> None:
     engine, name = context.engine, action.node
     if action.do not in BUILDING:
         _announce(action, context)
@@ -193,7 +213,7 @@ def _perform(action: Action, context: Context, living: Mapping[str, str]) -> Non
         engine.thaw(name)
     elif action.do is Do.JOIN_CLUSTER:
         node = context.lab.node(name)
-        engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.cluster, "")))
+        engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.name, {})))
         engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
         _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
     elif action.do is Do.START_CLUSTER:
@@ -272,7 +292,7 @@ def _systemctl_start(context: Context, name: str, *units: str) -> None:
     context.engine.node(name).run(["systemctl", "start", *units], timeout=SYSTEMCTL_SECONDS)
 
 
-def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> None:
+def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: Contents) -> None:
     """Create a node with all its files, powered off."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
@@ -300,7 +320,7 @@ def _start(context: Context, node: NodeSpec) -> None:
         context.driver.started(context.engine, context.lab, node)
 
 
-def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living: str) -> list[File]:
+def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
     own = context.of_cluster(node)
     return cluster_files(
         own.lab,
@@ -308,7 +328,7 @@ def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living
         empty_cib=context.image.empty_cib,
         corosync_log=context.family_paths["corosync_log"],
         first=setup is ClusterSetup.FIRST,
-        conf=living if setup is ClusterSetup.JOIN else "",
+        living=living,
         whole=context.lab,
     )
 

@@ -7,10 +7,15 @@ from concurrent.futures import wait
 from dataclasses import dataclass
 
 from labctl.checks import lab_checks
+from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
+from labctl.checks.roster import rosters
+from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine
+from labctl.faults import record
 from labctl.lab import storage
 from labctl.lab.resolved import ResolvedLab
+from labctl.paths import lab_paths
 from labctl.probe.facts import TIMED_OUT, Event, Facts, NodeFacts, StorageFacts, history
 from labctl.probe.gather import gather, why_no_outside
 from labctl.storage.base import NONE
@@ -58,7 +63,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     facts = gather(
         engine, known.lab, timeout=PROBE_SECONDS, since=since, resources_only=True, machines=machines
     )
-    return Examined(machines, facts, StorageFacts(NONE), (), _events(facts))
+    return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
 
 
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
@@ -81,16 +86,14 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         if not outside and not no_outside:
             facts = probe(outside=True)
         seen = disks.result()
-    results = lab_checks.validate(lab, facts, stage=until.value, no_outside=no_outside, storage=seen)
-    return Examined(machines, facts, seen, tuple(results), _events(facts) if since else ())
+    faults = [Injected(one.id, one.fault.kind, one.fault.nodes) for one in record.active(lab_paths(lab.name))]
+    results = lab_checks.validate(
+        lab, facts, stage=until.value, no_outside=no_outside, storage=seen, faults=faults
+    )
+    return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
 
 
-def _events(facts: Facts) -> tuple[Event, ...]:
+def _events(lab: Lab, facts: Facts) -> tuple[Event, ...]:
     known = {name: own for name, own in facts.items() if isinstance(own, NodeFacts)}
-    names = {
-        number: host
-        for own in known.values()
-        if own.corosync
-        for number, (host, _) in own.corosync.nodelist.items()
-    }
+    names = {one.id: one.name for roster in rosters(lab, facts) for one in roster.members}
     return history({name: own.journal for name, own in known.items()}, names)

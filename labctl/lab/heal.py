@@ -6,17 +6,25 @@ A node in standby, a ban or a disabled resource is a user's decision: `up` print
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Sequence
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
+from labctl.checks import fencing, pcs
+from labctl.checks.lab_checks import OF_MACHINE
 from labctl.checks.result import CheckResult
+from labctl.checks.roster import Roster
 from labctl.cluster import state
 from labctl.cluster.cib import fence_devices
-from labctl.cluster.files import hosts_with, pcs_token_files
+from labctl.cluster.files import PCS_FILES, hosts_with, pcs_token_files
+from labctl.description.model import Lab
 from labctl.engine.base import Node
 from labctl.errors import LabError
 from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
-from labctl.lab.plan import Action, Do
+from labctl.lab.observe import current_rosters
+from labctl.lab.plan import Action, Do, Until
+from labctl.probe.facts import parse_cib
 from labctl.text import Text
 
 ROUNDS = 3  # a repair can reveal another problem
@@ -38,12 +46,14 @@ DOING = {
 }
 
 
-def repairs(wrong: Iterable[CheckResult]) -> list[Action]:
-    """The repairs for these failed checks, without duplicates."""
+def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Action]:
+    """The repairs for these failed checks, without duplicates. Until.NODES leaves a cluster to its user."""
     actions: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
     for result in wrong:
+        if until is Until.NODES and result.id not in OF_MACHINE:
+            continue
         found = []
-        if do := RESTORED.get(result.id):
+        if result.restorable and (do := RESTORED.get(result.id)):
             node = (result.node or "") if do is Do.RESTORE_NAMES else ""
             found.append(Action(do, node, result.message))
         if result.fix:
@@ -53,6 +63,17 @@ def repairs(wrong: Iterable[CheckResult]) -> list[Action]:
     return list(actions.values())
 
 
+def unrepaired(wrong: Iterable[CheckResult], done: Iterable[Action] = ()) -> tuple[CheckResult, ...]:
+    """The failed checks as `up` reports them: no hint is `up` itself, or a command that it has just run."""
+    tried = {(action.node, action.argv) for action in done}
+    return tuple(
+        replace(one, hint=one.look)
+        if re.search(r"(^|&& )labctl up\b", one.hint) or (one.fix and (one.fix.node, one.fix.argv) in tried)
+        else one
+        for one in wrong
+    )
+
+
 def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list[Action], Examined]:
     """Repair what can be repaired. Returns the actions taken and the final state.
 
@@ -60,12 +81,12 @@ def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list
     """
     done: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
     seen = seen or examine(context.engine, context.known, active_tests=True)
-    if repair and any(RESTORED.get(one.id) is Do.RESTORE_FENCING for one in seen.failures):
+    if repair and any(one.do is Do.RESTORE_FENCING for one in repairs(seen.failures, context.until)):
         # A fence device that moves to a node that has just come back is stopped for a moment.
         _await_idle(context)
         seen = examine(context.engine, context.known, active_tests=True)
     for _ in range(ROUNDS):
-        planned = {_key(one): one for one in repairs(seen.failures)} if repair else {}
+        planned = {_key(one): one for one in repairs(seen.failures, context.until)} if repair else {}
         untried = {key: one for key, one in planned.items() if key not in done}
         if not untried:
             break
@@ -94,15 +115,21 @@ def perform(actions: Sequence[Action], context: Context) -> None:
             _perform(action, context)
         except LabError as error:
             context.say(error.message)
-    if any(action.do is Do.RESTORE_FENCING or "pcs" in action.argv for action in actions):
+    if any(action.do is Do.RESTORE_FENCING or "pcs " in " ".join(action.argv) for action in actions):
         _await_idle(context)
 
 
 def _await_idle(context: Context) -> None:
     words = ["crm_resource", "--wait", f"--timeout={SETTLE_SECONDS * context.pace:.0f}s"]
-    for own in context.clusters:
+    for _, node in _responding(context):
         with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
-            member(own).run(words, timeout=SETTLE_SECONDS + COMMAND_SECONDS)
+            node.run(words, timeout=SETTLE_SECONDS + COMMAND_SECONDS)
+
+
+def _responding(context: Context) -> list[tuple[Roster, Node]]:
+    """Each cluster that responds, with a node for its commands."""
+    found = current_rosters(context.engine, context.lab)
+    return [(roster, context.engine.node(roster.reference)) for roster in found if roster.reference]
 
 
 def _perform(action: Action, context: Context) -> None:
@@ -113,17 +140,48 @@ def _perform(action: Action, context: Context) -> None:
         node = engine.node(action.node)
         node.put([hosts_with(lab, node.get("/etc/hosts").decode(errors="replace"))])
     elif action.do is Do.AUTHORISE_PCS:
-        on = [node for node in lab.nodes if engine.is_on(node.name)]
-        together(on, lambda node: engine.node(node.name).put(pcs_token_files(lab, context.secrets)))
+        _authorise_pcs(context)
     elif action.do is Do.RESTORE_FENCING:
         write_fence_devices(context)
 
 
+def _authorise_pcs(context: Context) -> None:
+    """Give every machine the lab's token for the others, also by their names in their clusters."""
+    lab, engine = context.lab, context.engine
+    names = {
+        name: node
+        for roster in current_rosters(engine, lab)
+        for name, node in pcs.wanted_hosts(lab, roster, labs_own=False).items()
+    }
+
+    def one(node: Node) -> None:
+        present = {}
+        for path in PCS_FILES:
+            with contextlib.suppress(LabError):  # pcsd writes each at its first use
+                present[path] = node.get(path)
+        node.put(pcs_token_files(lab, context.secrets, names, present))
+
+    together([engine.node(node.name) for node in lab.nodes if engine.is_on(node.name)], one)
+
+
 def write_fence_devices(context: Context) -> None:
-    """Write the lab file's fence devices into each CIB, replacing devices with the same ids."""
+    """Write the lab's fence devices into each CIB, except for nodes that a user's own devices fence."""
     words = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
-    for own in context.clusters:  # where nothing is missing, nothing changes
-        member(own).run(words, stdin=fence_devices(own.lab), timeout=COMMAND_SECONDS)
+    for roster, node in _responding(context):
+        cib = parse_cib(
+            node.run(["cibadmin", "--query", "--scope=configuration"], timeout=COMMAND_SECONDS).stdout
+        )
+        if cib and (names := fencing.to_write(roster, cib)):
+            node.run(words, stdin=fence_devices(_named(context.lab, roster, names)), timeout=COMMAND_SECONDS)
+
+
+def _named(lab: Lab, roster: Roster, names: Mapping[str, str]) -> Lab:
+    """The cluster's view of the lab with only these machines, which have their names in the cluster."""
+    nodes = [
+        lab.node(machine).model_copy(update={"hostname": name, "role": "member"})
+        for machine, name in names.items()
+    ]
+    return roster.lab.model_copy(update={"nodes": tuple(nodes), "remotes_of_view": ()})
 
 
 def member(context: Context) -> Node:

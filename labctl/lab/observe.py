@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from labctl.checks.cluster import best
 from labctl.checks.roster import Roster, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
@@ -14,7 +13,7 @@ from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
 from labctl.errors import ActionFailed, LabError
 from labctl.paths import LabPaths
-from labctl.probe.facts import ClusterView, Facts, Membership, NodeFacts
+from labctl.probe.facts import Facts, Membership, NodeFacts
 from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
 from labctl.storage.driver import Driver
@@ -67,17 +66,9 @@ class Observed:
         machine = self.machines.get(node)
         return machine.state if machine else State.MISSING
 
-    def of(self, cluster: Lab) -> Observed:
-        """The part that belongs to one cluster's nodes."""
-        names = {node.name for node in cluster.nodes}
-        machines = {name: machine for name, machine in self.machines.items() if name in names}
-        members = {name: member for name, member in self.members.items() if name in names}
-        return replace(self, machines=machines, members=members)
-
-    def view(self, lab: Lab) -> ClusterView | None:
-        """The authoritative view of the cluster. lab: that cluster's part of the lab."""
-        seen = {name: member.view for name, member in self.members.items() if member.view}
-        return best(lab, {node.name: seen[node.name] for node in lab.nodes if node.name in seen})
+    def rosters(self, lab: Lab) -> tuple[Roster, ...]:
+        """The clusters that the machines form."""
+        return rosters_from(lab, {name: member.membership for name, member in self.members.items()})
 
 
 def current_rosters(engine: Engine, lab: Lab) -> tuple[Roster, ...]:

@@ -16,7 +16,7 @@ class Outcome:
 
     disks_refused: shared disks were requested, but this host cannot provide them.
     wrong: failed checks that were not repaired.  fencing: whether it is enabled; None without a cluster.
-    held: changed keys of the lab file that require recreating the lab.
+    held: changed keys of the lab file that require recreating the lab.  clusters: their own names.
     """
 
     lab: Lab
@@ -28,3 +28,4 @@ class Outcome:
     held: tuple[str, ...] = ()
     wrong: tuple[CheckResult, ...] = ()
     fencing: bool | None = None
+    clusters: tuple[str, ...] = ()

@@ -13,6 +13,8 @@ from labctl.storage.base import TARGET
 from labctl.text import Text
 
 if TYPE_CHECKING:
+    from labctl.checks.roster import Roster
+    from labctl.cluster.state import Member
     from labctl.description.model import Lab, NodeSpec
     from labctl.lab.observe import Observed, ObservedStorage
 
@@ -99,12 +101,15 @@ def plan(
     ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
-    for cluster in lab.clusters:
-        own = observed.of(cluster)
-        for node in cluster.nodes:
-            actions += _for_node(lab, node, own, until, changed.get(node.name, ()))
-    for node in lab.others:
-        actions += _for_other(lab, node, observed, until, changed.get(node.name, ()))
+    clusters = {node.name: roster for roster in observed.rosters(lab) for node in roster.lab.nodes}
+    for node in lab.nodes:
+        roster = clusters.get(node.name)
+        setup = _cluster_setup(node, roster, observed, until)
+        if machine := _for_machine(lab, node, observed, changed.get(node.name, ()), setup):
+            actions += machine
+        elif until is not Until.NODES:
+            actions += _for_cluster(node, observed.members[node.name], roster, setup)
+            actions += _for_services(lab, node, observed)
     return actions
 
 
@@ -120,46 +125,26 @@ def _for_target(storage: ObservedStorage) -> list[Action]:
     return []
 
 
-def _for_node(
-    lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
-) -> list[Action]:
-    """The actions for a cluster member. observed: limited to the node's cluster."""
-    setup = _cluster_setup(node, observed, until)
-    if machine := _for_machine(lab, node, observed, changed, setup):
-        return machine
-    if until is Until.NODES:
-        return []
-    member = observed.members[node.name]
-    actions = []
+def _for_cluster(node: NodeSpec, member: Member, roster: Roster | None, setup: ClusterSetup) -> list[Action]:
+    """The actions that make a running machine take part in the cluster that lists it, if one does."""
     if not member.conf and setup is not ClusterSetup.NONE:
-        actions.append(Action(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup))
-    elif member.conf and not (member.corosync and member.pacemaker):
-        actions.append(
-            Action(
-                Do.START_CLUSTER, node.name, Text("corosync or Pacemaker is not running"), ClusterSetup.KEEP
-            )
-        )
-    if not member.pcsd:
-        actions.append(Action(Do.START_PCSD, node.name, Text("pcsd is not running")))
-    served = observed.storage.wanted and observed.storage.target is State.ON
-    if served and member.booted and (lacking := observed.storage.lacking(lab, node.name)):
-        actions.append(Action(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking))))
-    return actions
+        return [Action(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
+    if roster and member.conf and not (member.corosync and member.pacemaker):
+        reason = Text("corosync or Pacemaker is not running")
+        return [Action(Do.START_CLUSTER, node.name, reason, ClusterSetup.KEEP)]
+    return []
 
 
-def _for_other(
-    lab: Lab, node: NodeSpec, observed: Observed, until: Until, changed: tuple[str, ...]
-) -> list[Action]:
-    """The actions for a node that is not a cluster member."""
-    if machine := _for_machine(lab, node, observed, changed, ClusterSetup.NONE):
-        return machine
-    if until is Until.NODES:
-        return []
+def _for_services(lab: Lab, node: NodeSpec, observed: Observed) -> list[Action]:
+    """The actions for the other services of a running machine."""
     actions, found = [], observed.members[node.name]
     if not found.pcsd:
         actions.append(Action(Do.START_PCSD, node.name, Text("pcsd is not running")))
     if node.role == "qnetd" and found.booted and not found.qnetd:
         actions.append(Action(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))
+    served = node.is_member and observed.storage.wanted and observed.storage.target is State.ON
+    if served and found.booted and (lacking := observed.storage.lacking(lab, node.name)):
+        actions.append(Action(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking))))
     return actions
 
 
@@ -192,21 +177,17 @@ def _for_machine(
     return []
 
 
-def _cluster_setup(node: NodeSpec, observed: Observed, until: Until) -> ClusterSetup:
+def _cluster_setup(node: NodeSpec, roster: Roster | None, observed: Observed, until: Until) -> ClusterSetup:
     """A node joins the existing cluster if that lists it; if there is no cluster, all nodes form one.
 
-    A cluster that a learner has built differently is left alone.
+    roster: the cluster that has the machine as a member. A cluster that a user has built is left as it is.
     """
-    if until is Until.NODES:
+    if until is Until.NODES or roster is None:
         return ClusterSetup.NONE
-    configured = [member for member in observed.members.values() if member.conf]
-    if configured:
-        return (
-            ClusterSetup.JOIN
-            if any(node.hostname in member.nodelist for member in configured)
-            else ClusterSetup.NONE
-        )
-    others = [name for name in observed.machines if name != node.name]
-    off = [name for name in others if observed.machines[name].state is not State.ON]
+    if roster.found:
+        return ClusterSetup.JOIN
+    others = [one.name for one in roster.lab.nodes if one.name != node.name and one.name in observed.machines]
     # Machines that are off may hold a configuration that we cannot see; they come up first.
-    return ClusterSetup.NONE if off else ClusterSetup.FIRST
+    if any(observed.state(name) is not State.ON or observed.members[name].conf for name in others):
+        return ClusterSetup.NONE
+    return ClusterSetup.FIRST

@@ -13,7 +13,7 @@ from labctl.errors import ActionFailed, CommandFailed, TimedOut
 from labctl.lab import apply, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, observe
-from labctl.lab.plan import Action, Do, Until, plan
+from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
 from labctl.probe.facts import Facts
@@ -100,8 +100,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
             progress.say(Text("waiting for the cluster: members, quorum, DC, fencing"))
         else:
             progress.say(Text("waiting for the cluster: members, quorum, DC"))
-        for own in context.clusters:
-            waits.await_cluster(own)
+        waits.await_cluster(context, is_new=any(action.setup is ClusterSetup.FIRST for action in actions))
         if context.lab.others:
             waits.await_boot(context, context.lab.others)
         if context.pace > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
@@ -154,16 +153,8 @@ def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) 
 def _is_converged(lab: Lab, observed: Observed, until: Until) -> bool:
     if until is Until.NODES:
         return all(member.booted for member in observed.members.values())
-    return all(_is_formed(cluster, observed.of(cluster)) for cluster in lab.clusters)
-
-
-def _is_formed(lab: Lab, observed: Observed) -> bool:
-    """Whether one cluster has formed, or a user has destroyed it. lab, observed: that cluster's part."""
-    configured = [member for member in observed.members.values() if member.conf]
-    view = observed.view(lab)
-    if not configured:
-        return True
-    expected = frozenset().union(*(member.nodelist for member in configured))
-    return bool(view and view.dc and view.quorate and not expected - view.healthy) and all(
-        member.pcsd for member in observed.members.values()
+    return all(
+        waits.is_formed(roster) and all(observed.members[node.name].pcsd for node in roster.lab.nodes)
+        for roster in observed.rosters(lab)
+        if roster.found
     )

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
+from collections.abc import Container, Mapping, Sequence
 from typing import Any, Literal
 
-from labctl.checks.cluster import best_view
+from labctl.checks.roster import Roster, roster_of, rosters
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Machine, State
 from labctl.lab.clones import clone_documents
-from labctl.probe.facts import ClusterView, Facts, NodeFacts, Resource
+from labctl.probe.facts import ClusterNode, Facts, NodeFacts, Resource
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
 GONE = frozenset({State.OFF, State.MISSING})  # nothing runs on such a machine
@@ -25,17 +25,20 @@ def status_document(
 
     machines: what the engine observes.  facts: from labctl.probe.gather.  storage: from labctl.lab.storage.
     """
-    dead = {node.hostname for node in lab.nodes if machine_state(machines, node.name) in GONE}
-    seen = [(cluster, best_view(cluster, facts)) for cluster in lab.clusters]
-    views = {node.name: view for cluster, view in seen for node in cluster.nodes}
-    clusters = [_cluster(cluster, view, dead) | _cluster_found(cluster, facts) for cluster, view in seen]
-    for document, (_, view) in zip(clusters, seen, strict=True):
-        document["clones"] = clone_documents(view, facts, dead)
+    gone = {node.name for node in lab.nodes if machine_state(machines, node.name) in GONE}
+    found = rosters(lab, facts)
+    names = [roster.lab.cluster.name for roster in found]
+    if len(set(names)) < len(names):
+        names = [roster.name for roster in found]
+    clusters = [
+        {"name": name, **_cluster(roster, facts, gone), **_cluster_found(roster.lab, facts)}
+        for name, roster in zip(names, found, strict=True)
+    ]
     return {
         "lab": lab.name,
         "mode": lab.nodes[0].mode,
         "family": lab.family,
-        "state": lab_state(lab, machines, facts),
+        "state": _lab_state(lab, machines, facts, found),
         "nodes": [
             {
                 "name": node.name,
@@ -43,8 +46,8 @@ def status_document(
                 "state": machine_state(machines, node.name).value,
                 "addresses": {interface.network: str(interface.address) for interface in node.interfaces},
                 "addresses_set": _addresses_set(node, machine_state(machines, node.name), facts),
-                "cluster": _member_state(node, views.get(node.name), dead),
-                **_role(lab, node),
+                **_membership(node, found, gone),
+                **({} if lab.is_one_cluster and len(found) == 1 else _role(node, found, names)),
             }
             for node in lab.nodes
         ],
@@ -54,9 +57,9 @@ def status_document(
     }
 
 
-def lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts) -> LabState:
+def _lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts, found: Sequence[Roster]) -> LabState:
     """absent: no machine.  stopped: none on.  nodes: all on, none a cluster member by its files.
-    up: all on, answering and online in a quorate cluster with a DC.  degraded: all else.
+    up: all on and answering; each cluster has quorum, a DC, and all its nodes online.  degraded: all else.
     """
     states = [machine_state(machines, node.name) for node in lab.nodes]
     if all(state is State.MISSING for state in states):
@@ -69,7 +72,7 @@ def lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts) -> LabSta
         return "degraded"
     if not any(fact.corosync_conf or fact.cluster for fact in known):
         return "nodes"
-    return "up" if all(_is_healthy(cluster, facts) for cluster in lab.clusters) else "degraded"
+    return "up" if all(_is_healthy(roster, facts) for roster in found) else "degraded"
 
 
 def machine_state(machines: Mapping[str, Machine], name: str) -> State:
@@ -99,50 +102,57 @@ def _cluster_found(lab: Lab, facts: Facts) -> dict[str, Any]:
     return {"configured": configured, "found": next(filter(None, by_corosync + by_pacemaker), None)}
 
 
-def _is_healthy(cluster: Lab, facts: Facts) -> bool:
-    view, own = best_view(cluster, facts), [facts.get(node.name) for node in cluster.nodes]
+def _is_healthy(roster: Roster, facts: Facts) -> bool:
+    view, own = roster.view, [facts.get(node.name) for node in roster.lab.nodes]
     if view is None or not all(isinstance(fact, NodeFacts) and fact.cluster for fact in own):
         return False
-    return bool(view.quorate and view.dc) and all(node.hostname in view.healthy for node in cluster.nodes)
+    online = all(one.name in view.healthy for one in roster.entries if one.kind != "guest")
+    return bool(view.quorate and view.dc) and online
 
 
-def _role(lab: Lab, node: NodeSpec) -> dict[str, Any]:
+def _role(node: NodeSpec, found: Sequence[Roster], names: Sequence[str]) -> dict[str, Any]:
     """A node's role and cluster, in a lab whose nodes are not all members of one cluster."""
-    if lab.is_one_cluster:
-        return {}
-    name = lab.cluster_of(node).cluster.name if node.is_member else None
+    name = next((name for name, roster in zip(names, found, strict=True) if roster.entry(node.name)), None)
     return {"role": node.role, "cluster_name": name}
 
 
-def _member_state(node: NodeSpec, view: ClusterView | None, dead: Container[str]) -> str | None:
-    """The node's state in its cluster, the most severe one that applies; None without a cluster status."""
-    if view is None:
-        return None
-    known = next((one for one in view.nodes if one.name in (node.hostname, node.name)), None)
-    if known is None or node.hostname in dead:
-        return "offline"
+def _membership(node: NodeSpec, found: Sequence[Roster], gone: Container[str]) -> dict[str, Any]:
+    """The node's name, kind and state in its cluster; of its states, the most severe one."""
+    roster = roster_of(found, node.name)
+    entry = roster.entry(node.name) if roster and roster.found else None
+    if roster is None or entry is None or roster.view is None:
+        was_removed = node.is_member and roster is None and any(one.view for one in found)
+        state = "offline" if was_removed else None
+    else:
+        known = next((one for one in roster.view.nodes if one.name == entry.name), None)
+        state = "offline" if known is None or node.name in gone else _state(known)
+    return {"cluster": state, "member_name": entry and entry.name, "member_kind": entry and entry.kind}
+
+
+def _state(node: ClusterNode) -> str:
     states = {
-        "unclean": known.unclean,
-        "offline": not known.online,
-        "pending": known.pending,
-        "maintenance": known.maintenance,
-        "standby": known.standby,
+        "unclean": node.unclean,
+        "offline": not node.online,
+        "pending": node.pending,
+        "maintenance": node.maintenance,
+        "standby": node.standby,
     }
     return next((word for word, so in states.items() if so), "online")
 
 
-def _cluster(lab: Lab, view: ClusterView | None, dead: Container[str]) -> dict[str, Any]:
-    """dead: host names of machines that are off, which a cluster may take some time to notice."""
+def _cluster(roster: Roster, facts: Facts, gone: Container[str]) -> dict[str, Any]:
+    """gone: the machines that are off, which a cluster may take some time to notice."""
+    view, dead = roster.view, {one.name for one in roster.entries if one.machine in gone}
     online = [name for name in view.online if name not in dead] if view else []
     return {
-        "name": lab.cluster.name,
         "quorate": view.quorate if view else False,
         "dc": (view.dc or None) if view else None,
         "online": online,
-        "offline": [node.hostname for node in lab.nodes if node.hostname not in online],
+        "offline": [one.name for one in roster.entries if one.name not in online],
         "fencing": "enabled" if view and view.stonith else "disabled",
         "maintenance": bool(view and view.maintenance),
         "resources": [_resource(resource, dead) for resource in (view.resources if view else ())],
+        "clones": clone_documents(view, facts, dead),
         "failures": [
             {
                 "resource": failure.resource,

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from labctl import faults
 from labctl.bubble import start as bubble
-from labctl.checks.cluster import best_view
 from labctl.checks.result import CheckResult
+from labctl.checks.roster import rosters
 from labctl.cluster import secrets
 from labctl.description.model import Lab
 from labctl.engine.hypervisors import hypervisor_of
@@ -21,7 +21,7 @@ from labctl.lab import amend, apply, lock, machines, resolved, storage
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
-from labctl.lab.heal import heal, repairs
+from labctl.lab.heal import heal, repairs, unrepaired
 from labctl.lab.observe import Observed, ObservedStorage, observe
 from labctl.lab.options import settled
 from labctl.lab.outcome import Outcome
@@ -106,12 +106,13 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
-    views, wrong = [observed.view(cluster) for cluster in lab.clusters], ()
+    clusters, wrong = observed.rosters(lab), ()
     repaired: list[Action] = []
     if request.check and not is_new:
         with progress.during(Text("checks")):
             repaired, healed = heal(context, None if actions else examined, repair=request.repair)
-        views, wrong = [best_view(cluster, healed.facts) for cluster in lab.clusters], healed.failures
+        clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
+    views = [roster.view for roster in clusters]
     actions += repaired
     refused = (
         before is None
@@ -129,6 +130,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         held=held,
         wrong=wrong,
         fencing=all(view.stonith for view in views if view) if any(views) else None,
+        clusters=tuple(roster.name for roster in clusters),
     )
 
 
@@ -154,8 +156,8 @@ def _dry_run(
     seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     if actions := plan(lab, seen, asked.until, changed):
         return lab, actions, ()
-    planned = repairs(examined.failures) if request.repair else []
-    return lab, planned, () if planned else examined.failures
+    planned = repairs(examined.failures, asked.until) if request.repair else []
+    return lab, planned, () if planned else unrepaired(examined.failures)
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:

@@ -10,6 +10,7 @@ import re
 import time
 from collections.abc import Iterator, Sequence
 
+from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
 from labctl.description.model import NodeSpec
@@ -17,6 +18,7 @@ from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.apply import Context, together
+from labctl.probe.facts import ClusterView, Membership
 from labctl.storage.base import TARGET
 from labctl.text import Joined, Text
 from labctl.wait import wait_until
@@ -134,12 +136,14 @@ def recent_log(engine: Engine, name: str) -> str:
     return "\n".join(f"  {line}" for line in text.strip().splitlines()[-15:])
 
 
-def await_cluster(context: Context) -> None:
-    """Wait for every configured node to be online, a DC, quorum, and (context.fencing) for all fence devices.
+def await_cluster(context: Context, *, is_new: bool = False) -> None:
+    """Wait until each cluster has its members online, a DC, quorum, and (context.fencing) its fence devices.
 
-    context: of one cluster (Context.clusters).  Asks one node at a time: the first that knows.
+    A device that has failed or cannot start is left to the checks, except in a new cluster: ActionFailed.
+    Asks one node at a time, and none of a cluster that another has shown to be formed.
     """
-    last = Text("Pacemaker does not answer on any node")
+    last: str = Text("Pacemaker does not answer on any node")
+    late: list[str] = []
     pending = Pending(context)
     off_since: dict[str, float] = {}
     limit = OFF_SECONDS * context.pace
@@ -163,26 +167,35 @@ def await_cluster(context: Context) -> None:
     def settled() -> bool:
         nonlocal last
         check_machines()
-        for node in context.lab.nodes:
-            wait = state.until_formed(context.pace, fencing=context.fencing)
-            member = state.ask(context.engine.node(node.name), wait)
-            if not member.view:
+        known: dict[str, Membership] = {}
+        formed: set[str] = set()
+        wait = state.until_formed(context.pace, fencing=context.fencing)
+        for node in context.lab.members:
+            if node.name in formed:
                 continue
-            view = member.view
-            missing, stopped = sorted(member.nodelist - view.healthy), view.stopped_devices
+            member = state.ask(context.engine.node(node.name), wait)
+            known[node.name] = member.membership
+            roster = roster_of(rosters_from(context.lab, known), node.name)
+            if roster is None or roster.view is None or roster.reference != node.name:
+                continue
+            view, missing = roster.view, missing_members(roster)
+            late[:] = [one.machine for one in missing]
             last = Text(
                 "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started:"
                 " {stopped}",
                 dc=view.dc or Text("not elected"),
                 quorum=Text("quorate") if view.quorate else Text("no quorum"),
-                offline=", ".join(missing) or Text("none"),
-                stopped=", ".join(stopped) or Text("none"),
+                offline=", ".join(one.name for one in missing) or Text("none"),
+                stopped=", ".join(view.stopped_devices) or Text("none"),
             )
-            if view.dc and view.quorate and not missing and not (context.fencing and stopped):
-                return True
+            if is_formed(roster) and not _devices_may_start(context, node.name, view, is_new=is_new):
+                formed.update(roster.machines)
+            else:
+                pending.report(last)
+        done = all(node.name in formed for one in rosters_from(context.lab, known) for node in one.lab.nodes)
+        if not done:
             pending.report(last)
-        pending.report(last)
-        return False
+        return done
 
     try:
         wait_until(
@@ -197,13 +210,47 @@ def await_cluster(context: Context) -> None:
         words = [
             Text(
                 "Last log lines of {node}:\n{lines}",
-                node=node.name,
-                lines=recent_log(context.engine, node.name),
+                node=name,
+                lines=recent_log(context.engine, name),
             )
-            for node in context.lab.nodes
-            if node.hostname in last
+            for name in late
         ]
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
+
+
+def missing_members(roster: Roster) -> list[Entry]:
+    """The members that are machines of the lab and not online."""
+    healthy = roster.view.healthy if roster.view else frozenset()
+    return [one for one in roster.members if one.machine and one.name not in healthy]
+
+
+def is_formed(roster: Roster) -> bool:
+    """Whether starting the lab's machines can bring a cluster no further; quorum may need other nodes."""
+    view = roster.view
+    if view is None or not view.dc or missing_members(roster):
+        return False
+    return view.quorate or not all(one.machine for one in roster.members)
+
+
+def _devices_may_start(context: Context, node: str, view: ClusterView, *, is_new: bool) -> bool:
+    """Whether a fence device is stopped that the cluster may still start."""
+    failures = [one for one in view.failures if one.resource in view.stopped_devices]
+    awaited = set(view.stopped_devices) - (set() if is_new else {one.resource for one in failures})
+    if not (context.fencing and awaited):
+        return False
+    try:
+        if not state.is_idle(context.engine.node(node)):
+            return True
+    except LabError:  # it may have been fenced
+        return True
+    if is_new and failures:
+        raise ActionFailed(
+            Text("These fence devices failed to start: {devices}.", devices=", ".join(sorted(awaited))),
+            details="\n".join(f"{one.resource}, {one.node}: {one.reason or one.status}" for one in failures),
+            fix=f"labctl validate --lab {context.lab.name}",
+            code="cluster.not_formed",
+        )
+    return False
 
 
 @contextlib.contextmanager

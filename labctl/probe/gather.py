@@ -18,7 +18,18 @@ from labctl.text import Joined, Text
 from labctl.threads import ThreadPool
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
-UNITS = ("corosync", "corosync-qdevice", "pacemaker", "pcsd", "sshd", "ssh", "chronyd", "chrony")
+UNITS = (
+    "corosync",
+    "corosync-qdevice",
+    "pacemaker",
+    "pacemaker_remote",
+    "pcsd",
+    "sshd",
+    "ssh",
+    "chronyd",
+    "chrony",
+)
+ARBITERS = ("qnetd", "arbitrator")  # roles that must stay outside of every cluster
 HOST_DNS_TIMEOUT = 0.3
 MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
 RESOURCES_ONLY = {"resources_only": True, "names": [], "ping": [], "disks": [], "bmcs": []}
@@ -68,7 +79,7 @@ def gather(
     documents = {
         node.name: {
             **request(lab, node, on, units=units, outside=outside, hardware=hardware),
-            "pcsd": _pcsds(node, on) if pcsd else [],
+            "pcsd": _pcsds(lab, node, on) if pcsd else [],
             "qnetd": _qnetds(lab) if pcsd and node.is_member else [],
             "question": question if node.is_member else "",
             "since": since,
@@ -103,7 +114,7 @@ def request(
 ) -> dict[str, Any]:
     """The probe's argument for one node: its units, and the names, addresses and BMCs to test.
 
-    on: the nodes that are on. Each member's BMC is queried once, by the next running node of its cluster.
+    on: the nodes that are on. Each BMC is queried once, by a running member of the machine's cluster.
     """
     names = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
     own = {nic.network for nic in node.interfaces}
@@ -129,8 +140,9 @@ def request(
                 "user": lab.fencing.user,
                 "password": lab.fencing.password,
             }
-            for other in lab.members
-            if hardware and lab.fencing.enabled and _bmc_client(lab.cluster_of(other), other, on) == node.name
+            for other in lab.nodes
+            if other.role not in ARBITERS
+            if hardware and lab.fencing.enabled and _bmc_client(lab, other, on) == node.name
         ],
     }
 
@@ -153,21 +165,24 @@ def script_source() -> str:
     return scripts.source("probe.py")
 
 
-def _pcsds(node: NodeSpec, on: list[NodeSpec]) -> list[str]:
-    """The host names of this node and of the next nodes that are on."""
+def _pcsds(lab: Lab, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
+    """The names and addresses by which pcs may know this node and the next nodes that are on."""
     position = next((position for position, other in enumerate(on) if other.name == node.name), 0)
-    return [other.hostname for other in [*on[position:], *on[:position]][:MAX_PCSD_PEERS]]
+    return [
+        name
+        for other in [*on[position:], *on[:position]][:MAX_PCSD_PEERS]
+        for name in (*lab.host_names(other), *(str(nic.address) for nic in other.interfaces))
+    ]
 
 
 def _qnetds(lab: Lab) -> list[str]:
     return [str(node.address(lab.cluster.links[0])) for node in lab.others if node.role == "qnetd"]
 
 
-def _bmc_client(cluster: Lab, target: NodeSpec, on: list[NodeSpec]) -> str:
-    position = next(
-        position for position, node in enumerate(cluster.nodes, start=1) if node.name == target.name
-    )
-    after = [*cluster.nodes[position:], *cluster.nodes[:position]]
+def _bmc_client(lab: Lab, target: NodeSpec, on: list[NodeSpec]) -> str:
+    """The next member that is on. A user may have added a machine of the role client to a cluster."""
+    members = [node for node in lab.members if node.cluster == target.cluster] or lab.members
+    after = sorted(members, key=lambda node: node.index <= target.index)
     names = {node.name for node in on} - {target.name}
     return next((node.name for node in after if node.name in names), "")
 

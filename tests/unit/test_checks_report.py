@@ -85,6 +85,8 @@ def test_status_of_a_healthy_lab_holds_to_the_contract(lab: Lab) -> None:
     assert document["nodes"][1] == {
         "name": "node2",
         "hostname": "node2.example.com",
+        "member_name": "node2.example.com",
+        "member_kind": "member",
         "state": "on",
         "addresses": {
             "default": "192.168.122.120",

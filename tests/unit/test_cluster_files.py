@@ -183,9 +183,9 @@ def test_keys_are_readable_by_their_daemons_alone(lab: Lab, keys: secrets.Secret
 
 
 def test_a_node_that_joins_brings_no_cib_and_the_living_conf(lab: Lab, keys: secrets.Secrets) -> None:
-    files = by_path(
-        cluster_files(lab, keys, empty_cib=EMPTY, corosync_log="/l", first=False, conf="living\n")
-    )
+    living = {"/etc/corosync/corosync.conf": b"living\n", "/etc/corosync/authkey": b"theirs"}
+    files = by_path(cluster_files(lab, keys, empty_cib=EMPTY, corosync_log="/l", first=False, living=living))
+    assert files["/etc/corosync/authkey"].content == b"theirs"
     assert "/var/lib/pacemaker/cib/cib.xml" not in files
     assert files["/etc/corosync/corosync.conf"].content == b"living\n"
 
@@ -235,7 +235,8 @@ def test_a_member_is_read_from_one_answer() -> None:
     )
     member = parse(text)
     assert (member.corosync, member.pcsd, member.booted) == (True, False, True)
-    assert (member.cluster_name, member.nodelist) == ("ha", frozenset({"node1.example.com"}))
+    assert member.membership.cluster_name == "ha"
+    assert [one.name for one in member.membership.nodelist] == ["node1.example.com"]
     view = member.view
     assert view is not None
     assert view.healthy == {"node1.example.com"}

@@ -136,8 +136,7 @@ def seen(lab: Lab, **changed: Member) -> Observed:
     """A lab that is as it should be, but for some machines."""
     members = {}
     for each in lab.clusters:
-        names = "".join(f"name: {node.hostname}\n" for node in each.nodes)
-        conf = f"cluster_name: {each.cluster.name}\n{names}"
+        conf = corosync_conf(each, cluster_uuid="u", logfile="/l")
         well = Member(conf=conf, booted=True, corosync=True, pacemaker=True, pcsd=True)
         members |= {node.name: well for node in each.nodes}
     members |= {node.name: Member(booted=True, pcsd=True, qnetd=node.role == "qnetd") for node in lab.others}
@@ -197,6 +196,26 @@ def with_host(**answers: str) -> Table:
     return table
 
 
+def formed(lab: Lab) -> Table:
+    """The healthy lab of four nodes, with each node's corosync in the cluster that the lab file gives it."""
+    table = recorded.facts("healthy")
+    for cluster in lab.clusters:
+        ids = {node.index for node in cluster.nodes}
+        for node in cluster.nodes:
+            nodelist = {id_: one for id_, one in table[node.name].corosync.nodelist.items() if id_ in ids}
+            edit = recorded.part("corosync", nodelist=nodelist, cluster_name=cluster.cluster.name)
+            table[node.name] = edit(table[node.name])
+    return table
+
+
+def test_the_clusters_that_are_there_count_and_not_those_of_the_file() -> None:
+    plain, dr = lab_of(None), lab_of("dr")
+    machines = {node.name: Machine(node.name, State.ON) for node in plain.nodes}
+    assert "clusters" not in status_document(dr, machines, formed(plain))
+    split = status_document(plain, machines, formed(dr))
+    assert [node["cluster_name"] for node in split["nodes"]] == ["ha_cluster_lab"] * 2 + ["DRsite"] * 2
+
+
 def test_a_qnetd_that_a_member_cannot_reach_is_named() -> None:
     lab = lab_of("qdevice")
     assert not qnetd(lab, with_host(), lab.node("qdevice")).failed
@@ -221,9 +240,8 @@ def test_nobody_asks_a_machine_outside_of_the_cluster_for_it() -> None:
 
 def test_status_has_more_keys_only_where_there_is_more() -> None:
     plain, dr = lab_of(None), lab_of("dr")
-    facts = recorded.facts("healthy")
     machines = {node.name: Machine(node.name, State.ON) for node in plain.nodes}
-    one, two = (status_document(lab, machines, facts) for lab in (plain, dr))
+    one, two = (status_document(lab, machines, formed(lab)) for lab in (plain, dr))
     assert set(two) - set(one) == {"clusters"}
     assert set(two["nodes"][0]) - set(one["nodes"][0]) == {"role", "cluster_name"}
     assert two["cluster"] == two["clusters"][0]
@@ -235,7 +253,7 @@ def test_status_tells_a_person_of_each_cluster() -> None:
     for scenario in (None, "qdevice", "dr"):
         lab = lab_of(scenario)
         machines = {node.name: Machine(node.name, State.ON) for node in lab.nodes}
-        documents[scenario] = status_document(lab, machines, recorded.facts("healthy"))
+        documents[scenario] = status_document(lab, machines, formed(lab))
     assert "fencing enabled" in headline(as_status(documents[None]))
     assert cluster_lines(as_status(documents[None])) == []
     assert "cluster" not in headline(as_status(documents["dr"]))
@@ -251,5 +269,7 @@ def test_status_tells_a_person_of_each_cluster() -> None:
 def test_a_result_of_one_of_several_clusters_names_it() -> None:
     facts = recorded.facts("healthy")
     assert {result.cluster for result in validate(lab_of(None), facts)} == {""}
-    named = {result.cluster for result in validate(lab_of("dr"), facts) if result.id == "quorum"}
+    named = {
+        result.cluster for result in validate(lab_of("dr"), formed(lab_of("dr"))) if result.id == "quorum"
+    }
     assert named == {"ha_cluster_lab", "DRsite"}

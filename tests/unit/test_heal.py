@@ -72,7 +72,7 @@ def test_a_node_is_planned_for_by_its_facts() -> None:
         replace(own, conf="totem {\n cluster_name: mine\n}\n", boot="running", answers=("a b",))
     )
     assert (member.booted, member.corosync, member.pacemaker, member.pcsd) == (True, True, True, True)
-    assert (member.cluster_name, member.rest, member.silent) == ("mine", ("a b",), "")
+    assert ("mine" in member.conf, member.rest, member.silent) == (True, ("a b",), "")
     starting = replace(own, boot="starting", jobs=("pcsd.service",), units={})
     assert (member_of(starting).booted, member_of(starting).pcsd, member_of(starting).corosync) == (
         True,

@@ -9,14 +9,17 @@ from typing import Any, cast
 import pytest
 import tenacity
 
+from labctl.cluster.corosync import corosync_conf
+from labctl.cluster.state import IDLE
 from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
-from labctl.lab.waits import await_boot, gave_up, stuck_at, with_target_diagnosis
+from labctl.lab.waits import await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.probe.facts import TargetFacts
 from labctl.run import Result
 from labctl.wait import pauses
+from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
 
 
@@ -168,3 +171,43 @@ def test_pauses_stay_as_they_are_or_grow_with_what_was_waited() -> None:
     for pause in growing[:-1]:
         assert pause <= max(0.1, waited / 4), "an end is noticed late"
         waited += pause
+
+
+def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
+    """A context whose nodes answer with a recorded cluster status."""
+    lab = load_lab("x", environment={})
+    engine = FakeEngine(on=[node.name for node in lab.nodes])
+    xml = edit(recorded.document(recording, "node1")["commands"]["crm_mon"]["out"])
+    members = lab.model_copy(update={"nodes": [node for node in lab.nodes if node.name not in unconfigured]})
+    conf = "".join(
+        f"conf {line}\n" for line in corosync_conf(members, cluster_uuid="", logfile="").splitlines()
+    )
+    engine.script(["sh"], Result((), 0, f"{conf}xml\n{xml}", ""))
+    for name in unconfigured:
+        engine.script(["sh"], Result((), 0, "", ""), node=name)
+    engine.script(["sh", "-c", IDLE], Result((), int(not idle), "", ""))
+    engine.script(["journalctl"], Result((), 0, "", ""))
+    return SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 0.0, say=print, fencing=True)
+
+
+def test_a_formed_cluster_is_asked_once_and_a_removed_node_is_not_awaited():
+    whole = forming("healthy", idle=False)
+    await_cluster(whole)
+    assert whole.engine.called("run") == [("run", "node1")]
+    await_cluster(forming("healthy", idle=False, unconfigured=["node1"]))
+    await_cluster(forming("node4-off", idle=True, unconfigured=["node4"]))
+    with pytest.raises(TimedOut):
+        await_cluster(forming("node4-off", idle=True))
+
+
+def test_a_fence_device_is_awaited_only_while_it_may_start():
+    def stopped(xml):
+        return xml.replace('role="Started"', 'role="Stopped"', 1)
+
+    with pytest.raises(TimedOut):
+        await_cluster(forming("healthy", idle=False, edit=stopped))
+    await_cluster(forming("healthy", idle=True, edit=stopped))
+    await_cluster(forming("fence-device-broken", idle=False))
+    with pytest.raises(ActionFailed) as told:
+        await_cluster(forming("fence-device-broken", idle=True), is_new=True)
+    assert (type(told.value), told.value.code) == (ActionFailed, "cluster.not_formed")

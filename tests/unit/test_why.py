@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from labctl.api.cluster_events import ClusterEvent
-from labctl.checks.explain import names, of_node, of_resource
+from labctl.checks.explain import names, of_resource
+from labctl.checks.explain_node import of_node
 from labctl.checks.lab_checks import validate
 from labctl.checks.timeline import concerning, last_fencing, sentence
 from labctl.cli.status_text import print_events

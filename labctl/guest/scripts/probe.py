@@ -233,14 +233,15 @@ def pcs_hosts(path: str = "/var/lib/pcsd/known-hosts") -> list[str] | None:
 def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-hosts") -> dict[str, str]:
     """Whether each host's pcsd lets this node in by the token that pcs has for it, all asked together.
 
+    hosts: names or addresses; those that pcs does not know are left out.
     "" if so, else "token", "address", or the reason.  As `pcs status pcsd` asks (pcs, pcs/utils.py).
     """
     import ssl  # only where it is needed: it takes a third of the time that the probe needs to start
 
     try:
         known = json.loads("\n".join(_lines(path)))["known_hosts"]
-        asked = {host: known[host] for host in hosts if host in known}
-    except (ValueError, KeyError, TypeError):
+        asked = {host: one for host, one in known.items() if host in hosts or _address(one) in hosts}
+    except (ValueError, KeyError, TypeError, AttributeError):
         return {}
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # each pcsd signs its own certificate
@@ -370,6 +371,13 @@ def collect(request: Mapping[str, Any]) -> dict[str, Any]:
     for thread in threads:
         thread.join(max(0.0, end - time.monotonic()))
     return {**document, **side, "started": started, "ended": time.time()}
+
+
+def _address(known_host: Any) -> str:
+    try:
+        return str(known_host["dest_list"][0]["addr"])
+    except (LookupError, TypeError):
+        return ""
 
 
 def _age_of_pid1() -> float:

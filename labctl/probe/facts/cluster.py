@@ -174,10 +174,16 @@ class ClusterView:
         """The nodes that are gone and not fenced yet. What ran there counts as started until then."""
         return frozenset(node.name for node in self.nodes if node.unclean and not node.online)
 
+    def has_failed(self, resource: str) -> bool:
+        """Whether the resource has a failure that a cleanup would remove."""
+        failed = {one.resource for one in self.failures} | {one.resource for one in self.counts}
+        return resource in failed
+
     @property
     def stopped_devices(self) -> tuple[str, ...]:
-        """The fence devices that should be started and are not yet."""
-        return tuple(one.id for one in self.resources if one.fences and not (one.is_started or one.disabled))
+        """The fence devices that should be started and are not yet; of a clone, one instance is enough."""
+        started = {one.id for one in self.resources if one.is_started or one.disabled}
+        return tuple(dict.fromkeys(one.id for one in self.resources if one.fences and one.id not in started))
 
 
 def authoritative_node(views: Mapping[str, ClusterView]) -> str | None:

@@ -5,6 +5,7 @@ Pacemaker Explained, https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemake
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import pairwise
@@ -57,12 +58,19 @@ class FenceDevice:
     id: str
     hosts: tuple[str, ...]
     banned: tuple[str, ...]
+    options: Mapping[str, str] = field(default_factory=dict)
+
+    def covers(self, node: str) -> bool:
+        """Without a list of hosts, Pacemaker asks the agent, so the device may cover any."""
+        return not self.hosts or node.lower() in map(str.lower, self.hosts)
 
 
 @dataclass(frozen=True)
 class FenceSetup:
     """The fencing part. topology: target → its levels in order, each a tuple of device ids.
 
+    A target is a node's name, regexp%PATTERN or attrib%NAME=VALUE, as in pcs.  attributes: by node.
+    watchdog: a lost node counts as fenced after a timeout, without any device (SBD).
     switch: the property that enables it, by the name that is set.
     """
 
@@ -71,6 +79,24 @@ class FenceSetup:
     topology: Mapping[str, tuple[tuple[str, ...], ...]] = field(default_factory=dict)
     cluster_name: str = ""
     switch: str = "stonith-enabled"
+    attributes: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    watchdog: bool = False
+
+    def target_of(self, node: str) -> str | None:
+        """The topology's target for a node (Pacemaker, daemons/fenced, find_topology_for_host)."""
+        if node in self.topology:
+            return node
+        return next((target for target in self.topology if self._matches(target, node)), None)
+
+    def _matches(self, target: str, node: str) -> bool:
+        kind, _, rest = target.partition("%")
+        if kind == "attrib":
+            name, _, value = rest.partition("=")
+            return self.attributes.get(node, {}).get(name) == value
+        try:
+            return bool(re.search(rest, node)) if kind == "regexp" else target.lower() == node.lower()
+        except re.error:
+            return False
 
 
 @dataclass(frozen=True)
@@ -117,18 +143,25 @@ def parse_cib(text: str) -> FenceSetup | None:
     devices = [
         FenceDevice(
             id=item.get("id", ""),
-            hosts=_hosts(pairs(item, "instance_attributes/nvpair")),
+            hosts=_hosts(options := pairs(item, "instance_attributes/nvpair")),
             banned=tuple(banned.get(item.get("id", ""), ())),
+            options=options,
         )
         for item in configuration.iterfind("resources//primitive")
         if item.get("class") == "stonith"
     ]
+    timeout = properties.get("fencing-watchdog-timeout", properties.get("stonith-watchdog-timeout", ""))
     return FenceSetup(
         enabled=is_fencing_on(properties),
         devices=tuple(devices),
         topology=_topology(configuration),
         cluster_name=properties.get("cluster-name", ""),
         switch="fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled",
+        attributes={
+            node.get("uname", ""): pairs(node, "instance_attributes/nvpair")
+            for node in configuration.iterfind("nodes/node")
+        },
+        watchdog=properties.get("have-watchdog") in YES and bool(re.match("-?0*[1-9]", timeout)),
     )
 
 
@@ -256,12 +289,20 @@ def _topology(configuration: ET.Element) -> dict[str, tuple[tuple[str, ...], ...
         devices = tuple(level.get("devices", "").replace(",", " ").split())
         index = level.get("index", "")
         place = int(index) if index.isdecimal() else 0
-        levels.setdefault(level.get("target", ""), []).append((place, devices))
+        levels.setdefault(_target(level), []).append((place, devices))
     return {target: tuple(devices for _, devices in sorted(found)) for target, found in levels.items()}
+
+
+def _target(level: ET.Element) -> str:
+    if pattern := level.get("target-pattern"):
+        return f"regexp%{pattern}"
+    if name := level.get("target-attribute"):
+        return f"attrib%{name}={level.get('target-value', '')}"
+    return level.get("target", "")
 
 
 def _hosts(options: Mapping[str, str]) -> tuple[str, ...]:
     """pcmk_host_list, and the names of pcmk_host_map ("node1:1;node2:2"), pacemaker-fenced(7)."""
     listed = options.get("pcmk_host_list", "").replace(",", " ").replace(";", " ").split()
-    mapped = [pair.partition(":")[0] for pair in options.get("pcmk_host_map", "").replace(";", " ").split()]
+    mapped = re.findall(r"([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
     return tuple(dict.fromkeys([*listed, *mapped]))

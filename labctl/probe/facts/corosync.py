@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 
 @dataclass(frozen=True)
 class Link:
-    """One knet link: its number, the node's own address, and the state of each peer by node id.
+    """One link: its number, the node's own address or name, and the state of each peer by node id.
 
     States are corosync's words: "localhost", "connected", "disconnected".
     """
@@ -27,7 +27,7 @@ class Corosync:
     nodelist: node id → (name, addresses by link) as configured in the running daemon.
     needed: the votes that make a quorum.  flags: votequorum's words, such as "WaitForAll" (votequorum(5)).
     device: the model of the quorum device in the running daemon's configuration, "" without one.
-    id: this node's.
+    id: this node's.  votes: the sum of the nodelist's quorum_votes.
     """
 
     links: tuple[Link, ...] = ()
@@ -41,6 +41,7 @@ class Corosync:
     flags: frozenset[str] = frozenset()
     device: str = ""
     id: int = 0
+    votes: int = 0
 
     @property
     def waits_for_all(self) -> bool:
@@ -55,8 +56,14 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
     values = dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", cmap, re.MULTILINE))
     nodelist = _nodelist(values)
     fields = dict(re.findall(r"^([A-Z][\w ]+): +(.*?) *$", quorum, re.MULTILINE))
+    own, found = _number(fields.get("Node ID", "")), _links(links)
+    if re.search(r"transport udpu?$", links, re.MULTILINE):
+        # These report a peer's address as their link's (exec/totemudpu.c, totemudpu_nodestatus_get).
+        rings = nodelist.get(own, ("", ()))[1]
+        found = tuple(replace(link, address=rings[0] if rings else "") for link in found)
+    weights = [_number(value) for key, value in values.items() if key.endswith(".quorum_votes")]
     return Corosync(
-        links=_links(links),
+        links=found,
         quorate={"Yes": True, "No": False}.get(fields.get("Quorate", "")),
         expected_votes=_number(fields.get("Expected votes", "")),
         total_votes=_number(fields.get("Total votes", "")),
@@ -66,7 +73,8 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
         needed=_number(fields.get("Quorum", "")),
         flags=frozenset(fields.get("Flags", "").split()),
         device=values.get("quorum.device.model", ""),
-        id=_number(fields.get("Node ID", "")),
+        id=own,
+        votes=sum(weights) + len(nodelist) - len(weights),
     )
 
 

@@ -10,6 +10,7 @@
     ci/bench.py vm [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py import [--rounds N] [--json FILE]
 
 Needs root and, except for `image`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
@@ -38,6 +39,7 @@ import bench_compare  # noqa: E402
 import bench_course  # noqa: E402
 import bench_failover  # noqa: E402
 import bench_image  # noqa: E402
+import bench_import  # noqa: E402
 import bench_plain  # noqa: E402
 import bench_snapshot  # noqa: E402
 import bench_storage  # noqa: E402
@@ -53,7 +55,7 @@ from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = ("up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "image")
+BENCHES = ("up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "image", "import")
 PLAIN, UP = "bench-plain", "bench-up"
 
 
@@ -72,6 +74,7 @@ def main() -> int:
             "vm": _bench_vm,
             "failover": _bench_failover,
             "image": _bench_image,
+            "import": _bench_import,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -258,6 +261,10 @@ def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, partial(bench_image.measure, timed=_timed), bench_image.table)
+
+
+def _bench_import(arguments: argparse.Namespace) -> dict[str, Any]:
+    return _rounds(arguments, partial(bench_import.measure, timed=_timed), bench_import.table)
 
 
 def _bench_vm(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -109,6 +109,9 @@ def devices(roster: Roster, facts: Facts, node: Entry) -> CheckResult:
         text = Text("no fence device is configured to fence {host}", host=node.name)
         problems.append(Problem(text, none, none))
     hint, restorable = "labctl up", _is_labs_task(node, cib)
+    if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
+        create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
+        hint, restorable = in_node(asked, "pcs", "stonith", *create), False
     if target and not restorable:
         hint = in_node(asked, "pcs", "stonith", "level", "clear", "target", target)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(usable))

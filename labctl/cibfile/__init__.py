@@ -6,8 +6,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile import document, encoding, unpack
-
 # For a configuration section without its <cib> element: the newest schema that every family knows.
 ASSUMED_SCHEMA = "pacemaker-3.9"
 
@@ -33,6 +31,8 @@ def read(path: Path) -> CibFile:
 
     Raises BadFile with a code "cib.…". The schema is not checked: only Pacemaker can do that.
     """
+    from labctl.cibfile import document, encoding, unpack  # slow to import, and not needed for `elements`
+
     cib, corosync_conf = unpack.contents(path)
     root = document.parse(encoding.decode(cib), str(path))
     configuration_only = root.tag == "configuration"
@@ -48,4 +48,6 @@ def read(path: Path) -> CibFile:
 
 def read_text(path: Path) -> str:
     """A file that accompanies a CIB, such as corosync.conf, with the same encodings and limits."""
+    from labctl.cibfile import encoding, unpack
+
     return encoding.decode(unpack.decompressed(path))

@@ -39,6 +39,7 @@ from labctl.cli import (
     snapshot,
     ssh_config,
     status,
+    twin,
     up,
     validate,
     wait,
@@ -76,7 +77,7 @@ app = typer.Typer(
     context_settings={"help_option_names": ["-h", "--help"]},
 )
 for commands in (
-    up, down, ls, status, validate, why, wait, execute, cp, engines, forward,
+    up, down, ls, twin, status, validate, why, wait, execute, cp, engines, forward,
     power, fault, drill, ssh_config, logs, agent, build, completion, doctor, image, snapshot,
     course, schema,
 ):  # fmt: skip

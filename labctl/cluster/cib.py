@@ -14,6 +14,7 @@ MONITOR = "60s"  # what pcs gives a fence device
 # Above this load average Pacemaker runs fewer actions at a time (pacemaker-controld(7)). A container reads
 # that of the whole host, so a busy host, or another lab, would hold a recovery up.
 LOAD_THRESHOLD = "10000%"
+AWAITING = "labctl-awaiting-cib"  # marks a cluster that has yet to get the lab's own CIB
 
 
 def fence_device(node: NodeSpec) -> str:
@@ -29,6 +30,10 @@ def first_cib(lab: Lab, empty: str) -> str:
     """
     cib = ET.fromstring(empty)  # noqa: S314 (our own image's words, no stranger's)
     configuration = _child(cib, "configuration")
+    if lab.cib_text:  # without fence devices, an early transition must not wait for a fencing
+        waiting = ET.SubElement(_child(configuration, "crm_config"), "cluster_property_set", id=AWAITING)
+        _nvpairs(waiting, AWAITING, {**cluster_properties(lab), "stonith-enabled": "false"})
+        return ET.tostring(cib, encoding="unicode") + "\n"
     properties = ET.SubElement(
         _child(configuration, "crm_config"), "cluster_property_set", id="cib-bootstrap-options"
     )
@@ -72,7 +77,7 @@ def fence_options(lab: Lab, node: NodeSpec) -> dict[str, str]:
         "ipport": str(node.bmc_port),
         "lanplus": "1",
         "password": lab.fencing.password,
-        "pcmk_host_list": node.hostname,
+        "pcmk_host_list": node.member_name,
         # The BMC cuts the power before it answers, so there is nothing to wait for after a command.
         "power_wait": "0",
         "username": lab.fencing.user,
@@ -116,10 +121,15 @@ def _fence_device(
     ET.SubElement(
         constraints,
         "rsc_location",
-        {"id": f"location-{name}-{node.name}", "rsc": name, "node": node.hostname, "score": "-INFINITY"},
+        {"id": f"location-{name}-{node.name}", "rsc": name, "node": node.member_name, "score": "-INFINITY"},
     )
     ET.SubElement(
-        topology, "fencing-level", id=f"fl-{node.hostname}-1", target=node.hostname, index="1", devices=name
+        topology,
+        "fencing-level",
+        id=f"fl-{node.member_name}-1",
+        target=node.member_name,
+        index="1",
+        devices=name,
     )
 
 

@@ -58,26 +58,34 @@ def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
     interfaces = [
         _section("interface", [("linknumber", n), *timers], indent=1) for n, _ in enumerate(lab.cluster.links)
     ]
-    quorum: list[tuple[str, object]] = [("provider", "corosync_votequorum")]
-    if len(lab.nodes) == 2:
-        quorum.append(("two_node", 1))
-    if lab.has_machines and lab.has_containers:
-        # Containers boot in seconds and would fence a machine that boots for a minute (votequorum(5)).
-        quorum.append(("wait_for_all", 1))
+    totem = list({**dict(totem), **{str(name): value for name, value in lab.cluster.totem.items()}}.items())
     nodes = []
     for node in lab.nodes:
         links = [(f"ring{n}_addr", node.address(link)) for n, link in enumerate(lab.cluster.links)]
-        nodes.append(_section("node", [*links, ("name", node.hostname), ("nodeid", node.index)], indent=1))
+        identity = [("name", node.member_name), ("nodeid", node.corosync_id)]
+        votes = [] if node.votes == 1 else [("quorum_votes", node.votes)]
+        nodes.append(_section("node", [*links, *identity, *votes], indent=1))
     logging = [("to_logfile", "yes"), ("logfile", logfile), ("to_syslog", "yes"), ("timestamp", "on")]
     return "\n".join(
         [
             _section("totem", totem)[:-2] + "\n" + "\n".join(interfaces) + "}\n",
             "nodelist {\n" + "\n".join(nodes) + "}\n",
-            _section("quorum", quorum),
+            _section("quorum", _quorum(lab)),
             _section("logging", logging),
             *([_section("system", NOT_REAL_TIME)] if lab.is_large and lab.has_containers else []),
         ]
     )
+
+
+def _quorum(lab: Lab) -> list[tuple[str, object]]:
+    options: dict[str, object] = {"provider": "corosync_votequorum"}
+    if len(lab.nodes) == 2:
+        options["two_node"] = 1
+    if lab.has_machines and lab.has_containers:
+        # Containers boot in seconds and would fence a machine that boots for a minute (votequorum(5)).
+        options["wait_for_all"] = 1
+    options.update(lab.cluster.quorum.items())
+    return list(options.items())
 
 
 def _section(name: str, pairs: Sequence[tuple[str, object]], *, indent: int = 0) -> str:

@@ -16,6 +16,7 @@ from labctl.cluster import passwords, pcs
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.secrets import Secrets
+from labctl.cluster.stubs import agent_files
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import File, at_boot
 
@@ -49,6 +50,7 @@ def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, s
         *passwords.first_boot_files(lab),
         *pcs.unit_files(),
         *_settings(node),
+        *agent_files(lab),
         *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if _has_arbitrator(lab) else []),
     ]
 
@@ -107,7 +109,8 @@ def pcs_token_files(
     before = _json(present.get(KNOWN_HOSTS), dict)
     hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
     known_as = {name: node for node in lab.nodes for name in lab.host_names(node) if name in hosts}
-    for name, node in {**{node.hostname: node for node in lab.nodes}, **known_as, **names}.items():
+    described = {name: node for node in lab.nodes for name in (node.hostname, node.member_name)}
+    for name, node in {**described, **known_as, **names}.items():
         hosts[name] = {
             "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
             "token": secrets.pcs_token,
@@ -130,7 +133,7 @@ def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[Fi
     settings = {
         "format_version": 2,
         "data_version": 1,
-        "clusters": [{"name": cluster.cluster.name, "nodes": [node.hostname for node in cluster.nodes]}]
+        "clusters": [{"name": cluster.cluster.name, "nodes": [node.member_name for node in cluster.nodes]}]
         if cluster
         else [],
         "permissions": {

@@ -21,6 +21,7 @@ from labctl.description.file.merge import merge, without_resets
 from labctl.description.file.moved_subnets import without_outdated
 from labctl.description.file.nodes import first_nodes
 from labctl.description.file.notices import is_read, notices
+from labctl.description.file.own_cib import with_cib
 from labctl.description.file.ports import LOCAL
 from labctl.description.file.variables import Variables, of_process
 from labctl.description.model import Interface, Lab, Network, NodeSpec, PortForward, resized
@@ -75,7 +76,7 @@ def load_lab(
     for notice in notices(read.root, read.form, own=(data_file("compose.yaml"), SCENARIOS)):
         say(notice)
     lab = _lab(name, main, read.form, Project(project(file, overrides), environment, say))
-    return lab if nodes is None else resized(lab, nodes)
+    return with_cib(lab if nodes is None else resized(lab, nodes), project(file, overrides))
 
 
 def project(file: Path | None, overrides: Sequence[Path]) -> Path:
@@ -209,6 +210,9 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
                 extras=around.extras(node, service, part.packages),
                 role=service.x_lab.role,
                 cluster="" if service.x_lab.cluster == part.cluster.name else service.x_lab.cluster,
+                node_name=service.x_lab.node_name,
+                node_id=service.x_lab.node_id,
+                votes=service.x_lab.votes,
             )
         )
     networks = [
@@ -216,7 +220,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
             name=network,
             subnet=shape.ipam.config[0].subnet,
             gateway=shape.ipam.config[0].gateway,
-            internal=shape.internal,
+            internal=shape.internal or part.isolated,
         )
         for network, shape in form.networks.items()
     ]

@@ -93,6 +93,7 @@ class NodeSpec(Frozen):
 
     role: what it is if no member of a cluster.
     cluster: the name of a member's or remote node's cluster, "" for that of x-lab.cluster.
+    node_name, node_id: in its cluster, if they are not its host name and its index.
     """
 
     name: NodeName
@@ -109,6 +110,9 @@ class NodeSpec(Frozen):
     extras: Extras = Extras()
     role: Role = "member"
     cluster: str = ""
+    node_name: str = ""
+    node_id: int | None = None
+    votes: int = 1
 
     @property
     def is_member(self) -> bool:
@@ -123,7 +127,11 @@ class NodeSpec(Frozen):
     @property
     def member_name(self) -> str:
         """The name that `up` gives it in its cluster; labctl.checks.roster knows the name that it has."""
-        return self.hostname
+        return self.node_name or self.hostname
+
+    @property
+    def corosync_id(self) -> int:
+        return self.node_id or self.index
 
     def address(self, network: str) -> IPv4Address:
         """The node's address in a network; UsageError when it has none there."""
@@ -171,6 +179,7 @@ class Lab(LabSections):
     source: Path | None
     nodes: tuple[NodeSpec, ...]
     networks: tuple[Network, ...]
+    cib_text: str = Field(default="", repr=False)  # the content of cluster.cib
     # Set only in a cluster's view, whose nodes are the members; never stored.
     remotes_of_view: tuple[NodeSpec, ...] = Field(default=(), exclude=True, repr=False)
 
@@ -338,6 +347,8 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
             "index": index,
             "interfaces": tuple(_next_interface(lab, nodes, nic, name) for nic in template.interfaces),
             "aliases": (),
+            "node_name": "",
+            "node_id": template.node_id and max(node.corosync_id for node in nodes) + 1,
             "ports": (),
             "initiator": lab.storage.initiator.replace("{node}", name),
             "bmc_port": bmc_port,

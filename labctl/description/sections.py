@@ -18,16 +18,18 @@ from labctl.description.values import (
     BmcPassword,
     BmcUser,
     ChapWord,
-    ClusterName,
     DiskName,
     Duration,
     Flag,
+    HostPath,
     Iqn,
     IqnTemplate,
+    MainClusterName,
     PackageName,
     Port,
     Property,
     PropertyName,
+    QuorumValue,
     Secret,
     Size,
 )
@@ -42,6 +44,17 @@ MODES = ("container", "vm")
 Mode = Annotated[Literal["container", "vm"], AnyCase]
 Role = Annotated[Literal["member", "remote", "qnetd", "arbitrator", "client"], AnyCase]
 StorageDriver = Annotated[Literal["auto", "lio", "userspace", "none"], AnyCase]
+# The options of votequorum(5).
+QuorumOption = Literal[
+    "two_node", "wait_for_all", "last_man_standing", "last_man_standing_window", "auto_tie_breaker",
+    "auto_tie_breaker_node", "allow_downscale", "expected_votes", "expected_votes_tracking",
+]  # fmt: skip
+# The timers and limits of corosync.conf(5), except token and token_coefficient.
+TotemOption = Literal[
+    "consensus", "join", "send_join", "merge", "downcheck", "hold", "token_retransmit", "token_warning",
+    "token_retransmits_before_loss_const", "fail_recv_const", "seqno_unchanged_const", "miss_count_const",
+    "max_messages", "window_size", "max_network_delay", "heartbeat_failures_allowed",
+]  # fmt: skip
 
 
 def _known_family(name: str) -> str:
@@ -87,21 +100,35 @@ def left_open(value: Any) -> Any:
     return Field(default_factory=lambda: value)
 
 
+class QuorumDevice(Frozen):
+    """The settings of corosync-qdevice(8) with the model net."""
+
+    algorithm: Literal["ffsplit", "lms"] = "ffsplit"
+    tie_breaker: QuorumValue = "lowest"
+
+
 class Cluster(Section):
     """The cluster: links are network names, the first is corosync's link 0.
 
     dc_deadtime: Pacemaker's own notation; token_ms, token_coefficient_ms: corosync's totem token and what
     each node after the second adds to it, its defaults when None;
     op_timeout: of operations that say none of their own, Pacemaker's default when None.
+    cib: a file with the cluster's configuration, in place of labctl's own.
     """
 
-    name: ClusterName = left_open("")
+    name: MainClusterName = left_open("")
     links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8)] = left_open(())
     properties: Mapping[PropertyName, Property] = Field(default_factory=dict)
     dc_deadtime: Duration = "2s"
     token_ms: Annotated[int, Field(strict=True, ge=100, le=600_000)] | None = None
     token_coefficient_ms: Annotated[int, Field(strict=True, ge=0, le=60_000)] | None = None
     op_timeout: Duration | None = None
+    quorum: Mapping[QuorumOption, QuorumValue] = Field(default_factory=dict)
+    quorum_device: QuorumDevice | None = None
+    totem: Mapping[TotemOption, Annotated[int, Field(strict=True, ge=0, lt=2**32)]] = Field(
+        default_factory=dict
+    )
+    cib: HostPath = ""
 
 
 class Credentials(Section):
@@ -190,10 +217,14 @@ class Scale(Section):
 
 
 class LabSections(Section):
-    """All of x-lab. packages: that every node gets beyond those of the image."""
+    """All of x-lab. packages: that every node gets beyond those of the image.
+
+    isolated: no network leads out of the lab.
+    """
 
     family: Family = "auto"
     packages: tuple[PackageName, ...] = ()
+    isolated: Flag = False
     cluster: Cluster = Field(default_factory=Cluster)
     credentials: Credentials = Field(default_factory=Credentials)
     fencing: Fencing = Field(default_factory=Fencing)

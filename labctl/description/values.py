@@ -175,6 +175,14 @@ BmcPassword = Annotated[str, Field(max_length=20), AfterValidator(_secret)]
 ClusterName = Annotated[
     str, _matching(r"[A-Za-z0-9_-]{1,32}", Text("must be 1 to 32 letters, digits, hyphens or underscores"))
 ]
+# Names of clusters and nodes that need no quoting in corosync.conf, a host list or a command.
+COROSYNC_NAME: Final = r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}"
+_COROSYNC_RULE: Final = Text("must consist of letters, digits, dots, hyphens and underscores")
+CorosyncName = Annotated[str, _matching(COROSYNC_NAME, _COROSYNC_RULE)]
+MainClusterName = Annotated[str, _matching(rf"[A-Za-z0-9_-]{{1,32}}|{COROSYNC_NAME}", _COROSYNC_RULE)]
+MAX_NODE_ID: Final = 65535  # knet_node_id_t in libknet.h has 16 bits
+NodeId = Annotated[int, Field(strict=True, ge=1, le=MAX_NODE_ID)]
+Votes = Annotated[int, Field(strict=True, ge=0, le=1000)]
 Duration = Annotated[
     str,
     _matching(
@@ -191,6 +199,10 @@ InterfaceName = Annotated[
 ]
 PropertyName = Annotated[
     str, _matching(r"[A-Za-z][A-Za-z0-9_-]*", Text("must be a valid cluster property name"))
+]
+NODE_CHOICE: Final = r"lowest|highest|[0-9]{1,10}( [0-9]{1,10}){0,15}"
+QuorumValue = Annotated[
+    Property, _matching(NODE_CHOICE, Text("must be a number, a list of node ids, lowest or highest"))
 ]
 HostPath = Annotated[str, AfterValidator(_path)]
 PackageName = Annotated[

@@ -103,7 +103,8 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
         "privileged": True,
         # configfs has no namespace, and rtslib mounts it unless something is mounted there (mount_configfs()
         # in rtslib/utils.py): the distribution's targetcli would edit the targets of the host.
-        "mask": ["/sys/kernel/config"],
+        # Pacemaker's panic writes to sysrq-trigger (lib/common/watchdog.c), which would reboot the host.
+        "mask": ["/sys/kernel/config", "/proc/sysrq-trigger"],
         "netns": {"nsmode": "bridge"},
         "use_image_hosts": True,
         "shm_size": 256 * 1024 * 1024,

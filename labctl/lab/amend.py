@@ -11,9 +11,11 @@ from labctl.cluster.cib import cluster_properties, fence_monitor
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import chrony_conf
 from labctl.cluster.passwords import set_passwords
+from labctl.cluster.stubs import agent_files
 from labctl.description.model import Lab
 from labctl.engine.base import File, Node
 from labctl.image.family import load_family
+from labctl.lab import own_cib
 from labctl.lab.apply import Context, together
 from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Changes, Component
@@ -45,7 +47,7 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
     """
     left: set[str] = set()
     for part, keys in changes.parts.items():
-        if part not in _DO or (context.until is Until.NODES and part in OF_CLUSTER):
+        if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
@@ -59,6 +61,9 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
                 )
             )
             left |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
+            left |= {f"cluster.totem.{name}" for lab in (before, context.lab) for name in lab.cluster.totem}
+        elif part is Component.CIB:
+            own_cib.reload(context)
         else:
             for own, old in pairs if part in OF_CLUSTER else [(context, before)]:
                 _DO[part](own, old)
@@ -103,6 +108,8 @@ def _time(context: Context, _: Lab) -> None:
 def _daemon(context: Context, _: Lab) -> None:
     settings = prepare(context.lab, context.paths, context.images, context.known.machines)
     daemon.renew(context.paths, settings)
+    if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
+        _everywhere(context, lambda node, _: node.put(files))
 
 
 def _corosync(context: Context, _: Lab) -> None:
@@ -145,7 +152,7 @@ def _set(context: Context, kind: str, old: Mapping[str, str], new: Mapping[str, 
 def _devices(context: Context, before: Lab) -> None:
     """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
     lab = context.lab
-    if not lab.fencing.enabled:
+    if not lab.fencing.enabled or lab.cib_text:
         return
     for node in lab.nodes if before.fencing.monitor != lab.fencing.monitor else ():
         late = f"//op[@id='{fence_monitor(before, node)}']"

@@ -87,7 +87,7 @@ def prepare(
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
         callers=callers(),
-        outside=outside.outbound_command(),
+        outside=[] if lab.isolated else outside.outbound_command(),
         forwards=[
             Forward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
             for node in lab.nodes

@@ -23,6 +23,7 @@ class Component(StrEnum):
     TIME = "time"
     DAEMON = "daemon"  # forwarded ports, BMCs
     COROSYNC = "corosync"
+    CIB = "cib"
     PROPERTIES = "properties"
     DEFAULTS = "defaults"
     DEVICES = "devices"
@@ -31,7 +32,7 @@ class Component(StrEnum):
 
 # Parts of a cluster: without one, its first configuration will have them.
 OF_CLUSTER: Final = frozenset(
-    {Component.COROSYNC, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
+    {Component.COROSYNC, Component.CIB, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
 )
 
 # A key of the description, and the parts that it decides. One that is not here only a new lab can have.
@@ -43,7 +44,9 @@ _RULES: Final = (
     (r"nodes\.[^.]+\.(memory_mib|cpus)", (Component.RECORD,)),
     (r"credentials\..*", (Component.PASSWORDS,)),
     (r"time\.server", (Component.TIME,)),
-    (r"cluster\.(links|token_ms|token_coefficient_ms)", (Component.COROSYNC,)),
+    (r"cluster\.(links|token_ms|token_coefficient_ms|totem\..*)", (Component.COROSYNC,)),
+    (r"cib_text", (Component.CIB,)),
+    (r"cluster\.cib", (Component.RECORD,)),
     (r"cluster\.(dc_deadtime|properties.*)", (Component.PROPERTIES,)),
     (r"cluster\.op_timeout", (Component.DEFAULTS,)),
     (r"fencing\.enabled", (Component.PROPERTIES, Component.DEVICES)),
@@ -136,6 +139,7 @@ _IN_FILE: Final = {
     "interfaces": "networks",
     "context": "build",
     **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
+    **{key: f"x-lab.{key}" for key in ("node_id", "node_name", "votes")},
     "memory_mib": "x-lab.memory",
 }
 
@@ -150,7 +154,7 @@ def file_key(key: str) -> str:
         return f"services.{name}.{_IN_FILE.get(first, first)}"
     if top == "networks":
         return ".".join(key.split(".")[:2])
-    return f"x-lab.{key}"
+    return "x-lab.cluster.cib" if key == "cib_text" else f"x-lab.{key}"
 
 
 # -- descriptions as trees ---------------------------------------------------------------------

@@ -66,11 +66,17 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
 
 
+def _why_no_outside(lab: Lab, active_tests: bool) -> str:
+    if lab.isolated:
+        return Text("the lab is isolated")
+    return why_no_outside() if active_tests else NOT_REQUESTED
+
+
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
     lab, until = known.lab, known.until
     with ThreadPool(2) as pool:
         disks = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
-        host_offline = pool.submit(why_no_outside if active_tests else lambda: NOT_REQUESTED)
+        host_offline = pool.submit(_why_no_outside, lab, active_tests)
         machines = engine.observe()
 
         def probe(*, outside: bool) -> Facts:

@@ -166,6 +166,8 @@ def _authorise_pcs(context: Context) -> None:
 
 def write_fence_devices(context: Context) -> None:
     """Write the lab's fence devices into each CIB, except for nodes that a user's own devices fence."""
+    if context.lab.cib_text:  # all devices of a lab with its own CIB are the user's
+        return
     words = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     for roster, node in _responding(context):
         cib = parse_cib(
@@ -178,7 +180,7 @@ def write_fence_devices(context: Context) -> None:
 def _named(lab: Lab, roster: Roster, names: Mapping[str, str]) -> Lab:
     """The cluster's view of the lab with only these machines, which have their names in the cluster."""
     nodes = [
-        lab.node(machine).model_copy(update={"hostname": name, "role": "member"})
+        lab.node(machine).model_copy(update={"node_name": name, "role": "member"})
         for machine, name in names.items()
     ]
     return roster.lab.model_copy(update={"nodes": tuple(nodes), "remotes_of_view": ()})

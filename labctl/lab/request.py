@@ -13,7 +13,7 @@ from labctl.engine.libvirt_uri import absolute, require_usable
 from labctl.engine.pace import configured_pace
 from labctl.errors import UsageError
 from labctl.lab import machines
-from labctl.lab.changes import compare
+from labctl.lab.changes import Changes, compare
 from labctl.lab.options import Options, settled
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
@@ -80,6 +80,7 @@ def asked_for(
         )
     redescribed = bool(request.options and request.options.redescribes)
     changes = compare(before.described, described, made=before.lab, whole=redescribed)
+    _require_same_twin(before.described, described, changes, options)
     described = changes.described
     if changes.held:
         note(
@@ -93,6 +94,26 @@ def asked_for(
     lab = _as_made(described, before, count=None if redescribed else len(before.lab.members))
     new = {"options": options, "described": described, "lab": lab, "until": request.until, "changes": changes}
     return before.model_copy(update=new)
+
+
+def _require_same_twin(before: Lab, now: Lab, changes: Changes, options: Options) -> None:
+    """A CIB must never be loaded into a lab that is not the one that its file describes."""
+    same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
+    if (
+        before.isolated != now.isolated
+        or bool(before.cib_text) != bool(now.cib_text)
+        or (now.cib_text and not same_nodes)
+        or (before.cib_text != now.cib_text and changes.held)
+    ):
+        flag = lab_flag(now.name)
+        raise UsageError(
+            Text(
+                "Lab {lab} exists, and its nodes, networks or isolation differ from the file's.", lab=now.name
+            ),
+            details=Text("To keep that lab, choose another name with --lab."),
+            fix=f"labctl down{flag} && labctl up{flag}{options.words()}",
+            code="up.recreate_required",
+        )
 
 
 def _as_made(described: Lab, before: ResolvedLab, *, count: int | None) -> Lab:

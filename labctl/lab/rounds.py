@@ -10,7 +10,7 @@ from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
 from labctl.engine.pace import EMULATED
 from labctl.errors import ActionFailed, CommandFailed, TimedOut
-from labctl.lab import apply, waits
+from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, observe
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
@@ -47,7 +47,7 @@ def converge(
                 actions = plan(context.lab, observed, until, context.changed)
                 _apply(actions, context, observed)
             done += actions
-            if not actions and (number or _is_converged(context.lab, observed, until)):
+            if not actions and (number or _is_complete(context, observed)):
                 _await_pcsd(context, observed, progress)
                 return done, observed
             seen = _wait_for(context, actions, progress)
@@ -105,6 +105,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
             waits.await_boot(context, context.lab.others)
         if context.pace > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
             apply.apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
+        own_cib.settle(context)
     if until.with_storage and context.driver:
         with progress.during(Text("storage")):
             progress.say(Text("waiting for the shared disks"))
@@ -148,6 +149,11 @@ def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) 
         if any(observed.members[name].pcsd for name in pending):
             progress.say(Text("waiting for pcsd"))
         apply.together(pending, wait)
+
+
+def _is_complete(context: apply.Context, observed: Observed) -> bool:
+    converged = _is_converged(context.lab, observed, context.until)
+    return converged and (context.until is Until.NODES or not own_cib.is_pending(context))
 
 
 def _is_converged(lab: Lab, observed: Observed, until: Until) -> bool:

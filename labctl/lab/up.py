@@ -85,7 +85,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         images=store.graph_root,
         say=progress.say,
         driver=storage.driver(lab),
-        fencing=request.fencing,
+        fencing=request.fencing and not lab.cib_text,  # its devices may be meant to be stopped
     )
     if before and before.machines and not request.replaces:
         machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=running)

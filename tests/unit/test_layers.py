@@ -31,9 +31,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
     "console": (("labctl.console", "labctl.streams"), ("text", "errors", "context")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
-    "cibfile": (("labctl.cibfile",), ("text", "errors")),
+    "cibfile": (("labctl.cibfile",), ("text", "errors", "run")),
+    "twin": (("labctl.twin",), ("cibfile", "description", "facts", *GROUND)),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
-    "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family")),
+    "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family", "cibfile")),
     "engine.base": (("labctl.engine.base",), ("description", "run", "text", "errors")),
     "facts": (("labctl.probe.facts",), ("text", "errors")),
     "guest": (("labctl.guest",), ()),
@@ -51,7 +52,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "image": (("labctl.image",), ("host", "yamlfile", *GROUND)),
     "engine": (("labctl.engine",), ("engine.base", "description", "host", *GROUND)),
-    "cluster": (("labctl.cluster",), ("facts", "description", "engine.base", "text", "errors", "files")),
+    "cluster": (
+        ("labctl.cluster",),
+        ("facts", "description", "engine.base", "cibfile", "guest", "text", "errors", "files"),
+    ),
     "storage": (
         ("labctl.storage",),
         ("guest", "facts", "description", "engine.base", "host", *GROUND),
@@ -61,7 +65,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "lab": (
         ("labctl.lab",),
         ("description", "engine.base", "engine", "storage", "cluster", "bmc", "bubble",
-         "image", "probe", "facts", "faults", "guest", "checks", "host", *GROUND),
+         "image", "probe", "facts", "faults", "guest", "checks", "host", "cibfile", *GROUND),
     ),
     "exercises": (
         ("labctl.course",),
@@ -85,7 +89,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("labctl.api",),
         ("exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
          "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
-         "agents", "cibfile", *GROUND),
+         "agents", "cibfile", "twin", *GROUND),
     ),
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "cli": (

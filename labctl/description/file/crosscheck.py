@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator
 from ipaddress import IPv4Address, IPv4Network
 
 from labctl.description.file.form import ComposePart
+from labctl.description.file.own_cib import identity_problems
 from labctl.description.file.ports import PortForm
 from labctl.description.file.properties import wrong_properties
 from labctl.description.sections import MAX_NODES, MIN_NODES
@@ -37,6 +38,7 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     yield from _clusters(form, nodes)
     yield from _extensions(data, nodes)
     yield from _names(form)
+    yield from identity_problems(form)
     yield from _interfaces_of(form, networks)
     yield from _bridges(networks)
     yield from _subnets(form)

@@ -20,15 +20,18 @@ from labctl.description.values import (
     OPEN_SUBNET,
     Address,
     ClusterName,
+    CorosyncName,
     Flag,
     HostName,
     HostPath,
     InterfaceName,
     NetworkName,
+    NodeId,
     NodeName,
     PackageName,
     Size,
     Subnet,
+    Votes,
 )
 from labctl.text import Text
 
@@ -53,6 +56,9 @@ class NodeForm(Section):
 
     role: Role = "member"
     cluster: ClusterName = left_open("")
+    node_name: CorosyncName = left_open("")
+    node_id: NodeId | None = None
+    votes: Votes = 1
     mode: Mode = "container"
     aliases: tuple[NodeName, ...] = ()
     packages: tuple[PackageName, ...] = ()

@@ -46,7 +46,9 @@ class Membership:
     @property
     def cluster_name(self) -> str:
         running = self.corosync.cluster_name if self.corosync else ""
-        named = (values.get("cluster_name", "") for path, values in _sections(self.conf) if path == "totem")
+        named = (
+            values.get("cluster_name", "") for path, values in conf_sections(self.conf) if path == "totem"
+        )
         return running or next(named, "")
 
     @property
@@ -54,7 +56,7 @@ class Membership:
         """That of the running corosync, which may not have read the file again; else that of the file."""
         if self.corosync and self.corosync.nodelist:
             return tuple(Listed(name, id_, rings) for id_, (name, rings) in self.corosync.nodelist.items())
-        return tuple(_listed(values) for path, values in _sections(self.conf) if path == "nodelist.node")
+        return tuple(_listed(values) for path, values in conf_sections(self.conf) if path == "nodelist.node")
 
 
 def parse_hosts(text: str) -> dict[str, str]:
@@ -91,7 +93,7 @@ def _listed(values: Mapping[str, str]) -> Listed:
     )
 
 
-def _sections(conf: str) -> Iterator[tuple[str, dict[str, str]]]:
+def conf_sections(conf: str) -> Iterator[tuple[str, dict[str, str]]]:
     """Each section's dotted path and own values. corosync reads one brace or value per line."""
     opened: list[tuple[str, dict[str, str]]] = []
     for line in map(str.strip, conf.splitlines()):

@@ -1,0 +1,102 @@
+"""Importing a production cluster as a twin."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from pydantic import Field
+
+from labctl import cibfile
+from labctl.api.families import valid_family
+from labctl.api.handle import operation
+from labctl.api.result import Message, Result
+from labctl.api.sandbox import pacemaker_sandbox
+from labctl.cibfile import schema
+from labctl.context import Context
+from labctl.host.callers import caller_account
+from labctl.image.family import AUTO
+from labctl.twin import output as twin_output
+from labctl.twin.convert import checked, convert
+from labctl.twin.lab_file import CIB_NAME
+from labctl.twin.report import Kind, Report
+
+LAB_FILE = "compose.yaml"
+LIST_FILE = "substitutions.txt"
+COMMON_SCHEMA = schema.version(cibfile.ASSUMED_SCHEMA)
+
+
+class Substitution(Result):
+    """One difference between the cluster and its twin."""
+
+    kind: Kind
+    subject: str
+    before: str = Field(description="Empty if there was nothing, or if the value may be secret.")
+    after: str = Field(description="Empty if it was dropped.")
+
+    @property
+    def line(self) -> str:
+        change = " → ".join(filter(None, (self.before, self.after or "dropped")))
+        return f"{self.kind:<12}  {self.subject}: {change}"
+
+
+class TwinWarning(Result):
+    code: str
+    message: Message
+
+
+class ImportResult(Result):
+    """The twin that `import` wrote."""
+
+    lab_file: str
+    cib: str
+    nodes: list[str] = Field(description="The names of the cluster nodes and remote nodes.")
+    resources: int = Field(description="The number of primitive resources, including fence devices.")
+    substitutions: list[Substitution]
+    warnings: list[TwinWarning]
+
+
+@operation
+def import_cluster(
+    context: Context,
+    file: Path | str,
+    output: Path | str,
+    *,
+    corosync_conf: Path | str | None = None,
+    keep_agents: Sequence[str] = (),
+    family: str = AUTO,
+) -> ImportResult:
+    """Write a lab file and a CIB into a new directory. The arguments are those of `labctl import`.
+
+    Raises BadFile, UsageError, HostLacks.
+    """
+    directory, family = Path(output), valid_family(family)
+    twin_output.require_free(directory)
+    source = cibfile.read(Path(file))
+    conf = source.corosync_conf if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
+    sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
+    report = Report()
+    cib = checked(source.root, sandbox, str(file), report)
+    if schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
+        family = sandbox.family
+    twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)
+    substitutions = [Substitution(**vars(one)) for one in report.substitutions]
+    account = caller_account()
+    twin_output.write(
+        directory,
+        {
+            CIB_NAME: twin.cib_text,
+            LIST_FILE: "".join(f"{one.line}\n" for one in substitutions),
+            LAB_FILE: twin.lab_file,
+        },
+        (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid()),
+    )
+    return ImportResult(
+        lab_file=str(directory / LAB_FILE),
+        cib=str(directory / CIB_NAME),
+        nodes=[machine.name for machine in twin.machines if machine.role != "qnetd"],
+        resources=twin.resources,
+        substitutions=substitutions,
+        warnings=[TwinWarning(code=code, message=message) for code, message in report.warnings],
+    )

@@ -1,0 +1,127 @@
+"""Reading and changing the elements of a CIB's configuration (Pacemaker Explained, "Reusing Parts")."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+from xml.etree import ElementTree as ET
+
+
+class Agent(NamedTuple):
+    """A resource agent. Only the standard ocf has providers."""
+
+    standard: str
+    provider: str
+    type: str
+
+    def __str__(self) -> str:
+        return ":".join(filter(None, self))
+
+    @classmethod
+    def of(cls, element: ET.Element) -> Agent:
+        return cls(element.get("class", ""), element.get("provider", ""), element.get("type", ""))
+
+    def assign(self, element: ET.Element) -> None:
+        for name, value in zip(("class", "provider", "type"), self, strict=True):
+            element.attrib.pop(name, None)
+            if value:
+                element.set(name, value)
+
+
+STUB_PROVIDER = "stub"
+REMOTE_AGENT = Agent("ocf", "pacemaker", "remote")
+FENCE_AGENT = Agent("stonith", "", "fence_labctl")
+
+
+def is_true(value: str | None) -> bool:
+    """As crm_str_to_boolean() in Pacemaker's lib/common/strings.c."""
+    return (value or "").lower() in ("true", "on", "yes", "y", "1")
+
+
+class Configuration:
+    """A <configuration> element with an index of its ids, so that a pass over it takes linear time."""
+
+    def __init__(self, element: ET.Element) -> None:
+        self.element = element
+        # A node's id is no XML id, and may equal that of a resource.
+        self._by_id = {one.get("id", ""): one for one in element.iter() if one.tag != "node"}
+
+    def section(self, name: str) -> ET.Element:
+        """A child of the configuration; created if it is missing."""
+        found = self.element.find(name)
+        return ET.SubElement(self.element, name) if found is None else found
+
+    def primitives(self) -> list[ET.Element]:
+        return list(self.section("resources").iter("primitive"))
+
+    def agent(self, primitive: ET.Element) -> Agent:
+        return Agent.of(self.definitions(primitive)[-1])
+
+    def definitions(self, resource: ET.Element) -> list[ET.Element]:
+        """The resource, followed by its template if it has one."""
+        template = self._by_id.get(resource.get("template", ""))
+        return [resource] if template is None or "template" not in resource.attrib else [resource, template]
+
+    def resolved(self, element: ET.Element) -> ET.Element:
+        """The element that an id-ref stands for; any other element itself."""
+        return self._by_id.get(element.attrib["id-ref"], element) if "id-ref" in element.attrib else element
+
+    def pairs(self, owner: ET.Element, kind: str) -> Iterator[tuple[str, str]]:
+        """The names and values in all of the owner's sets of this kind, whatever their rules."""
+        for definition in self.definitions(owner):
+            for block in definition.iterfind(kind):
+                for pair in self.resolved(block).iterfind("nvpair"):
+                    target = self.resolved(pair)
+                    yield pair.get("name") or target.get("name", ""), target.get("value", "")
+
+    def values(self, owner: ET.Element, kind: str) -> dict[str, str]:
+        """The first value of each name."""
+        found: dict[str, str] = {}
+        for name, value in self.pairs(owner, kind):
+            found.setdefault(name, value)
+        return found
+
+    def properties(self) -> dict[str, str]:
+        section = self.section("crm_config")
+        first = ET.Element("crm_config")
+        first.extend(block for block in section if block.get("id") == "cib-bootstrap-options")
+        kind = "cluster_property_set"
+        return self.values(section, kind) | self.values(first, kind)
+
+    def add(self, parent: ET.Element, tag: str, wanted_id: str, **attributes: str) -> ET.Element:
+        """Append an element with this id, or with a number after it if the id is taken."""
+        name, number = wanted_id, 1
+        while name in self._by_id:
+            number += 1
+            name = f"{wanted_id}-{number}"
+        self._by_id[name] = ET.SubElement(parent, tag, {"id": name, **attributes})
+        return self._by_id[name]
+
+    def add_set(self, parent: ET.Element, kind: str, wanted_id: str, values: Mapping[str, str]) -> ET.Element:
+        """Append a set of name-value pairs."""
+        block = self.add(parent, kind, wanted_id)
+        for name, value in values.items():
+            suffix = "".join(letter if letter.isascii() and letter.isalnum() else "-" for letter in name)
+            self.add(block, "nvpair", f"{block.get('id')}-{suffix}", name=name, value=value)
+        return block
+
+    def replace_parameters(self, parameters: Mapping[ET.Element, Mapping[str, str]]) -> None:
+        """Give each resource exactly these instance attributes; its template loses its own."""
+        owners = (owner for resource in parameters for owner in self.definitions(resource))
+        self.remove({block for owner in owners for block in owner.iterfind("instance_attributes")})
+        for resource, values in parameters.items():
+            self.add_set(resource, "instance_attributes", f"{resource.get('id')}-instance_attributes", values)
+
+    def remove(self, unwanted: set[ET.Element]) -> None:
+        """Remove elements, and the references to them and to their descendants."""
+        ids = {one.get("id") for top in unwanted for one in top.iter() if one.tag != "node"} - {None}
+        for parent in self.element.iter() if unwanted else ():
+            kept = [
+                child
+                for child in parent
+                if child not in unwanted and child.get("id-ref", child.get("reference")) not in ids
+            ]
+            if len(kept) < len(parent):
+                parent[:] = kept
+        for name in ids:
+            self._by_id.pop(name or "", None)

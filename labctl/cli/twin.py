@@ -1,0 +1,74 @@
+"""labctl import."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.help import add
+from labctl.cli.options import FamilyOption, JsonOption, showing_progress
+from labctl.errors import OK
+from labctl.text import Text
+
+FILE = typer.Argument(metavar="FILE", help="A CIB, a pe-input file, or an archive of `pcs config backup`.")
+OUTPUT = typer.Option("--output", "-o", metavar="DIRECTORY", help="New directory for the twin's files.")
+COROSYNC = typer.Option(
+    "--corosync-conf", metavar="FILE", help="The cluster's corosync.conf, for its quorum options and timers."
+)
+KEEP = typer.Option(
+    "--keep-agent", metavar="AGENT", help="Do not replace this resource agent with a stub. Repeatable."
+)
+EXAMPLES = (
+    "labctl import cib.xml --output shop && labctl up --file shop/compose.yaml",
+    "labctl import backup.tar.bz2 --output shop --keep-agent ocf:heartbeat:IPaddr2",
+)
+
+
+def register(app: typer.Typer) -> None:
+    add(app, "import", import_cluster, result="labctl.api.twin:ImportResult", examples=EXAMPLES)
+
+
+def import_cluster(
+    file: Annotated[Path, FILE],
+    output: Annotated[Path, OUTPUT],
+    corosync_conf: Annotated[Path | None, COROSYNC] = None,
+    keep_agent: Annotated[list[str] | None, KEEP] = None,
+    family: FamilyOption = "auto",
+    as_json: JsonOption = False,
+) -> int:
+    """Write the lab file and CIB of a twin of an existing cluster.
+
+    Resource agents become stubs, fence devices use the lab's BMCs, and passwords are removed. The twin has no
+    route out of the lab. Every substitution is listed.
+    """
+    from labctl.api import twin
+
+    with showing_progress("labctl import", quiet=as_json) as context:
+        result = twin.import_cluster(
+            context,
+            file,
+            output,
+            corosync_conf=corosync_conf,
+            keep_agents=keep_agent or (),
+            family=family or "auto",
+        )
+    if as_json:
+        console.document(result.document())
+        return OK
+    for substitution in result.substitutions:
+        console.line(substitution.line)
+    for warning in result.warnings:
+        console.warning(warning.message)
+    console.line(
+        Text(
+            "Imported {nodes} nodes and {resources} resources. To start the twin: {command}",
+            nodes=len(result.nodes),
+            resources=result.resources,
+            command=console.command(shlex.join(["labctl", "up", "--file", result.lab_file])),
+        )
+    )
+    return OK

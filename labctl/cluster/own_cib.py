@@ -1,0 +1,93 @@
+"""What `up` makes of a lab's own CIB (x-lab.cluster.cib): its configuration and its initial state. Pure."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile.elements import REMOTE_AGENT, Configuration, is_true
+from labctl.cluster.cib import AWAITING, cluster_properties
+from labctl.description.model import Lab
+
+# Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
+OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")
+PROMOTED = "8"  # OCF_RUNNING_PROMOTED
+
+
+def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Element:
+    """Change a configuration to fit the lab's cluster. live: that cluster's current properties.
+
+    The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
+    """
+    configuration = Configuration(element)
+    forced = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live} | dict(lab.cluster.properties)
+    section = configuration.section("crm_config")
+    configuration.remove({pair for pair in section.iter("nvpair") if pair.get("name") in forced})
+    present = configuration.properties()
+    missing = {name: value for name, value in cluster_properties(lab).items() if name not in present} | forced
+    # pcs reads and writes only this set.
+    bootstrap = section.find("cluster_property_set[@id='cib-bootstrap-options']")
+    if bootstrap is None:
+        bootstrap = configuration.add(section, "cluster_property_set", "cib-bootstrap-options")
+    for name, value in missing.items():
+        configuration.add(bootstrap, "nvpair", f"cib-bootstrap-options-{name}", name=name, value=value)
+    if lab.cluster.op_timeout:
+        timeout = {"timeout": lab.cluster.op_timeout}
+        configuration.add_set(configuration.section("op_defaults"), "meta_attributes", "op-defaults", timeout)
+    nodes = configuration.section("nodes")
+    listed = {node.get("uname", "").lower(): node for node in nodes}
+    for member in lab.members:
+        node = listed.get(member.member_name.lower())
+        node = ET.SubElement(nodes, "node") if node is None else node
+        node.attrib.update(id=str(member.corosync_id), uname=member.member_name)
+    return element
+
+
+def unmanaged(element: ET.Element) -> ET.Element:
+    """A copy in which Pacemaker only probes the resources, so that it moves none on partial knowledge.
+
+    Unlike maintenance-mode, it lets remote nodes connect and be probed, too.
+    """
+    configuration = Configuration(copy.deepcopy(element))
+    for primitive in configuration.primitives():
+        agent = configuration.agent(primitive)
+        if agent != REMOTE_AGENT and agent.standard != "stonith":
+            name = f"{primitive.get('id')}-{AWAITING}"
+            block = configuration.add_set(primitive, "meta_attributes", name, {"is-managed": "false"})
+            block.set("score", "INFINITY")
+    configuration.add(configuration.section("crm_config"), "cluster_property_set", AWAITING)
+    return configuration.element
+
+
+@dataclass(frozen=True)
+class NodeState:
+    """roles: "started" or "promoted" by resource instance. attributes: transient node attributes."""
+
+    roles: dict[str, str]
+    attributes: dict[str, str]
+
+
+def initial_state(cib: ET.Element) -> dict[str, NodeState]:
+    """By lowercase node name. It reads only the probes that labctl.twin.state writes into the status."""
+    return {
+        node.get("uname", "").lower(): NodeState(
+            roles={
+                resource.get("id", ""): "promoted" if probe.get("rc-code") == PROMOTED else "started"
+                for resource in node.iterfind("lrm/lrm_resources/lrm_resource[@provider='stub']")
+                for probe in resource.iterfind("lrm_rsc_op[@crm-debug-origin='labctl']")
+            },
+            attributes={
+                pair.get("name", ""): pair.get("value", "")
+                for pair in node.iterfind("transient_attributes//nvpair")
+                if pair.get("name", "").startswith("master-")
+            },
+        )
+        for node in cib.iterfind("status/node_state")
+    }
+
+
+def granted_tickets(cib: ET.Element) -> list[str]:
+    tickets = cib.iterfind("status/tickets/ticket_state")
+    return [ticket.get("id", "") for ticket in tickets if is_true(ticket.get("granted"))]

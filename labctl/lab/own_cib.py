@@ -1,0 +1,123 @@
+"""Loads a lab's own CIB into its cluster, after the cluster has formed (docs/adr/0031-twins.md)."""
+
+from __future__ import annotations
+
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile import schema
+from labctl.cibfile.elements import Configuration
+from labctl.cluster import own_cib, state
+from labctl.cluster.cib import AWAITING
+from labctl.cluster.pcs import await_pcsd
+from labctl.cluster.stubs import agent_files
+from labctl.description.model import NodeSpec
+from labctl.engine.base import Node
+from labctl.errors import TimedOut
+from labctl.lab.apply import Context, together
+from labctl.lab.heal import member
+from labctl.text import Text
+from labctl.wait import wait_until
+
+SECONDS = 120.0
+# The controller is also idle for a moment between a change and the transition that follows it.
+IDLE = f'for _ in 1 2 3; do sleep 0.4; [ "$({state.DC_STATE})" = S_IDLE ] || exit 1; done'
+# The stub's first probe then finds the resource running (guest/scripts/stub_agent.sh).
+PLACE = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
+while read -r role name; do
+  case $name in */*) ;; *) [ -e "./$name" ] || echo "$role" >"./$name" ;; esac
+done"""
+
+
+def is_pending(context: Context) -> bool:
+    """Whether the cluster lacks the lab's CIB: it is new, or it has lost its resources with its nodes."""
+    if not context.lab.cib_text:
+        return False
+    argv = ["cibadmin", "--query", "--scope=configuration"]
+    live = member(context.clusters[0]).run(argv, timeout=SECONDS, check=False)
+    emptied = "<primitive " in context.lab.cib_text and "<primitive " not in live.stdout
+    return live.ok and (f'id="{AWAITING}"' in live.stdout or emptied)
+
+
+def settle(context: Context) -> None:
+    """Load the CIB if it is pending, and wait for the resources. An interrupted load is repeated."""
+    if not context.lab.cib_text:
+        return
+    node = member(context.clusters[0])
+    if is_pending(context):
+        context.say(Text("loading {path}", path=context.lab.cluster.cib))
+        cib = _parsed(context)
+        configuration = _configuration(context, node, cib)
+        _add_quorum_device(context, node)
+        _restore_state(context, node, cib)
+        _replace(node, own_cib.unmanaged(configuration))
+        _await_idle(context, node)
+        _replace(node, configuration)
+    _await_idle(context, node)
+
+
+def reload(context: Context) -> None:
+    """Replace the cluster's configuration with the changed file. Resources keep running."""
+    node = member(context.clusters[0])
+    configuration = _configuration(context, node, _parsed(context))
+    files = agent_files(context.lab)
+    together(context.lab.nodes, lambda machine: context.engine.node(machine.name).put(files))
+    _replace(node, configuration)
+    _await_idle(context, node)
+
+
+def _parsed(context: Context) -> ET.Element:
+    return ET.fromstring(context.lab.cib_text)  # noqa: S314 (checked by labctl.cibfile)
+
+
+def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
+    """The file's configuration in the schema of the nodes' Pacemaker. Raises BadFile."""
+    name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
+    accepted = schema.accepted(node, element, cib.get("validate-with", ""), name)
+    element, _ = schema.upgraded(node, element, accepted, name)
+    live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
+    properties = Configuration(ET.fromstring(live)).properties()  # noqa: S314 (Pacemaker's output)
+    return own_cib.for_lab(element, context.lab, properties)
+
+
+def _add_quorum_device(context: Context, node: Node) -> None:
+    device = context.lab.cluster.quorum_device
+    if device is None or b"device {" in node.get("/etc/corosync/corosync.conf"):
+        return
+    for machine in context.lab.nodes:
+        await_pcsd(context.engine.node(machine.name))
+    host = next(machine.hostname for machine in context.lab.others if machine.role == "qnetd")
+    options = [f"{name}={value}" for name, value in device]
+    node.run(["pcs", "quorum", "device", "add", "model", "net", f"host={host}", *options], timeout=SECONDS)
+
+
+def _restore_state(context: Context, node: Node, cib: ET.Element) -> None:
+    states = own_cib.initial_state(cib)
+
+    def restore(machine: NodeSpec) -> None:
+        own = states.get(machine.member_name.lower(), own_cib.NodeState({}, {}))
+        if lines := "".join(f"{role} {name}\n" for name, role in own.roles.items()):
+            context.engine.node(machine.name).run(["sh", "-c", PLACE], stdin=lines, timeout=SECONDS)
+        for name, value in own.attributes.items() if machine.is_member else ():
+            argv = ["attrd_updater", f"--name={name}", f"--update={value}"]
+            context.engine.node(machine.name).run(argv, timeout=SECONDS)
+
+    together(context.lab.nodes, restore)
+    for ticket in own_cib.granted_tickets(cib):
+        node.run(["crm_ticket", f"--ticket={ticket}", "--grant", "--force"], timeout=SECONDS)
+
+
+def _replace(node: Node, configuration: ET.Element) -> None:
+    text = ET.tostring(configuration, encoding="unicode")
+    node.run(["cibadmin", "--replace", "--scope=configuration", "--xml-pipe"], stdin=text, timeout=SECONDS)
+
+
+def _await_idle(context: Context, node: Node) -> None:
+    """Not `crm_resource --wait`: it also waits for actions that cannot run, which a foreign CIB may have."""
+    try:
+        wait_until(
+            Text("the cluster to become idle"),
+            lambda: node.run(["sh", "-c", IDLE], timeout=SECONDS, check=False).ok,
+            timeout=context.timeout(SECONDS + context.lab.cib_text.count("<primitive ")),
+        )
+    except TimedOut:
+        context.say(Text("the cluster is still starting or stopping resources"))

@@ -1,0 +1,93 @@
+"""Writes a twin's directory: completely, or not at all."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import shlex
+import shutil
+import tempfile
+from collections.abc import Mapping
+from pathlib import Path
+
+from labctl.errors import HostLacks, UsageError, is_full
+from labctl.text import Text
+
+
+def require_free(directory: Path) -> None:
+    """Raises UsageError unless the directory is missing or empty: a twin is edited, so none is replaced."""
+    try:
+        used = any(directory.iterdir())
+    except FileNotFoundError:
+        used = directory.is_symlink()
+    except OSError:
+        used = True
+    if used:
+        raise _exists(directory)
+    if not directory.absolute().parent.is_dir():
+        raise UsageError(
+            Text("Directory {path} does not exist.", path=directory.parent),
+            fix=shlex.join(["mkdir", "-p", str(directory.parent)]),
+            code="output.invalid_path",
+        )
+
+
+def write(directory: Path, files: Mapping[str, str], owner: tuple[int, int]) -> None:
+    """owner: user and group id. Only the owner may enter: the files describe a production cluster.
+
+    Raises UsageError, HostLacks.
+    """
+    target = directory.resolve()
+    # An existing directory is filled in place: it may be a mount point or somebody's working directory.
+    in_place = target.is_dir()
+    staging, placed = None, []
+    try:
+        staging = Path(tempfile.mkdtemp(prefix=".labctl-import-", dir=target if in_place else target.parent))
+        for name, text in files.items():
+            with (staging / name).open("x", encoding="utf-8") as file:
+                file.write(text)
+                os.fchmod(file.fileno(), 0o600)
+                _give(file.fileno(), owner)
+        if in_place:
+            for name in files:
+                (target / name).touch(0o600, exist_ok=False)  # of two imports, only one gets here
+                placed.append(target / name)
+                (staging / name).replace(target / name)
+        else:
+            _give(staging, owner)
+            staging.rename(target)
+        placed = []
+    except OSError as error:
+        raise _failed(directory, error) from None
+    finally:
+        for path in placed:
+            path.unlink(missing_ok=True)
+        if staging is not None:
+            shutil.rmtree(staging, ignore_errors=True)
+
+
+def _give(file: int | Path, owner: tuple[int, int]) -> None:
+    with contextlib.suppress(PermissionError):  # a file system without owners
+        if isinstance(file, int):
+            os.fchown(file, *owner)
+        else:
+            os.lchown(file, *owner)
+
+
+def _exists(directory: Path) -> UsageError:
+    return UsageError(
+        Text("{path} exists, and is not an empty directory.", path=directory),
+        fix=Text("Choose another --output, or remove it."),
+        code="import.output_exists",
+    )
+
+
+def _failed(directory: Path, error: OSError) -> UsageError | HostLacks:
+    if error.errno in (errno.EEXIST, errno.ENOTEMPTY):
+        return _exists(directory)
+    message = Text("Cannot write {path}: {reason}.", path=directory, reason=error.strerror)
+    fix = Text("Choose another --output.")
+    if is_full(error):
+        return HostLacks(message, fix=fix, code="host.disk_full")
+    return UsageError(message, fix=fix, code="output.invalid_path")

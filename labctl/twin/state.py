@@ -1,0 +1,139 @@
+"""Carries a cluster's state over to its twin: where resources run, node attributes, and tickets.
+
+Failures, offline nodes and pending actions are left behind (Pacemaker Explained, "Status").
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
+from labctl.twin.nodes import Machine
+from labctl.twin.report import Report
+
+OK, PROMOTED = "0", "8"  # OCF exit codes
+FAILURE = re.compile(r"fail-count-")
+# Pacemaker's own bookkeeping.
+INTERNAL = re.compile(r"#(?!health)|(fail-count|last-failure)-|(shutdown|terminate|probe_complete)$")
+
+
+def carry_over(
+    configuration: Configuration, status: ET.Element, machines: Sequence[Machine], report: Report
+) -> ET.Element:
+    """The twin's status section. Call it after the agents are replaced."""
+    new = ET.Element("status")
+    states = {node.get("uname", "").lower(): node for node in status.iterfind("node_state")}
+    resources = {one.get("id", ""): one for one in configuration.primitives()}
+    unique = _globally_unique(configuration)
+    for machine in machines:
+        if machine.role == "qnetd":
+            continue
+        state = _online(new, machine)
+        old = states.get(machine.name.lower(), ET.Element("node_state"))
+        if machine.role == "member" and states and not _is_online(old):
+            report.add("status", machine.name, "offline", "online")
+            continue
+        _attributes(configuration, old, state, machine, report)
+        history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
+        for resource in old.iterfind("lrm/lrm_resources/lrm_resource"):
+            instance = resource.get("id", "")
+            name = re.sub(r":[0-9]+$", "", instance)
+            if name in resources and (result := _last_result(resource)):
+                agent = configuration.agent(resources[name])
+                if agent.provider == STUB_PROVIDER or agent == REMOTE_AGENT:
+                    agent.assign(_probed(history, instance if name in unique else name, result))
+    granted = [one for one in status.iterfind("tickets/ticket_state") if is_true(one.get("granted"))]
+    if granted:
+        tickets = ET.SubElement(new, "tickets")
+        tickets.extend(ET.Element("ticket_state", id=one.get("id", ""), granted="true") for one in granted)
+    return new
+
+
+def _globally_unique(configuration: Configuration) -> set[str]:
+    """The primitives whose instances are told apart by a number."""
+    return {
+        primitive.get("id", "")
+        for clone in configuration.section("resources")
+        if is_true(configuration.values(clone, "meta_attributes").get("globally-unique"))
+        for primitive in clone.iter("primitive")
+    }
+
+
+def _online(status: ET.Element, machine: Machine) -> ET.Element:
+    if machine.role == "remote":
+        return ET.SubElement(status, "node_state", id=machine.name, uname=machine.name, remote_node="true")
+    joined = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
+    return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **joined})
+
+
+def _is_online(state: ET.Element) -> bool:
+    """Pacemaker 2.1.7 and later write the time of joining, or 0, in place of the words."""
+    member, controller = state.get("in_ccm", "true"), state.get("crmd", "")
+    return (is_true(member) or _is_time(member)) and (controller == "online" or _is_time(controller))
+
+
+def _is_time(value: str) -> bool:
+    return value.isdecimal() and value != "0"
+
+
+def _attributes(
+    configuration: Configuration, old: ET.Element, state: ET.Element, machine: Machine, report: Report
+) -> None:
+    """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
+
+    Promotion scores stay transient, or the role would return to a failed node as soon as it is back.
+    """
+    values = {
+        pair.get("name", ""): pair.get("value", "") for pair in old.iterfind("transient_attributes//nvpair")
+    }
+    for name, value in values.items():
+        if FAILURE.match(name) and value != "0":
+            report.add("status", f"{machine.name}: {name}", value)
+    scores = {name: value for name, value in values.items() if name.startswith("master-")}
+    if scores:
+        transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
+        configuration.add_set(transient, "instance_attributes", f"status-{state.get('id')}", scores)
+    others = {name: value for name, value in values.items() if not (INTERNAL.match(name) or name in scores)}
+    if not others:
+        return
+    nodes = configuration.section("nodes")
+    node = next((one for one in nodes if one.get("uname") == machine.name), None)
+    if node is None:
+        node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
+    for block in node.iterfind("instance_attributes"):
+        block[:] = [pair for pair in block if pair.get("name") not in others]
+    configuration.add_set(node, "instance_attributes", f"nodes-{state.get('id')}", others)
+    for name in others:
+        report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
+
+
+def _last_result(resource: ET.Element) -> str:
+    """OK or PROMOTED if the history ends with the resource running, else an empty string."""
+    result = ""
+    finished = (one for one in resource if re.fullmatch(r"[0-9]{1,10}", one.get("call-id", "")))
+    for operation in sorted(finished, key=lambda one: int(one.get("call-id", "0"))):
+        action, code = operation.get("operation"), operation.get("rc-code")
+        if operation.get("op-status") in ("-1", "1") or action in ("notify", "reload", "reload-agent"):
+            continue  # pending, cancelled, or without effect on the role
+        if code == PROMOTED or (action, code) == ("promote", OK):
+            result = PROMOTED
+        elif code != OK or action in ("stop", "migrate_to"):
+            result = ""
+        elif action != "monitor" or not result:
+            result = OK
+    return result
+
+
+def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:
+    """The record of a probe that found the resource running; labctl.cluster.own_cib reads it."""
+    resource = ET.SubElement(history, "lrm_resource", id=instance)
+    key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
+    probe = {
+        "id": f"{instance}_last_0", "operation": "monitor", "operation_key": f"{instance}_monitor_0",
+        "crm-debug-origin": "labctl", "transition-key": key, "transition-magic": f"0:{result};{key}",
+        "call-id": "1", "rc-code": result, "op-status": "0", "interval": "0",
+    }  # fmt: skip
+    ET.SubElement(resource, "lrm_rsc_op", probe)
+    return resource

@@ -12,6 +12,7 @@ from labctl.api.check_report import CheckReport
 from labctl.api.result import Message, Result
 from labctl.drills.rounds import Round
 from labctl.drills.verdict import DrillOutcome, verdict
+from labctl.drills.watchlist import resource_of
 
 
 class Statistic(Result):
@@ -27,6 +28,7 @@ class DrillFigures(Result):
 
     notice: Statistic | None
     fence: Statistic | None
+    promote: Statistic | None
     recover: Statistic | None
     gap: Statistic | None
     whole: Statistic | None
@@ -40,6 +42,23 @@ class ResourceOverlap(Result):
     seconds: float
 
 
+class Promotion(Result):
+    """An instance of a clone was promoted, `seconds` after the fault."""
+
+    clone: str
+    node: str
+    seconds: float
+
+
+class PromotionExcess(Result):
+    """A clone had more promoted instances than allowed, for `seconds`."""
+
+    clone: str
+    nodes: list[str] = Field(description="One per promoted instance.")
+    allowed: int = Field(description="promoted-max, or promoted-node-max if only that was exceeded.")
+    seconds: float
+
+
 class DrillFault(Result):
     """One fault of a drill. Times are seconds after the fault, or null if the event did not occur."""
 
@@ -49,11 +68,16 @@ class DrillFault(Result):
     noticed: float | None = Field(description="Pacemaker detected a lost node or a failed resource.")
     fenced: list[str]
     fencing: float | None = Field(description="The first node was fenced.")
+    promoted: float | None = Field(
+        description="The tested clone had a new promoted instance; for another service, all affected clones."
+    )
+    promotions: list[Promotion]
     gap: float = Field(description="Duration of the longest service outage.")
     recovered: float | None = Field(description="The end of that outage.")
     whole: float | None = Field(description="All nodes and resources were back.")
     lost: list[int] = Field(description="Acknowledged writes that are not on the disk.")
     twice: list[ResourceOverlap]
+    overpromoted: list[PromotionExcess]
     missing: list[str] = Field(description="Nodes that did not rejoin.")
     switched_on: list[str] = Field(description="Nodes that the drill powered on after fencing left them off.")
     stopped: list[str] = Field(description="Resources that did not recover.")
@@ -69,6 +93,11 @@ class DrillFault(Result):
             noticed=_rounded(measured.noticed),
             fenced=list(measured.fenced),
             fencing=_rounded(measured.fencing),
+            promoted=_rounded(measured.promoted),
+            promotions=[
+                Promotion(clone=one.clone, node=one.node, seconds=round(one.seconds, 2))
+                for one in measured.promotions
+            ],
             gap=round(measured.gap, 2),
             recovered=_rounded(measured.recovered),
             whole=_rounded(measured.healthy_after),
@@ -77,9 +106,15 @@ class DrillFault(Result):
                 ResourceOverlap(resource=one.resource, nodes=list(one.nodes), seconds=round(one.seconds, 2))
                 for one in measured.overlaps
             ],
+            overpromoted=[
+                PromotionExcess(
+                    clone=one.clone, nodes=list(one.nodes), allowed=one.allowed, seconds=round(one.seconds, 2)
+                )
+                for one in measured.excesses
+            ],
             missing=list(measured.missing),
             switched_on=list(measured.switched_on),
-            stopped=list(measured.stopped),
+            stopped=list(dict.fromkeys(map(resource_of, measured.stopped))),
             silent=measured.unresponsive,
             trouble=measured.error,
         )
@@ -103,6 +138,7 @@ class DrillResult(CheckReport):
         figures = DrillFigures(
             notice=_statistic(fault.noticed for fault in faults),
             fence=_statistic(fault.fencing for fault in faults),
+            promote=_statistic(fault.promoted for fault in faults),
             recover=_statistic(fault.recovered for fault in faults),
             gap=_statistic(fault.gap for fault in faults),
             whole=_statistic(fault.whole for fault in faults),

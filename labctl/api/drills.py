@@ -74,8 +74,8 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         if seed is not None:
             context.note(Text("random seed: {seed}", seed=seed))
         resolved = lab.resolved()
-        members = Members(engine, resolved.lab)
-        preflight.claim(members, lab.paths, resolved, context.say)
+        preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
+        members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
         drill = Drill(members, lab.paths, bubble, context.say, resource or "", probe)
         outcome = drill.run(lambda actions: _steps(name, actions, seed or 0, options))
     if junit:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from itertools import compress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Unpack
 
@@ -24,7 +26,9 @@ JunitOption = Annotated[
 ResourceOption = Annotated[
     str | None,
     typer.Option(
-        "--resource", metavar="NAME", help="Test this resource instead of the built-in test service."
+        "--resource",
+        metavar="NAME",
+        help="Test this resource, group or clone instead of the built-in test service.",
     ),
 ]
 ProbeOption = Annotated[
@@ -49,12 +53,14 @@ FIRST = typer.Option(
     help="Start at this fault number, to resume a drill with the same seed.",
 )
 TIME_LIMIT = "Inject no new fault after this many minutes."
+PROMOTED = Text("promoted")
 COLUMNS = (
     "",
     Text("fault"),
     Text("affected"),
     Text("detected"),
     Text("fenced"),
+    PROMOTED,
     Text("outage"),
     Text("healthy"),
 )
@@ -146,17 +152,25 @@ def _run(name: DrillName, lab: str, as_json: bool, **options: Unpack[DrillOption
     if as_json:
         console.document(result.document())
     else:
-        console.table(COLUMNS, [row(fault) for fault in result.faults])
+        console.table(*table(result.faults))
         console.checks(result.checks)
     if result.interrupted:
         return INTERRUPTED
     return OK if result.ok else FAILED
 
 
-def row(fault: DrillFault) -> list[str]:
-    """Format a fault for a table of COLUMNS."""
+def table(faults: Sequence[DrillFault]) -> tuple[list[str], list[list[str]]]:
+    """The headings and rows. The column of promotions appears only if there were any."""
+    has_promotions = any(fault.promoted is not None for fault in faults)
+    shown = [has_promotions or column is not PROMOTED for column in COLUMNS]
+    return list(compress(COLUMNS, shown)), [list(compress(_row(fault), shown)) for fault in faults]
+
+
+def _row(fault: DrillFault) -> list[str]:
     fenced = f"{_seconds(fault.fencing)} {','.join(fault.fenced)}".strip()
-    times = [_seconds(fault.noticed), fenced, _seconds(fault.gap), _seconds(fault.whole)]
+    node = next((each.node for each in fault.promotions if each.seconds == fault.promoted), "")
+    promoted = f"{_seconds(fault.promoted)} {node}".strip()
+    times = [_seconds(fault.noticed), fenced, promoted, _seconds(fault.gap), _seconds(fault.whole)]
     return [str(fault.number), fault.test, fault.where, *times]
 
 

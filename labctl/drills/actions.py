@@ -12,11 +12,13 @@ from labctl.drills.plan import FAULTS
 from labctl.drills.power_restorer import PowerRestorer
 from labctl.drills.trace import NodeTrace, quorate, recovered
 from labctl.drills.trace_reader import TraceReader
+from labctl.drills.watchlist import Watchlist, resource_of
 from labctl.faults import client
 from labctl.faults.base import LabConnection
 from labctl.faults.record import Fault
 from labctl.faults.registry import KINDS
 from labctl.paths import LabPaths
+from labctl.probe.facts import primitive_of
 from labctl.storage.base import NONE
 from labctl.text import Text
 
@@ -33,8 +35,8 @@ MAINTENANCE = ("crm_attribute", "--type", "crm_config", "--name", "maintenance-m
 class ClusterActions:
     """The operations available to the steps of a drill.
 
-    service: the resource under test.
-    service_node: the node that ran it before the current fault.
+    service: the key of the resource under test (labctl.drills.watchlist).
+    service_nodes: where it ran before the current fault, once per instance.
     began: the start time of that fault.
     switched_on: the nodes that the drill powered on because fencing left them off.
     """
@@ -43,7 +45,8 @@ class ClusterActions:
     paths: LabPaths
     reader: TraceReader
     service: str
-    service_node: str = ""
+    watchlist: Watchlist = field(default_factory=Watchlist)
+    service_nodes: tuple[str, ...] = ()
     began: float = 0.0
     switched_on: list[str] = field(default_factory=list)
 
@@ -51,16 +54,22 @@ class ClusterActions:
     def nodes(self) -> tuple[str, ...]:
         return self.members.names
 
-    def find_service_node(self) -> str:
-        """Return the node that runs the service, or the first node if it is stopped."""
-        where = [node for view in quorate(self.reader.look()) for node in view.started.get(self.service, ())]
-        return where[0] if where else self.nodes[0]
+    @property
+    def service_node(self) -> str:
+        """The first node that ran the service, or the first member if it was stopped."""
+        return (self.service_nodes or self.nodes)[0]
+
+    def locate_service(self) -> None:
+        """Update service_nodes, in the order of the lab's machines."""
+        views = quorate(self.reader.look())
+        where = views[0].started.get(self.service, ()) if views else ()
+        self.service_nodes = tuple(name for name in self.members.traced for node in where if node == name)
 
     # Faults.
 
     @property
     def _connection(self) -> LabConnection:
-        return LabConnection(self.paths, self.members.lab, self.members.engine)
+        return LabConnection(self.paths, self.members.full_lab, self.members.engine)
 
     def possible(self) -> list[str]:
         """Return the drill's fault kinds that this lab and its kernel support."""
@@ -86,17 +95,15 @@ class ClusterActions:
         """Wait until the cluster has recovered from losing a node. A timeout is not an error."""
         self.reader.await_(
             Text("the cluster to recover"),
-            lambda traces: recovered(traces, self.service, self.began),
+            lambda traces: recovered(traces, self.service, self.began, len(self.service_nodes)),
             timeout=timeout,
         )
 
     def await_leaving(self, node: str, *, timeout: float) -> None:
-        """Wait until the service runs on another node. A timeout is not an error."""
+        """Wait until the service runs on other nodes only. A timeout is not an error."""
 
         def elsewhere(traces: Sequence[NodeTrace]) -> bool:
-            return any(
-                view.started.get(self.service, (node,)) not in ((), (node,)) for view in quorate(traces)
-            )
+            return any(node not in (view.started.get(self.service) or (node,)) for view in quorate(traces))
 
         self.reader.await_(Text("the service to move to another node"), elsewhere, timeout=timeout)
 
@@ -133,10 +140,18 @@ class ClusterActions:
         return self.setting((*MAINTENANCE, "--update", "true"), (*MAINTENANCE, "--delete"))
 
     def standby(self, node: str) -> contextlib.AbstractContextManager[None]:
-        where = ("crm_standby", "--node", self.members.hostname(node))
+        """Keep a node in standby during the block. One that is already in standby stays so."""
+        name, view = self.members.node_name(node), self.members.roster.view
+        if view and any(one.name == name and one.standby for one in view.nodes):
+            return contextlib.nullcontext()
+        where = ("crm_standby", "--node", name)
         return self.setting((*where, "--update", "on"), (*where, "--delete"))
 
-    def fail(self, resource: str, node: str) -> None:
-        """Report a resource as failed on a node."""
-        host = self.members.hostname(node)
+    def fail_service(self) -> None:
+        """Report the service as failed on its node."""
+        resource, host = resource_of(self.service), self.members.node_name(self.service_node)
+        clone = self.watchlist.clone_of(resource)
+        if clone and clone.unique and (view := self.members.view()):  # its instances have their own ids
+            own = [one for one in view.resources if primitive_of(one.id) == resource and host in one.nodes]
+            resource = max(own, key=lambda one: one.is_promoted).id if own else resource
         self.members.run("crm_resource", "--fail", "--resource", resource, "--node", host)

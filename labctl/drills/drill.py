@@ -73,7 +73,7 @@ class Drill:
         return ""
 
     def _faults(self, testbed: Testbed, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
-        outcome = DrillOutcome(self.paths.lab)
+        outcome = DrillOutcome(self.paths.lab, promotable=bool(testbed.actions.watchlist.promotable))
         try:
             for step in steps(testbed.actions):
                 try:
@@ -95,7 +95,7 @@ class Drill:
     def _round(self, testbed: Testbed, step: Step, earlier: DrillOutcome) -> Round:
         actions, reader, error = testbed.actions, testbed.actions.reader, ""
         reader.begin(timeout=REJOIN_SECONDS)
-        actions.service_node = actions.find_service_node()
+        actions.locate_service()
         actions.switched_on.clear()
         step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
         self.say(
@@ -117,10 +117,13 @@ class Drill:
         unresponsive = healthy_after is not None and not testbed.is_answered()
         began = actions.began
         traces, now = reader.look(from_disk=True), time.time()
-        clock_skew = VM_CLOCK_SKEW if self.members.lab.has_machines else 0.0
+        clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_machines else 0.0
         known = {number for each in earlier.rounds for number in each.lost}
+        outage = testbed.outage(began, now)
         measured = replace(
-            rounds.figures(step, began, traces, testbed.outage(began, now), clock_skew=clock_skew),
+            rounds.figures(
+                step, began, traces, outage, actions.watchlist, service=actions.service, clock_skew=clock_skew
+            ),
             lost=tuple(number for number in testbed.compare(earlier).lost if number not in known),
             switched_on=tuple(actions.switched_on),
             unresponsive=unresponsive,

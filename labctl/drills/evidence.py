@@ -5,60 +5,45 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
+from labctl.drills.watchlist import Watchlist, primitives, promoted_key
 from labctl.probe.facts.elements import pairs, parse
 
 Evidence = Mapping[str, tuple[str, str]]
 ADDRESSES = frozenset({"IPaddr", "IPaddr2"})
+# Where each provider's Dummy and Stateful keep their state by default.
+STATE_DIRECTORIES = {"pacemaker": "/run", "heartbeat": "/run/resource-agents"}
+# The agents of resource-agents and of PostgreSQL Automatic Failover, and the default `pgdata` of both.
+POSTGRESQL, PGDATA = ("pgsql", "pgsqlms"), "/var/lib/pgsql/data"
 
 
-def evidence(resources: str) -> Evidence:
-    """Map each single-instance resource to its kind of evidence and value (guest/scripts/drill_watch.py).
-
-    resources: the resources section of the CIB.
-    """
-    root = parse(resources)
-    return dict(_primitives(root)) if root is not None else {}
-
-
-def _primitives(inside: ET.Element) -> Iterator[tuple[str, tuple[str, str]]]:
-    for item in inside:
-        if item.tag == "group":
-            yield from _primitives(item)
-        elif item.tag == "primitive" and item.get("class") != "stonith":
-            yield item.get("id", ""), _of(item)
+def evidence(configuration: str, watchlist: Watchlist) -> Evidence:
+    """Map resources and promoted roles to a kind of evidence and its value (guest/scripts/drill_watch.py)."""
+    root = parse(configuration)
+    if root is None:
+        return {}
+    return {key: found for item in primitives(root) for key, found in _of(item, watchlist)}
 
 
-def _of(item: ET.Element) -> tuple[str, str]:
-    agent, options = item.get("type", ""), pairs(item, "instance_attributes/nvpair")
-    if agent in ADDRESSES:
-        return "address", options.get("ip", "")
-    if agent == "Filesystem":
-        return "mount", options.get("directory", "").rstrip("/")
-    if item.get("class") in ("systemd", "service"):
-        return "unit", agent.removesuffix(".service")
-    return "process", item.get("id", "")
-
-
-def last_of(resources: str, name: str) -> str:
-    """Return the resource to observe: the named one, or the last of a group; "" if it is unsuitable."""
-    root = parse(resources)
-    groups = root.iterfind("group") if root is not None else ()
-    members = {
-        group.get("id"): [each.get("id", "") for each in group.iterfind("primitive")] for group in groups
-    }
-    last = members.get(name, [name])[-1:]
-    return last[0] if last and last[0] in evidence(resources) else ""
-
-
-def identifiers(resources: str) -> set[str]:
-    """Return the ids of all resources in the section, of any type."""
-    root = parse(resources)
-    kinds = ("primitive", "group", "clone", "master", "bundle")
-    return {item.get("id", "") for item in root.iter() if item.tag in kinds} if root is not None else set()
-
-
-def names(resources: str) -> list[str]:
-    """Return the names that a drill accepts: groups and primitives, except clones and fence devices."""
-    root = parse(resources)
-    groups = [item.get("id", "") for item in root.iterfind("group")] if root is not None else []
-    return sorted([*groups, *evidence(resources)])
+def _of(item: ET.Element, watchlist: Watchlist) -> Iterator[tuple[str, tuple[str, str]]]:
+    name, provider, agent = item.get("id", ""), item.get("provider", ""), item.get("type", "")
+    options, clone = pairs(item, "instance_attributes/nvpair"), watchlist.clone_of(name)
+    role = None
+    if provider == "stub":  # it has the name of the agent that it replaces (guest/scripts/stub_agent.sh)
+        yield name, ("process", name)
+        role = "promoted-file", f"/run/labctl-stub/{name}"
+    elif agent in ADDRESSES:
+        yield name, ("address", options.get("ip", ""))
+    elif agent == "Filesystem":
+        yield name, ("mount", options.get("directory", "").rstrip("/"))
+    elif item.get("class") in ("systemd", "service"):
+        yield name, ("unit", agent.removesuffix(".service"))
+    elif agent in ("Dummy", "Stateful") and provider in STATE_DIRECTORIES and not options.get("state"):
+        path = f"{STATE_DIRECTORIES[provider]}/{agent}-{name}.state"
+        yield name, ("file", path)
+        role = "promoted-file", path
+    else:
+        yield name, ("process", name)
+        if agent in POSTGRESQL:
+            role = "postgresql-primary", options.get("datadir") or options.get("pgdata") or PGDATA
+    if role and clone and clone.promotable and not clone.unique:  # else a node may have several instances
+        yield promoted_key(name), role

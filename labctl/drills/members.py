@@ -8,10 +8,12 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar
 
+from labctl.checks.roster import Roster
 from labctl.cluster import state
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
+from labctl.lab.observe import current_rosters
 from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView, parse_crm_mon
 from labctl.run import Result
@@ -28,19 +30,35 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Members:
-    """The members of a lab's first cluster."""
+    """The nodes of a lab's first cluster, by their machines' names. They are looked up at the first use."""
 
     engine: Engine
     full_lab: Lab
 
     @cached_property
+    def roster(self) -> Roster:
+        return current_rosters(self.engine, self.full_lab)[0]
+
+    @property
     def lab(self) -> Lab:
         """The lab, restricted to this cluster."""
-        return self.full_lab.clusters[0]
+        return self.roster.lab
 
     @property
     def names(self) -> tuple[str, ...]:
-        return tuple(node.name for node in self.lab.members)
+        """The corosync members."""
+        return tuple(node.name for node in self.lab.nodes)
+
+    @property
+    def machines(self) -> tuple[str, ...]:
+        """The members and the remote nodes."""
+        return (*self.names, *(name for name in self.roster.machines if name not in self.names))
+
+    @property
+    def traced(self) -> tuple[str, ...]:
+        """The machines that must rejoin after a fault: all except remote nodes that were not connected."""
+        online = self.roster.view.healthy if self.roster.view else frozenset()
+        return tuple(name for name in self.machines if name in self.names or self.node_name(name) in online)
 
     def on(self, node: str, *argv: str, timeout: float = COMMAND_SECONDS, stdin: str | None = None) -> Result:
         """Run a command on a node."""
@@ -77,10 +95,11 @@ class Members:
 
     def _which_are(self, wanted: State) -> list[str]:
         machines = self.engine.observe()
-        return [name for name in self.names if name in machines and machines[name].state is wanted]
+        return [name for name in self.machines if name in machines and machines[name].state is wanted]
 
-    def hostname(self, node: str) -> str:
-        return self.lab.node(node).hostname
+    def node_name(self, machine: str) -> str:
+        """Return Pacemaker's name for a machine."""
+        return self.roster.name_of(machine) or machine
 
     def until_done(
         self,
@@ -115,5 +134,5 @@ class Members:
 
     def each(self, nodes: Iterable[str], do: Callable[[str], T]) -> Sequence[T]:
         """Call a function for each node in parallel. Raises the first error after all calls have ended."""
-        with ThreadPool(len(self.names)) as pool:
+        with ThreadPool(len(self.machines)) as pool:
             return list(pool.map(do, nodes))

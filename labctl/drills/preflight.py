@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from labctl.checks.roster import Roster, rosters
 from labctl.drills import cleanup
 from labctl.drills.members import Members
 from labctl.errors import ActionFailed
@@ -13,8 +14,9 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.paths import LabPaths, lab_flag
 from labctl.text import Joined, ProgressCallback, Text
 
-# A drill may run without fencing, to show the consequences.
-TOLERATED_FAILURES = frozenset({"fencing.enabled"})
+# A drill may run without fencing, to show the consequences. A resource that is stopped or pinned is part of
+# the configuration under test: only what ran before a fault must run after it.
+TOLERATED_FAILURES = frozenset({"fencing.enabled", "resources.running", "resources.moved"})
 
 
 def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
@@ -49,12 +51,11 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
             code="drill.faults_active",
         )
     say(Text("checking lab health"))
-    failures = [
-        one
-        for one in examine(members.engine, record, active_tests=False).failures
-        if one.id not in TOLERATED_FAILURES
-    ]
-    if failures:
+    examined = examine(members.engine, record, active_tests=False)
+    tolerated = set(TOLERATED_FAILURES)
+    if all(map(_is_complete, rosters(record.lab, examined.facts))):
+        tolerated.add("nodes.online")  # a node is in standby, or a remote node is not connected
+    if failures := [one for one in examined.failures if one.id not in tolerated]:
         raise ActionFailed(
             Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
             details=Joined(
@@ -64,3 +65,13 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
             fix=f"labctl validate{flag}",
             code="drill.lab_unhealthy",
         )
+    for one in examined.failures:
+        say(Text("continuing despite {check}: {message}", check=one.id, message=one.message))
+
+
+def _is_complete(roster: Roster) -> bool:
+    """Whether all members are online and the cluster manages them."""
+    view = roster.view
+    if view is None or view.maintenance or any(node.maintenance or node.unclean for node in view.nodes):
+        return False
+    return all(one.name in view.healthy for one in roster.members if one.machine)

@@ -1,14 +1,17 @@
-"""Computes the measurements of one fault: detection, fencing, outage and recovery."""
+"""Computes the measurements of one fault: detection, fencing, promotion, outage and recovery."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
+from labctl.drills import instances
+from labctl.drills.instances import Excess, Promotion
 from labctl.drills.ledger import OUTAGE_SECONDS, Gap
 from labctl.drills.plan import Step
-from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, overlaps, quorate
+from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, quorate
+from labctl.drills.watchlist import Watchlist, resource_of
 
 
 @dataclass(frozen=True)
@@ -18,10 +21,11 @@ class Round:
     noticed: Pacemaker detected a lost member or a failed resource.
     fencing: the first node was fenced.
     fenced: all fenced nodes.
+    promoted: see _promoted().
     gap: the duration of the longest outage.
     recovered: the end of that outage.
     healthy_after: all nodes and resources were back.
-    missing, stopped: the nodes and resources that did not come back.
+    missing, stopped: the nodes, and the keys of the resources, that did not come back.
     switched_on: the nodes that the drill powered on because fencing left them off.
     lost: the acknowledged writes that are not on the disk.
     unresponsive: the service was running again but did not reply.
@@ -33,6 +37,8 @@ class Round:
     noticed: float | None = None
     fencing: float | None = None
     fenced: tuple[str, ...] = ()
+    promoted: float | None = None
+    promotions: tuple[Promotion, ...] = ()
     gap: float = 0.0
     recovered: float | None = None
     healthy_after: float | None = None
@@ -41,14 +47,26 @@ class Round:
     stopped: tuple[str, ...] = ()
     lost: tuple[int, ...] = ()
     overlaps: tuple[Overlap, ...] = ()
+    excesses: tuple[Excess, ...] = ()
     unresponsive: bool = False
     error: str = ""
 
 
 def figures(
-    step: Step, began: float, traces: Sequence[NodeTrace], outage: Gap, *, clock_skew: float
+    step: Step,
+    began: float,
+    traces: Sequence[NodeTrace],
+    outage: Gap,
+    watchlist: Watchlist,
+    *,
+    service: str,
+    clock_skew: float,
 ) -> Round:
-    """Compute a round from the nodes' traces and the longest outage. clock_skew: see overlaps()."""
+    """Compute a round from the nodes' traces and the longest outage of the service (a key).
+
+    clock_skew: see labctl.drills.trace.overlaps.
+    """
+    promotions = instances.promotions(traces, watchlist, began)
     views = sorted((view for each in traces for view in each.views if view.answers), key=lambda view: view.at)
     before = [view for view in views if view.at < began]
     after = [view for view in views if view.at >= began]
@@ -65,10 +83,18 @@ def figures(
         fenced=tuple(sorted({target for view in fencing for target, _ in view.fenced - fenced})),
         gap=outage.seconds,
         recovered=outage.end - began if outage.seconds >= OUTAGE_SECONDS else None,
-        overlaps=tuple(
-            overlaps((period for each in traces for period in each.periods), clock_skew=clock_skew)
-        ),
+        promoted=_promoted(promotions, watchlist, service),
+        promotions=tuple(promotions),
+        overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),
+        excesses=tuple(instances.excesses(traces, watchlist, clock_skew=clock_skew)),
     )
+
+
+def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: str) -> float | None:
+    """The first promotion of the service, if it is promotable; else the latest of all clones' first ones."""
+    first = {each.clone: each.seconds for each in reversed(promotions)}
+    clone = watchlist.clone_of(resource_of(service))
+    return first.get(clone.id) if clone and clone.promotable else max(first.values(), default=None)
 
 
 def missing(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
@@ -87,9 +113,7 @@ def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, .
 
 def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: float) -> Gap:
     """Return the longest time in which no node ran the resource. Used if there is no client."""
-    found = [period for each in traces for period in each.periods if period.resource == resource]
-    # Some resources, e.g. LVM-activate, cannot be detected on the node.
-    found = found or [period for each in traces for period in _reported_periods(each, resource)]
+    found, _ = instances.periods(traces, resource)
     periods = sorted(found, key=lambda period: period.begin)
     longest, last = Gap(begin, begin), begin
     for period in [*periods, ActivePeriod(resource, "", end, end)]:
@@ -97,11 +121,3 @@ def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: flo
             longest = Gap(last, period.begin)
         last = max(last, period.end)
     return longest
-
-
-def _reported_periods(trace: NodeTrace, resource: str) -> Iterator[ActivePeriod]:
-    """Yield the periods in which a node ran the resource according to its own Pacemaker."""
-    ends = [view.at for view in trace.views[1:]] + [trace.updated]
-    for view, end in zip(trace.views, ends, strict=False):
-        if trace.node in view.started.get(resource, ()):
-            yield ActivePeriod(resource, trace.node, view.at, end)

@@ -34,6 +34,8 @@ MAX_SECONDS = 24 * 3600.0  # longer than any drill; an orphaned tracer then exit
 READ_SECONDS = 60.0
 ANSWER_SECONDS = 2  # an address in use replies immediately
 BOOT_SECONDS = 90.0
+# These override the cluster's defaults. A failback would cause a second outage.
+META = {"resource-stickiness": "100", "target-role": "Started", "is-managed": "true"}
 
 TRACER_UNIT = f"""\
 [Unit]
@@ -61,7 +63,7 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
         members.engine.node(node).put(files)
         members.on(node, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}")
 
-    members.each(members.names, one)
+    members.each(members.traced, one)
 
 
 def uninstall(members: Members) -> None:
@@ -70,7 +72,7 @@ def uninstall(members: Members) -> None:
     gone = f"systemctl stop {UNIT} 2>/dev/null; rm -rf {paths}"
     members.until_done(
         Text("the drill's files to be removed from all nodes"),
-        members.names,
+        members.machines,
         ["sh", "-c", f"{gone}; systemctl daemon-reload"],
         timeout=BOOT_SECONDS,
     )
@@ -91,11 +93,11 @@ def _is_blank(members: Members, node: str, disk: str) -> bool:
     return members.engine.node(node).run(argv, timeout=READ_SECONDS, check=False).ok
 
 
-def free_address(members: Members, resources: str) -> IPv4Address:
+def free_address(members: Members, configured: str) -> IPv4Address:
     """Return the highest unused address on the cluster's first link.
 
-    resources: the CIB section, whose addresses are excluded. A ping detects addresses that another cluster
-    uses or that were added manually.
+    configured: the CIB's configuration, whose addresses are excluded. A ping detects addresses that another
+    cluster uses or that were added manually.
     """
     lab = members.full_lab
     network = lab.network(lab.cluster.links[0])
@@ -105,7 +107,7 @@ def free_address(members: Members, resources: str) -> IPv4Address:
     highest = int(network.subnet.broadcast_address) - 1
     candidates = (IPv4Address(number) for number in range(highest, int(network.subnet.network_address), -1))
     for address in islice(candidates, len(used) + 1000):
-        if address not in used and f'"{address}"' not in resources and not _answers(members, address):
+        if address not in used and f'"{address}"' not in configured and not _answers(members, address):
             return address
     raise ActionFailed(
         Text("Network {network} has no free address for a drill.", network=network.name),
@@ -130,19 +132,33 @@ class Service:
 def create(members: Members, service: Service) -> None:
     """Add the service to the cluster."""
     subnet = members.lab.network(members.lab.cluster.links[0]).subnet
-    group = ET.Element("group", id=GROUP)
+    added = ET.Element("configuration")
+    group = ET.SubElement(ET.SubElement(added, "resources"), "group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
     timeouts = Pace(members.engine.pace)
     _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, timeouts=timeouts)
     meta = ET.SubElement(group, "meta_attributes", id=f"{GROUP}-meta")
-    period = {"id": f"{GROUP}-stay", "name": "resource-stickiness", "value": "100"}
-    ET.SubElement(meta, "nvpair", period)  # no failback, which would cause a second outage
+    for name, value in META.items():
+        ET.SubElement(meta, "nvpair", id=f"{GROUP}-{name}", name=name, value=value)
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
     _primitive(group, LOG, GROUP, "log", options, timeouts=timeouts)
-    xml = ET.tostring(group, encoding="unicode")
-    members.run("cibadmin", "--create", "--scope=resources", "--xml-pipe", stdin=xml)
+    _on_members_only(ET.SubElement(added, "constraints"))
+    xml = ET.tostring(added, encoding="unicode")
+    members.run("cibadmin", "--modify", "--allow-create", "--xml-pipe", stdin=xml)
+
+
+def _on_members_only(constraints: ET.Element) -> None:
+    """An opt-in cluster must allow the service on its members. Remote nodes have no shared disks."""
+    for operation, score, discovery in (("eq", "0", "always"), ("ne", "-INFINITY", "never")):
+        name = f"{GROUP}-kind-{operation}"
+        attributes = {"id": name, "rsc": GROUP, "resource-discovery": discovery}
+        location = ET.SubElement(constraints, "rsc_location", attributes)
+        rule = ET.SubElement(location, "rule", id=f"{name}-rule", score=score)
+        ET.SubElement(
+            rule, "expression", id=f"{name}-is", attribute="#kind", operation=operation, value="cluster"
+        )
 
 
 def _primitive(
@@ -169,7 +185,7 @@ def remove(members: Members) -> None:
 
     Its agent must stay installed until then, because a failed stop gets the node fenced.
     """
-    if GROUP in resources(members):
+    if GROUP in configuration(members):
         members.run(*removal_command(GROUP, ADDRESS, LOG), timeout=STOP_SECONDS)
     wait_until(
         Text("the drill's service to stop"),
@@ -187,15 +203,15 @@ def _runs(members: Members) -> bool:
     return True
 
 
-def resources(members: Members) -> str:
-    """Return the resources section of the CIB."""
-    return members.run("cibadmin", "--query", "--scope=resources").stdout
+def configuration(members: Members) -> str:
+    """Return the configuration section of the CIB."""
+    return members.run("cibadmin", "--query", "--scope=configuration").stdout
 
 
 def written(members: Members, service: Service) -> list[Run]:
     """Read the service's records from the shared disk through any node."""
     argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "read", service.drill, service.disk]
-    for node in members.running():
+    for node in _with_disks(members):
         try:
             data = json.loads(members.on(node, *argv, timeout=READ_SECONDS).stdout)
         except LabError:  # this node's disk access may be broken
@@ -204,8 +220,12 @@ def written(members: Members, service: Service) -> list[Run]:
     raise ActionFailed(Text("No node can read {disk}.", disk=service.disk), code="drill.disk_unreadable")
 
 
+def _with_disks(members: Members) -> list[str]:
+    return [node for node in members.running() if node in members.names]
+
+
 def wipe(members: Members, drill: str, disk: str) -> None:
     """Erase the drill's records, so that the disk is blank again."""
-    if drill and disk and (nodes := members.running()):
+    if drill and disk and (nodes := _with_disks(members)):
         script = ["python3", "-IS", "-c", scripts.source("drill_log.py")]
         members.on(nodes[0], *script, "wipe", drill, disk, timeout=READ_SECONDS)

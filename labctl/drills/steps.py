@@ -29,7 +29,7 @@ def failover(actions: ClusterActions, _: Step) -> None:
 
 def split_brain(actions: ClusterActions, _: Step) -> None:
     """Isolate the node that runs the service from all other nodes."""
-    others = [node for node in actions.nodes if node != actions.service_node]
+    others = [node for node in actions.members.traced if node != actions.service_node]
     with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
         actions.await_recovery(timeout=HOLD_SECONDS)
 
@@ -79,7 +79,7 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
         actions.stop(node)
         actions.members.on(node, "systemctl", "start", "--no-block", "corosync", "pacemaker")
         timeout_option = f"--timeout={5 * actions.members.engine.pace:.0f}s"
-        controller = ["crmadmin", timeout_option, "--status", actions.members.hostname(node)]
+        controller = ["crmadmin", timeout_option, "--status", actions.members.node_name(node)]
         actions.members.until_done(
             Text("the Pacemaker controller to respond"), [node], controller, timeout=HOLD_SECONDS
         )
@@ -89,7 +89,7 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
 
 def fence(actions: ClusterActions, step: Step) -> None:
     [node] = step.nodes
-    host = actions.members.hostname(node)
+    host = actions.members.node_name(node)
     timeout_option = f"--timeout={HOLD_SECONDS * actions.members.engine.pace:.0f}"  # the default is 120 s
     actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
 
@@ -103,12 +103,12 @@ def standby(actions: ClusterActions, step: Step) -> None:
 def maintenance(actions: ClusterActions, _: Step) -> None:
     """Fail the service in maintenance mode. It must be recovered afterwards."""
     with actions.maintenance():
-        actions.fail(actions.service, actions.service_node)
+        actions.fail_service()
         cancellation().sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
 
 
 def fail(actions: ClusterActions, _: Step) -> None:
-    actions.fail(actions.service, actions.service_node)
+    actions.fail_service()
 
 
 def kill_daemon(actions: ClusterActions, step: Step) -> None:

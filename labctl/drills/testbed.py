@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
@@ -11,15 +12,17 @@ from labctl.bubble.start import Bubble
 from labctl.drills import rounds, service
 from labctl.drills.actions import ClusterActions
 from labctl.drills.cleanup import CleanupRecord
-from labctl.drills.evidence import evidence, identifiers, last_of, names
+from labctl.drills.evidence import evidence
 from labctl.drills.ledger import Answer, Gap, interleaved, longest_gap, lost
 from labctl.drills.members import Members
 from labctl.drills.service import LOG, PORT, Service
 from labctl.drills.trace_reader import TraceReader
 from labctl.drills.verdict import DrillOutcome
+from labctl.drills.watchlist import Watchlist, resource_of, watchlist_of
 from labctl.drills.workload import Workload, in_caller_environment
 from labctl.errors import ActionFailed, LabError, UsageError, unknown
 from labctl.paths import LabPaths, lab_flag
+from labctl.probe.facts import primitive_of
 from labctl.text import ProgressCallback, Text
 
 FORM_SECONDS = 120.0  # for the service to start
@@ -82,13 +85,15 @@ def prepared(
 
     resource_name, probe: see Drill. Raises LabError if the service does not run.
     """
-    configured = service.resources(members)
-    watched = _named(resource_name, configured, members) if resource_name else LOG
-    record, markers = CleanupRecord(secrets.token_hex(8)), dict(evidence(configured))
+    configured = service.configuration(members)
+    watchlist = watchlist_of(configured)
+    watched = _named(resource_name, watchlist, members) if resource_name else LOG
+    record, markers = CleanupRecord(secrets.token_hex(8)), dict(evidence(configured, watchlist))
     record.save(paths)
     address = None if resource_name else service.free_address(members, configured)
     if address:
         markers |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
+        watchlist = replace(watchlist, keys={**watchlist.keys, service.ADDRESS: service.ADDRESS, LOG: LOG})
     say(Text("installing a resource activity recorder on every node"))
     service.install(members, markers)
     with contextlib.ExitStack() as stack:
@@ -107,45 +112,50 @@ def prepared(
             workload = Workload(paths, bubble, members.engine.pace, "probe", *in_caller_environment(probe))
         if workload:
             stack.callback(workload.end)
-        healthy_after = reader.await_healthy([watched], timeout=FORM_SECONDS)
-        fix = f"labctl why {watched}{lab_flag(paths.lab)}"
-        if healthy_after is None:
-            values = {"resource": watched, "lab": paths.lab}
-            raise ActionFailed(
-                Text("Resource {resource} is not running in lab {lab}.", **values),
-                fix=fix,
-                code="drill.resource_not_running",
-            )
-        views = [each.view for each in reader.look() if each.view]
-        started = views[0].started if views else {watched: (watched,)}
-        running = tuple(name for name, nodes in started.items() for _ in nodes)
-        testbed = Testbed(ClusterActions(members, paths, reader, watched), running, created, workload)
+        resource = resource_of(watched)
+        fix = f"labctl why {shlex.quote(resource)}{lab_flag(paths.lab)}"
+        running = _await_service(reader, watched, paths.lab, fix)
+        testbed = Testbed(
+            ClusterActions(members, paths, reader, watched, watchlist), running, created, workload
+        )
         if workload and not testbed.is_answered():
-            message = Text("Resource {resource} is running but does not respond.", resource=watched)
+            message = Text("Resource {resource} is running but does not respond.", resource=resource)
             raise ActionFailed(message, details=workload.output(), fix=fix, code="drill.no_response")
         yield testbed
 
 
-def _named(resource_name: str, configured: str, members: Members) -> str:
-    """Return the resource to observe for a name. Raises UsageError if it is unknown or unsuitable."""
-    watched = last_of(configured, resource_name)
-    if not watched and resource_name in identifiers(configured):
+def _named(resource_name: str, watchlist: Watchlist, members: Members) -> str:
+    """Return the key to observe for a name. Raises UsageError if it is unknown or unsuitable."""
+    names = sorted(watchlist.keys)
+    if resource_name in watchlist.unsuitable:
         raise UsageError(
-            Text(
-                "A drill needs a resource that runs on one node at a time; {resource} does not.",
-                resource=resource_name,
-            ),
-            details=Text("Suitable resources: {names}", names=", ".join(names(configured))),
+            Text("A drill cannot test {resource}, a fence device or bundle.", resource=resource_name),
+            details=Text("Suitable resources: {names}", names=", ".join(names)),
             code="drill.resource_unsuitable",
         )
-    if not watched:
-        raise unknown(Text("resource"), resource_name, names(configured), code="resource.not_found")
-    view = members.view()
-    if view and any(one.id == watched and one.disabled for one in view.resources):
+    if resource_name not in names:
+        raise unknown(Text("resource"), resource_name, names, code="resource.not_found")
+    watched, view = watchlist.keys[resource_name], members.view()
+    if view and any(primitive_of(one.id) == resource_of(watched) and one.disabled for one in view.resources):
         flag = lab_flag(members.full_lab.name)
         raise UsageError(
             Text("Resource {resource} is disabled.", resource=resource_name),
-            fix=f"labctl exec{flag} {members.names[0]} -- pcs resource enable {resource_name}",
+            fix=f"labctl exec{flag} {members.names[0]} -- pcs resource enable {shlex.quote(resource_name)}",
             code="drill.resource_disabled",
         )
     return watched
+
+
+def _await_service(reader: TraceReader, watched: str, lab: str, fix: str) -> tuple[str, ...]:
+    """Wait until the service runs, and return the keys of all instances. Raises ActionFailed."""
+    is_running = reader.await_healthy([watched], timeout=FORM_SECONDS) is not None
+    views = [each.view for each in reader.look() if each.view]
+    started = views[0].started if views else {}
+    if is_running:
+        return tuple(key for key, nodes in started.items() for _ in nodes) or (watched,)
+    values = {"resource": resource_of(watched), "lab": lab}
+    if started.get(resource_of(watched)) and not started.get(watched):
+        message = Text("No instance of resource {resource} is promoted in lab {lab}.", **values)
+        raise ActionFailed(message, fix=fix, code="drill.resource_not_promoted")
+    message = Text("Resource {resource} is not running in lab {lab}.", **values)
+    raise ActionFailed(message, fix=fix, code="drill.resource_not_running")

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Any
 
+from labctl.drills.watchlist import resource_of
+
 FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen
 
 
@@ -28,8 +30,9 @@ class View:
 
     answers: whether Pacemaker responded.
     unclean: the nodes that await fencing.
-    started: the nodes of each resource.
+    started: the nodes of each key (labctl.drills.watchlist), one per instance.
     fenced: (target, time) of each successful fencing.
+    before: the last time at which the previous view is known to have been true.
     """
 
     at: float
@@ -42,6 +45,7 @@ class View:
     started: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     failed: frozenset[str] = frozenset()
     fenced: frozenset[tuple[str, str]] = frozenset()
+    before: float = 0.0
 
 
 @dataclass(frozen=True)
@@ -75,7 +79,10 @@ def quorate(traces: Iterable[NodeTrace]) -> list[View]:
 def parse(
     node: str, text: str, names: Mapping[str, str], *, asked: float = 0.0, pace: float = 1.0
 ) -> NodeTrace:
-    """Parse a trace, ignoring an incomplete last line. names: Pacemaker's node names to short names."""
+    """Parse a trace, ignoring an incomplete last line.
+
+    names: Pacemaker's name of each traced node to its machine. Other nodes do not count for the health.
+    """
     head, *lines = text.split("\n")
     updated = float(head or 0)
     since: dict[str, float] = {}
@@ -97,9 +104,9 @@ def parse(
 
 
 def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> View:
-    seen = data["view"]
+    seen, before = data["view"], data.get("before", data["at"])
     if seen is None:
-        return View(data["at"], node)
+        return View(data["at"], node, before=before)
 
     def short(name: str) -> str:
         return names.get(name, name)
@@ -110,11 +117,12 @@ def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> View:
         answers=True,
         dc=short(seen["dc"]),
         quorate=seen["quorate"],
-        healthy=frozenset(map(short, seen["healthy"])),
+        healthy=frozenset(names[name] for name in seen["healthy"] if name in names),
         unclean=frozenset(map(short, seen["unclean"])),
         started={name: tuple(map(short, nodes)) for name, nodes in seen["started"].items()},
         failed=frozenset(seen["failed"]),
         fenced=frozenset((short(target), when) for target, when in seen["fenced"]),
+        before=before,
     )
 
 
@@ -166,13 +174,20 @@ def is_healthy(traces: Sequence[NodeTrace], running: Iterable[str] = (), *, sinc
     return len(coordinators) == 1
 
 
-def recovered(traces: Sequence[NodeTrace], service: str, since: float) -> bool:
-    """Whether, after `since`, the cluster lost a node, finished fencing, and ran the service."""
+def recovered(traces: Sequence[NodeTrace], service: str, since: float, instances: int = 1) -> bool:
+    """Whether, after `since`, the cluster lost a node, finished fencing, and ran the service.
+
+    instances: how many it had. Those of a promoted role count as far as the remaining nodes have candidates.
+    """
     everyone = frozenset(trace.node for trace in traces)
+
+    def count(view: View, key: str) -> int:
+        return sum(node in view.healthy for node in view.started.get(key, ()))
+
     return any(
         view.healthy != everyone
         and not view.unclean
-        and bool(view.healthy.intersection(view.started.get(service, ())))
+        and count(view, service) >= max(1, min(instances, count(view, resource_of(service))))
         for trace in traces
         for view in trace.views
         if view.at >= since and view.quorate

@@ -28,16 +28,16 @@ class TraceReader:
 
     def __init__(self, members: Members) -> None:
         self._members = members
-        self._names = {node.hostname: node.name for node in members.lab.nodes}
-        self._seen = {name: NodeTrace(name) for name in members.names}
-        self._layers = {name: members.engine.writable_layer(name) for name in members.names}
+        self._names = {members.node_name(name): name for name in members.traced}
+        self._seen = {name: NodeTrace(name) for name in members.traced}
+        self._layers = {name: members.engine.writable_layer(name) for name in members.traced}
         self._asked: dict[str, Future[NodeTrace]] = {}
-        self._pool = ThreadPool(len(members.names))
+        self._pool = ThreadPool(len(members.traced))
 
     def begin(self, *, timeout: float) -> None:
         """Start a new trace on every node, and wait until all see a healthy cluster. Raises ActionFailed."""
         kill = ["systemctl", "kill", "--signal=USR1", UNIT]
-        self._members.each(self._members.names, lambda node: self._members.on(node, *kill))
+        self._members.each(self._members.traced, lambda node: self._members.on(node, *kill))
         since = time.time()
         seen = self.await_(
             Text("all nodes to report that the cluster is healthy"),

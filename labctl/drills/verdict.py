@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from labctl.checks.result import CheckResult, failed, judged, passed, skipped
 from labctl.drills.ledger import Run
 from labctl.drills.rounds import Round
+from labctl.drills.watchlist import resource_of
 from labctl.paths import lab_flag
 from labctl.text import Joined, Text
 
@@ -18,6 +19,7 @@ SHOWN = 5  # items of a list in a message
 class DrillOutcome:
     """The raw results of a drill.
 
+    promotable: whether the cluster has a promotable clone.
     asked: whether a client used the service.
     answered: the number of acknowledged writes or successful probes.
     kept: whether the service stored its writes on a shared disk.
@@ -29,6 +31,7 @@ class DrillOutcome:
 
     lab: str
     rounds: tuple[Round, ...] = ()
+    promotable: bool = False
     asked: bool = False
     answered: int = 0
     kept: bool = False
@@ -44,6 +47,7 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
     after_faults = [
         _faults(outcome),
         _twice(outcome),
+        *([_promoted(outcome)] if outcome.promotable else []),
         _members(outcome),
         _resources(outcome),
         _answers(outcome),
@@ -116,6 +120,26 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
     )
 
 
+def _promoted(outcome: DrillOutcome) -> CheckResult:
+    found = [(excess, each) for each in outcome.rounds for excess in each.excesses]
+    problems = [
+        Text(
+            "clone {clone} had {count} promoted instances (on {nodes}; allowed: {allowed}) for"
+            " {seconds:.1f} s during fault {number} ({test})",
+            clone=excess.clone,
+            count=len(excess.nodes),
+            nodes=_abbreviated(list(dict.fromkeys(excess.nodes))),
+            allowed=excess.allowed,
+            seconds=excess.seconds,
+            **_round_values(each),
+        )
+        for excess, each in found
+    ]
+    good = Text("no clone had more promoted instances than allowed")
+    hint = f"labctl why {found[0][0].clone}{lab_flag(outcome.lab)}" if found else ""
+    return judged("drill.promoted", None, _truncated(problems), good=good, hint=hint)
+
+
 def _members(outcome: DrillOutcome) -> CheckResult:
     absent = {node: each for each in outcome.rounds for node in each.missing}
     problems = [
@@ -142,15 +166,16 @@ def _members(outcome: DrillOutcome) -> CheckResult:
 
 def _resources(outcome: DrillOutcome) -> CheckResult:
     absent = {name: each for each in outcome.rounds for name in each.stopped}
-    problems = [
-        Text(
-            "resource {resource} did not recover after fault {number} ({test})",
-            resource=name,
-            **_round_values(each),
-        )
-        for name, each in absent.items()
-    ]
-    hint = f"labctl why {next(iter(absent), '')}{lab_flag(outcome.lab)}"
+    problems: list[str] = []
+    for key, each in absent.items():
+        values = {"resource": resource_of(key), **_round_values(each)}
+        if key == resource_of(key):
+            problems.append(
+                Text("resource {resource} did not recover after fault {number} ({test})", **values)
+            )
+        elif resource_of(key) not in absent:
+            problems.append(Text("{resource} was not promoted again after fault {number} ({test})", **values))
+    hint = f"labctl why {resource_of(next(iter(absent), ''))}{lab_flag(outcome.lab)}"
     return judged("drill.resources", None, problems, good=Text("all resources recovered"), hint=hint)
 
 

@@ -13,6 +13,7 @@ from labctl.drills import cleanup, drill, plan, preflight, steps
 from labctl.drills.actions import ClusterActions
 from labctl.drills.ledger import Gap
 from labctl.errors import INTERRUPTED, USAGE, Cancelled
+from labctl.run import Result
 from tests.rig.errors import raises_code, refuses
 
 
@@ -34,6 +35,7 @@ def cleaned(running_lab, monkeypatch):
         return contextlib.nullcontext(testbed)
 
     calls = []
+    running_lab.script(["sh", "-c"], Result(("sh",), 0, "", ""))  # no corosync.conf: the lab file's cluster
     monkeypatch.setattr(preflight, "claim", lambda *_: None)
     monkeypatch.setattr(drill, "prepared", prepared)
     monkeypatch.setattr(cleanup, "clear", lambda *_: calls.append("clear"))

@@ -12,14 +12,15 @@ from junitparser import JUnitXml
 
 from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.checks.report import write_junit
-from labctl.cli.drill import COLUMNS, row
+from labctl.cli.drill import table
 from labctl.drills import ledger, plan, power_restorer, rounds, trace
-from labctl.drills.evidence import evidence, last_of, names
+from labctl.drills.instances import Excess, Promotion
 from labctl.drills.ledger import Answer, Gap, Run
 from labctl.drills.plan import Step
 from labctl.drills.rounds import Round
 from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap
 from labctl.drills.verdict import DrillOutcome, verdict
+from labctl.drills.watchlist import Watchlist
 
 NODES = ("node1", "node2", "node3")
 HOSTS = {f"{node}.example.com": node for node in NODES}
@@ -177,10 +178,17 @@ def test_the_figures_of_a_failover() -> None:
     fences = [["node3.example.com", "yesterday"], ["node1.example.com", "today"]]
     fenced = {"at": 113.0, "view": seen(healthy=("node2", "node3"), service_node="", fenced=fences)}
     found = [trace.parse(node, record(130.0, before, noticed, fenced), HOSTS) for node in NODES]
-    made = rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 118.0), clock_skew=0.0)
+    made = rounds.figures(
+        FAILOVER, 100.0, found, Gap(100.1, 118.0), Watchlist(), service="web", clock_skew=0.0
+    )
     assert (made.noticed, made.fencing, made.fenced) == (9.0, 13.0, ("node1",))
     assert (made.recovered, round(made.gap, 1)) == (18.0, 17.9)
-    assert rounds.figures(FAILOVER, 100.0, found, Gap(100.1, 100.4), clock_skew=0.0).recovered is None
+    assert (
+        rounds.figures(
+            FAILOVER, 100.0, found, Gap(100.1, 100.4), Watchlist(), service="web", clock_skew=0.0
+        ).recovered
+        is None
+    )
 
 
 def test_missing_nodes_and_stopped_resources() -> None:
@@ -246,6 +254,16 @@ def test_a_good_drill() -> None:
         (replace(END, rounds=(replace(GOOD, healthy_after=None, stopped=("web",)),)), "drill.resources"),
         (replace(END, rounds=(replace(GOOD, healthy_after=None),)), "drill.members"),
         (replace(END, asked=True, rounds=(replace(GOOD, unresponsive=True),)), "drill.answers"),
+        (
+            replace(END, rounds=(replace(GOOD, healthy_after=None, stopped=("db/promoted",)),)),
+            "drill.resources",
+        ),
+        (
+            replace(
+                END, promotable=True, rounds=(replace(GOOD, excesses=(Excess("db", NODES[:2], 1, 2.0),)),)
+            ),
+            "drill.promoted",
+        ),
         (replace(END, left="podman was gone"), "drill.clear"),
     ],
 )
@@ -306,39 +324,6 @@ def test_every_fault_names_nodes_of_the_lab(nodes: tuple[str, ...]) -> None:
             assert sorted((*step.nodes, *step.others)) == sorted(nodes)
 
 
-# -- evidence --------------------------------------------------------------------------
-
-RESOURCES = """\
-<resources>
-  <primitive id="fence-node1" class="stonith" type="fence_ipmilan"/>
-  <group id="shop">
-    <primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
-      <instance_attributes id="a"><nvpair id="b" name="ip" value="192.168.90.210"/></instance_attributes>
-    </primitive>
-    <primitive id="data" class="ocf" provider="heartbeat" type="Filesystem">
-      <instance_attributes id="c"><nvpair id="d" name="directory" value="/srv/"/></instance_attributes>
-    </primitive>
-    <primitive id="db" class="systemd" type="mariadb"/>
-  </group>
-  <primitive id="web" class="ocf" provider="heartbeat" type="apache"/>
-  <clone id="every"><primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/></clone>
-</resources>
-"""
-
-
-def test_evidence_by_resource_type() -> None:
-    assert evidence(RESOURCES) == {
-        "ip": ("address", "192.168.90.210"),
-        "data": ("mount", "/srv"),
-        "db": ("unit", "mariadb"),
-        "web": ("process", "web"),
-    }
-    found = [last_of(RESOURCES, name) for name in ("shop", "web", "dlm", "nothing")]
-    assert found == ["db", "web", "", ""]
-    assert names(RESOURCES) == ["data", "db", "ip", "shop", "web"]
-    assert last_of(RESOURCES, "it's") == ""
-
-
 # -- reports ---------------------------------------------------------------------------
 
 
@@ -355,5 +340,9 @@ def test_the_json_and_junit_reports(tmp_path) -> None:
 
 
 def test_the_table_has_a_cell_for_each_column() -> None:
-    assert len(row(DrillFault.of(GOOD))) == len(COLUMNS)
-    assert len(row(DrillFault.of(Round(FAILOVER, 100.0)))) == len(COLUMNS)
+    plain = [DrillFault.of(each) for each in (GOOD, Round(FAILOVER, 100.0))]
+    promoted = DrillFault.of(replace(GOOD, promoted=15.0, promotions=(Promotion("db", "node2", 15.0),)))
+    for faults, columns in ((plain, 7), ([*plain, promoted], 8)):
+        headings, rows = table(faults)
+        assert {len(row) for row in (headings, *rows)} == {columns}
+    assert "15.0 s node2" in rows[-1]

@@ -41,7 +41,7 @@ def made(paths: LabPaths, engine: FakeEngine) -> ClusterActions:
     paths.conf.mkdir()
     members = Members(engine, load_lab("x", nodes=2, environment={}))
     reader = SimpleNamespace(await_=lambda *_, **__: None)
-    return ClusterActions(members, paths, reader, "web", service_node="node1")
+    return ClusterActions(members, paths, reader, "web", service_nodes=("node1",))
 
 
 @pytest.fixture

@@ -25,7 +25,9 @@ CLUSTER = """<pacemaker-result><summary>
 <current_dc present="true" name="node1.example.com" with_quorum="true"/>
 </summary><resources>{}</resources></pacemaker-result>"""
 RUNNING = f'<resource id="{service.LOG}" role="Started" active="true" orphaned="true"/>'
-CLONE = '<resources><clone id="locks"><primitive id="dlm" class="ocf" type="controld"/></clone></resources>'
+UNSUITABLE = """<configuration><resources><primitive id="ipmi" class="stonith" type="fence_ipmilan"/>
+<bundle id="box"><primitive id="app" class="ocf" type="apache"/></bundle></resources></configuration>"""
+WEB = '<configuration><resources><primitive id="web" class="systemd"/></resources></configuration>'
 
 
 def said(text: str) -> Result:
@@ -79,13 +81,14 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     assert cleanup.load(paths) == CleanupRecord()
 
 
-def test_a_clone_is_unsuitable_rather_than_unknown(
+def test_a_fence_device_or_bundle_is_unsuitable_rather_than_unknown(
     engine: FakeEngine, members: Members, paths: LabPaths
 ) -> None:
-    engine.script(["cibadmin", "--query"], said(CLONE))
+    engine.script(["cibadmin", "--query"], said(UNSUITABLE))
     for name, code in (
-        ("locks", "drill.resource_unsuitable"),
-        ("dlm", "drill.resource_unsuitable"),
+        ("ipmi", "drill.resource_unsuitable"),
+        ("box", "drill.resource_unsuitable"),
+        ("app", "drill.resource_unsuitable"),
         ("lokcs", "resource.not_found"),
     ):
         with (
@@ -98,9 +101,7 @@ def test_a_clone_is_unsuitable_rather_than_unknown(
 
 
 def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Members, paths: LabPaths) -> None:
-    engine.script(
-        ["cibadmin", "--query"], said('<resources><primitive id="web" class="systemd"/></resources>')
-    )
+    engine.script(["cibadmin", "--query"], said(WEB))
     engine.script(
         ["crm_mon"], said(CLUSTER.format('<resource id="web" role="Stopped" target_role="Stopped"/>'))
     )
@@ -135,7 +136,7 @@ def test_uninstall_removes_the_agents_log(engine: FakeEngine, members: Members) 
     service.uninstall(members)
     agent = scripts.source("drill_agent.sh")
     assert f">>/run/{service.GROUP}.log" in agent
-    assert all(f"/run/{service.GROUP}*" in command for command in commands(engine))
+    assert sum(f"/run/{service.GROUP}*" in command for command in commands(engine)) == len(NODES)
 
 
 def test_the_trace_of_a_frozen_node_is_read_from_its_disk(

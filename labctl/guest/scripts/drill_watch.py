@@ -5,11 +5,11 @@ drill_watch.py CONFIGURATION FILE    JSON: {"until", "pace", "evidence": {resour
 
 The file begins with the time when we last looked, rewritten at each look: a node that dies leaves its last
 moment.  A line of JSON follows for each change: {"at", "before", "runs": [resource]}, where before is the
-last look without it, or {"at", "view": …}, null for a Pacemaker that does not answer.  Times are in seconds
-since 1970.  A SIGUSR1 empties the file, and all begins again.
+last look without it, or {"at", "before", "view": …}, null for a Pacemaker that does not answer.  Times are in
+seconds since 1970.  A SIGUSR1 empties the file, and all begins again.
 
-What runs is judged by the node itself, its processes, addresses, mounts and units, not by what the cluster
-believes.
+What runs is judged by the node itself, its processes, addresses, mounts, units and files, not by what the
+cluster believes.  The promoted instances of a resource count as a resource NAME/promoted.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from xml.etree import ElementTree as ET
 
@@ -34,8 +34,11 @@ LOOK_SECONDS = 0.2
 BLIND_SECONDS = 1.0  # longer between two looks: we were frozen, and nobody knows what ran
 VIEW_SECONDS, VIEW_TIMEOUT = 1.0, 10.0
 # An agent at work is below these; the controller asks it for meta-data. The kernel cuts names to 15 bytes.
-DAEMONS = (b"pacemaker-execd", b"pacemaker-contr", b"lrmd", b"crmd")
+DAEMONS = (b"pacemaker-execd", b"pacemaker-remot", b"pacemaker-contr", b"lrmd", b"crmd")
 CRM_MON = ("crm_mon", "--output-as=xml")
+PROMOTED = ("Promoted", "Master")
+ACTIVE = ("Started", "Unpromoted", "Slave", *PROMOTED)
+PROMOTED_SUFFIX = "/promoted"  # no id contains a slash
 
 
 def running(evidence: Mapping[str, Sequence[str]]) -> list[str]:
@@ -45,9 +48,18 @@ def running(evidence: Mapping[str, Sequence[str]]) -> list[str]:
         "process": instances() if "process" in kinds else set(),
         "address": addresses() if "address" in kinds else set(),
         "mount": mounts() if "mount" in kinds else set(),
-        "unit": {value for kind, value in evidence.values() if kind == "unit" and unit_runs(value)},
     }
-    return sorted(name for name, (kind, value) in evidence.items() if value in found[kind])
+    tests: dict[str, Callable[[str], bool]] = {
+        "unit": unit_runs,
+        "file": os.path.exists,
+        "promoted-file": says_promoted,
+        "postgresql-primary": is_primary,
+    }
+    return sorted(
+        name
+        for name, (kind, value) in evidence.items()
+        if (value in found[kind] if kind in found else tests[kind](value))
+    )
 
 
 def instances() -> set[str]:
@@ -57,7 +69,7 @@ def instances() -> set[str]:
         with contextlib.suppress(OSError):
             for word in _read(f"{folder}/environ").split(b"\0"):
                 if word.startswith(b"OCF_RESOURCE_INSTANCE=") and not is_action(folder):
-                    found.add(word.partition(b"=")[2].decode(errors="replace"))
+                    found.add(word.partition(b"=")[2].decode(errors="replace").partition(":")[0])
     return found
 
 
@@ -104,6 +116,33 @@ def unit_runs(unit: str, roots: Sequence[str] = CGROUPS) -> bool:
     return False
 
 
+def says_promoted(path: str) -> bool:
+    """Whether an agent's state file begins with the promoted role."""
+    try:
+        return _read(path).decode(errors="replace").capitalize().startswith(PROMOTED)
+    except OSError:
+        return False
+
+
+def is_primary(directory: str) -> bool:
+    """Whether PostgreSQL runs on this data directory, and not as a standby.
+
+    A promotion removes standby.signal, before version 12 recovery.conf (PostgreSQL manual, "Log-Shipping
+    Standby Servers"). It is tested before and after the process, because a demotion restarts the server.
+    """
+
+    def is_standby() -> bool:
+        return any(os.access(f"{directory}/{name}", os.F_OK) for name in ("standby.signal", "recovery.conf"))
+
+    try:
+        if is_standby():
+            return False
+        pid = int(_read(f"{directory}/postmaster.pid").partition(b"\n")[0])
+        return _read(f"/proc/{pid}/comm").startswith((b"postgres", b"postmaster")) and not is_standby()
+    except (OSError, ValueError):
+        return False
+
+
 def view(xml: bytes) -> dict[str, Any] | None:
     """What crm_mon(8) says, in short; None when Pacemaker does not answer."""
     try:
@@ -120,9 +159,10 @@ def view(xml: bytes) -> dict[str, Any] | None:
     ]
     started: dict[str, list[str]] = {}
     for item in root.iterfind("resources//resource"):
-        if item.get("role") in ("Started", "Promoted", "Master") and not item.get("pending"):
-            own = [str(node.get("name")) for node in item.iterfind("node")]
-            started[str(item.get("id"))] = started.get(str(item.get("id")), []) + own
+        if item.get("role") in ACTIVE and item.get("pending", "Monitoring") in ("Monitoring", "Notifying"):
+            name = item.get("id", "").partition(":")[0]  # an instance of a unique clone is NAME:NUMBER
+            for key in (name, name + PROMOTED_SUFFIX) if item.get("role") in PROMOTED else (name,):
+                started.setdefault(key, []).extend(str(node.get("name")) for node in item.iterfind("node"))
     return {
         "dc": dc.get("name", "") if dc.get("present") == "true" else "",
         "quorate": dc.get("with_quorum") == "true",
@@ -141,11 +181,11 @@ def view(xml: bytes) -> dict[str, Any] | None:
 
 
 class Asked:
-    """crm_mon, asked again and again, and never waited for."""
+    """crm_mon, asked again and again, and never waited for. since: when its last call began."""
 
     def __init__(self, pace: float) -> None:
         self._every, self._longest = VIEW_SECONDS * pace, VIEW_TIMEOUT * pace
-        self._began = 0.0
+        self._began = self.since = 0.0
         self._process: subprocess.Popen[bytes] | None = None
         self._out = os.memfd_create("out")
 
@@ -156,7 +196,7 @@ class Asked:
             if now >= self._began + self._every:
                 os.ftruncate(self._out, 0)
                 os.lseek(self._out, 0, os.SEEK_SET)
-                self._began = now
+                self._began, self.since = now, time.time()
                 with contextlib.suppress(OSError):
                     self._process = subprocess.Popen(
                         CRM_MON, stdin=subprocess.DEVNULL, stdout=self._out, stderr=subprocess.DEVNULL
@@ -202,10 +242,11 @@ def watch(configuration: Mapping[str, Any], path: str) -> None:
     signal.signal(signal.SIGUSR1, lambda *_: afresh.append(True))
     runs: list[str] | None = None
     seen: dict[str, Any] | None = None
+    confirmed = record.last  # the cluster was as `seen` at this time or later
     while (now := time.time()) < configuration["until"]:
         if runs is None or now > record.last + BLIND_SECONDS * pace:  # runs is None: another life began
             record.add(record.last, before=record.last, runs=[])
-            record.add(record.last, view=None)
+            record.add(record.last, before=confirmed, view=None)
             runs = seen = None
         if afresh:
             record.clear()
@@ -216,9 +257,10 @@ def watch(configuration: Mapping[str, Any], path: str) -> None:
             record.add(time.time(), before=record.last, runs=found)
             runs = found
         answer = asked.answer()
-        if answer is not None and (told := view(answer)) != seen:
-            record.add(now, view=told)
-            seen = told
+        if answer is not None:
+            if (told := view(answer)) != seen:
+                record.add(time.time(), before=confirmed, view=told)
+            seen, confirmed = told, asked.since
         record.looked(now)
         time.sleep(LOOK_SECONDS * pace)
 

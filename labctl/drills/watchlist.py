@@ -1,0 +1,80 @@
+"""The resources that a drill observes, and the key under which each appears in the traces.
+
+A key is a primitive's id. The promoted instances of a clone have a second key, so that they are counted,
+waited for and timed like a resource of their own.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from xml.etree import ElementTree as ET
+
+from labctl.guest.scripts.drill_watch import PROMOTED_SUFFIX
+from labctl.probe.facts import Clone, parse_clones
+from labctl.probe.facts.elements import parse
+
+
+def promoted_key(resource: str) -> str:
+    return resource + PROMOTED_SUFFIX
+
+
+def resource_of(key: str) -> str:
+    """The id of the primitive behind a key."""
+    return key.removesuffix(PROMOTED_SUFFIX)
+
+
+@dataclass(frozen=True)
+class Watchlist:
+    """A cluster's resources, without fence devices and bundles.
+
+    keys: for each name that --resource accepts, the key to observe.
+    unsuitable: the ids of the other resources.
+    """
+
+    keys: Mapping[str, str] = field(default_factory=dict)
+    clones: tuple[Clone, ...] = ()
+    unsuitable: frozenset[str] = frozenset()
+
+    @property
+    def singles(self) -> frozenset[str]:
+        """The primitives that may run on only one node at a time."""
+        return frozenset(key for key in self.keys.values() if not self.clone_of(resource_of(key)))
+
+    @property
+    def promotable(self) -> tuple[Clone, ...]:
+        return tuple(clone for clone in self.clones if clone.promotable)
+
+    def clone_of(self, resource: str) -> Clone | None:
+        return next((clone for clone in self.clones if resource in clone.members), None)
+
+
+def watchlist_of(configuration: str) -> Watchlist:
+    """From the CIB's configuration section. A group is observed by its last member, which starts last."""
+    root, clones = parse(configuration), parse_clones(configuration)
+    if root is None:
+        return Watchlist()
+    promotable = {member for clone in clones if clone.promotable for member in clone.members}
+    own = {item.get("id", "") for item in primitives(root)}
+    keys, unsuitable = {}, set()
+    for item in root.iterfind("resources//*"):
+        if item.tag in ("primitive", "group", "clone", "master", "bundle"):
+            name, members = item.get("id", ""), [each.get("id", "") for each in item.iter("primitive")]
+            if members and members[-1] in own:
+                keys[name] = promoted_key(members[-1]) if members[-1] in promotable else members[-1]
+            else:
+                unsuitable.add(name)
+    return Watchlist(keys, clones, frozenset(unsuitable))
+
+
+def primitives(configuration: ET.Element) -> Iterator[ET.Element]:
+    """The primitives outside bundles, except fence devices, each merged with its template."""
+    templates = {item.get("id"): item for item in configuration.iterfind("resources/template")}
+    for top in configuration.iterfind("resources/*"):
+        for item in top.iter("primitive") if top.tag != "bundle" else ():
+            merged = copy.deepcopy(templates.get(item.get("template"), ET.Element("primitive")))
+            merged.attrib.update(item.attrib)
+            merged.extend(item)
+            if merged.get("class") != "stonith":
+                yield merged

@@ -65,6 +65,12 @@ def fence_devices(lab: Lab) -> str:
     return ET.tostring(configuration, encoding="unicode")
 
 
+def remote_fence_device(lab: Lab, node: NodeSpec, configuration: ET.Element) -> None:
+    """Add the device of a remote node, which is not in the first CIB (labctl.lab.remotes)."""
+    sections = (_child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
+    _fence_device(lab, node, *sections)
+
+
 def fence_monitor(lab: Lab, node: NodeSpec) -> str:
     """The id of the operation that looks at the node's fence device; its interval is in it."""
     return f"{fence_device(node)}-monitor-interval-{lab.fencing.monitor or MONITOR}"

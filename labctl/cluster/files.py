@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from labctl.cluster import passwords, pcs
+from labctl.cluster import passwords, pcs, remote
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.secrets import Secrets
@@ -154,11 +154,21 @@ def other_files(lab: Lab, node: NodeSpec, secrets: Secrets) -> list[File]:
     `pcs qdevice setup` makes could not be read.
     """
     files = pcs_files(lab, secrets)
+    if node.is_remote:
+        files += [*pacemaker_key_files(secrets.of_cluster(node.cluster).pacemaker_key), at_boot(remote.UNIT)]
     if node.role == "qnetd":
         files.append(at_boot(QNETD))
         own = "z /etc/corosync/qnetd 0770 coroqnetd coroqnetd\n"  # tmpfiles.d(5)
         files.append(_text("/etc/tmpfiles.d/qnetd.conf", own))
     return files
+
+
+def pacemaker_key_files(key: bytes) -> list[File]:
+    """The key that a cluster's members share with its remote nodes."""
+    return [
+        File("/etc/pacemaker", b"", mode=0o750, uid=HACLUSTER, gid=HACLIENT, directory=True),
+        File(remote.KEY, key, mode=0o400, uid=HACLUSTER, gid=HACLIENT),
+    ]
 
 
 def cluster_files(
@@ -181,8 +191,7 @@ def cluster_files(
     files = [
         _text("/etc/corosync/corosync.conf", conf),
         File("/etc/corosync/authkey", secrets.corosync_key, mode=0o400),
-        File("/etc/pacemaker", b"", mode=0o750, uid=HACLUSTER, gid=HACLIENT, directory=True),
-        File("/etc/pacemaker/authkey", secrets.pacemaker_key, mode=0o400, uid=HACLUSTER, gid=HACLIENT),
+        *pacemaker_key_files(secrets.pacemaker_key),
         *map(at_boot, CLUSTER_UNITS),
         *pcs_files(whole or lab, secrets, lab),
     ]

@@ -154,7 +154,7 @@ def _devices(context: Context, before: Lab) -> None:
     lab = context.lab
     if not lab.fencing.enabled or lab.cib_text:
         return
-    for node in lab.nodes if before.fencing.monitor != lab.fencing.monitor else ():
+    for node in (*lab.nodes, *lab.remotes) if before.fencing.monitor != lab.fencing.monitor else ():
         late = f"//op[@id='{fence_monitor(before, node)}']"
         member(context).run(["cibadmin", "--delete", "--xpath", late], timeout=SECONDS, check=False)
     write_fence_devices(context)

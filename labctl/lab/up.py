@@ -17,7 +17,7 @@ from labctl.errors import LabError
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
-from labctl.lab import amend, apply, lock, machines, resolved, storage
+from labctl.lab import amend, apply, lock, machines, remotes, resolved, storage
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
@@ -25,7 +25,7 @@ from labctl.lab.heal import heal, repairs, unrepaired
 from labctl.lab.observe import Observed, ObservedStorage, observe
 from labctl.lab.options import settled
 from labctl.lab.outcome import Outcome
-from labctl.lab.plan import Action, Do, plan
+from labctl.lab.plan import Action, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, with_own_images
@@ -102,6 +102,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    actions += remotes.connect(context, progress, observed, actions, repair=request.check)
     if request.take_snapshot and is_new and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
@@ -154,7 +155,10 @@ def _dry_run(
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
     examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
     seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
-    if actions := plan(lab, seen, asked.until, changed):
+    actions = plan(lab, seen, asked.until, changed)
+    if not actions and lab.remotes and asked.until is not Until.NODES:
+        actions = [action for one in remotes.find(engine, lab, seen) for action in remotes.plan(one)]
+    if actions:
         return lab, actions, ()
     planned = repairs(examined.failures, asked.until) if request.repair else []
     return lab, planned, () if planned else unrepaired(examined.failures)

@@ -2,10 +2,20 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from xml.etree import ElementTree as ET
+
 import pytest
 
+from labctl.checks.roster import Entry, Roster
+from labctl.cluster import remote, secrets
+from labctl.cluster.files import other_files
+from labctl.cluster.remote import Daemon
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
+from labctl.lab.plan import Do
+from labctl.lab.remotes import Remote, plan
+from labctl.probe.facts import ClusterView, FailedAction, parse_cib, parse_connections
 
 TWO_SITES = """\
 services:
@@ -30,3 +40,58 @@ def test_each_cluster_has_its_own_remote_nodes(lab):
     assert [[node.name for node in each.remotes] for each in lab.clusters] == [["far"], ["beyond"]]
     assert [node.name for node in lab.cluster_of(lab.node("beyond")).nodes] == ["b1", "b2"]
     assert "remotes_of_view" not in lab.clusters[0].model_dump()
+
+
+def test_a_remote_node_gets_the_key_of_its_own_cluster(lab, tmp_path):
+    made = secrets.load_or_make(tmp_path, "x")
+    far, beyond = ({file.path: file for file in other_files(lab, node, made)} for node in lab.remotes)
+    assert far[remote.KEY].content == made.pacemaker_key
+    assert beyond[remote.KEY].content == made.of_cluster("b").pacemaker_key != made.pacemaker_key
+    assert any(path.endswith(remote.UNIT) for path in far)
+
+
+def added(lab, inside=""):
+    found = remote.additions(lab, lab.node("far"), f"<configuration>{inside}</configuration>", round)
+    return ET.tostring(found, encoding="unicode")
+
+
+def test_the_connection_comes_with_a_fence_device(lab):
+    [connection] = parse_connections(added(lab))
+    assert (connection.name, connection.address) == ("far.example.com", "far.example.com")
+    assert parse_cib(added(lab)).topology == {"far.example.com": (("fence-far",),)}
+
+
+def test_no_second_device_and_none_without_fencing(lab):
+    own = """<resources><primitive id="mine" class="stonith"><instance_attributes>
+    <nvpair name="pcmk_host_map" value="FAR.example.com:3"/></instance_attributes></primitive></resources>"""
+    assert parse_cib(added(lab, own)).devices == ()
+    unfenced = lab.model_copy(update={"fencing": lab.fencing.model_copy(update={"enabled": False})})
+    assert parse_cib(added(unfenced)).devices == ()
+
+
+def test_an_opt_in_cluster_allows_the_connection_and_the_device(lab):
+    opt_in = '<crm_config><set><nvpair name="symmetric-cluster" value="false"/></set></crm_config>'
+    allowed = ET.fromstring(added(lab, opt_in)).iterfind("constraints/rsc_location[rule]")
+    assert {each.get("rsc") for each in allowed} == {"far.example.com", "fence-far"}
+
+
+WORKING = Daemon("key", installed=True, enabled=True, running=True, connected=True)
+FAILED = FailedAction("edge", "start", "a1", "error", "")
+
+
+@pytest.mark.parametrize(
+    ("daemon", "is_configured", "failures", "expected"),
+    [
+        (WORKING, True, (), []),
+        (None, True, (), []),
+        (replace(WORKING, key="another"), True, (), [Do.START_REMOTE]),
+        (replace(WORKING, enabled=False), True, (), [Do.START_REMOTE]),
+        (Daemon(installed=True), False, (), [Do.START_REMOTE, Do.ADD_REMOTE]),
+        (replace(WORKING, connected=False), True, (FAILED,), [Do.RECONNECT]),
+    ],
+)
+def test_the_plan_for_a_remote_node(lab, daemon, is_configured, failures, expected):
+    view = ClusterView(dc="a1", quorate=True, stonith=True, maintenance=False, failures=failures)
+    entries = (Entry("edge", "far", "remote"),) if is_configured else ()
+    roster = Roster(lab.clusters[0], "mine", entries, found=True, reference="a1", view=view)
+    assert [each.do for each in plan(Remote(lab.node("far"), roster, "a1", "key", daemon))] == expected

@@ -1,0 +1,216 @@
+"""The step of `up` that makes the machines with the role `remote` nodes of their running clusters."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.checks.roster import Roster, roster_of
+from labctl.cluster import remote, state
+from labctl.cluster.cib import fence_device
+from labctl.cluster.files import pacemaker_key_files
+from labctl.cluster.remote import Daemon
+from labctl.description.model import Lab, NodeSpec
+from labctl.engine.base import Engine
+from labctl.engine.pace import Pace
+from labctl.errors import ActionFailed, LabError
+from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
+from labctl.lab.observe import Observed
+from labctl.lab.plan import Action, Do, Until
+from labctl.lab.progress import Progress
+from labctl.paths import lab_flag
+from labctl.probe.facts import ClusterView
+from labctl.text import Text
+from labctl.wait import wait_until
+
+CONNECT_SECONDS = 90.0
+POLL_SECONDS = 0.5
+IDLE_POLLS = 4  # the controller is also idle for a moment between a change and its transition
+
+
+@dataclass(frozen=True)
+class Remote:
+    """A remote node's machine and its running cluster.
+
+    member: a machine whose Pacemaker responds.  key: the digest of that machine's key.
+    daemon: None if the remote machine did not respond, e.g. because it is being fenced.
+    """
+
+    node: NodeSpec
+    roster: Roster
+    member: str
+    key: str
+    daemon: Daemon | None
+
+    @property
+    def name(self) -> str:
+        """Pacemaker's name for the node, which is also the id of its connection resource."""
+        return self.roster.name_of(self.node.name) or self.node.member_name
+
+
+def find(engine: Engine, lab: Lab, observed: Observed) -> Iterator[Remote]:
+    """The remote nodes whose cluster is running. A machine that a user has made a member is left alone."""
+    clusters = observed.rosters(lab)
+    for node in lab.remotes:
+        candidates = (roster_of(clusters, one.name) for one in (node, *lab.cluster_of(node).nodes))
+        roster = next(filter(None, candidates), None)
+        if roster and roster.reference and all(one.machine != node.name for one in roster.members):
+            key = remote.ask(engine.node(roster.reference), engine.pace).key
+            yield Remote(node, roster, roster.reference, key, _daemon(engine, node))
+
+
+def _daemon(engine: Engine, node: NodeSpec) -> Daemon | None:
+    with contextlib.suppress(LabError):
+        return remote.ask(engine.node(node.name), engine.pace)
+    return None
+
+
+def plan(one: Remote) -> list[Action]:
+    """What a remote node lacks. Pure: no I/O."""
+    actions, machine, daemon, view = [], one.node.name, one.daemon, one.roster.view
+    if daemon and not (daemon.key and daemon.key == one.key):
+        actions.append(Action(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
+    elif daemon and not (daemon.running and daemon.enabled):
+        actions.append(Action(Do.START_REMOTE, machine, Text("Pacemaker Remote is stopped or disabled")))
+    if one.roster.entry(machine) is None:
+        actions.append(Action(Do.ADD_REMOTE, machine, Text("the cluster has no connection to the node")))
+    elif view and _has_failed(view, one.name) and one.name not in view.healthy:
+        actions.append(Action(Do.RECONNECT, machine, Text("the cluster's connection to the node has failed")))
+    return actions
+
+
+def connect(
+    context: Context, progress: Progress, observed: Observed, earlier: Sequence[Action], *, repair: bool
+) -> list[Action]:
+    """Set up the remote nodes, wait until they are online, and return the actions taken. Raises LabError.
+
+    earlier: the actions of this `up` so far. repair: also take back a node that a user has removed from its
+    cluster, which a restore must not do.
+    """
+    if not context.lab.remotes or context.until is Until.NODES:
+        return []
+    is_new = any(action.do in (Do.CREATE_NODE, Do.JOIN_CLUSTER) for action in earlier)
+    with progress.during(Text("cluster")), contextlib.closing(context.engine):
+        return _connect(context, observed, configure=repair or is_new)
+
+
+def _connect(context: Context, observed: Observed, *, configure: bool) -> list[Action]:
+    done: list[Action] = []
+    awaited: list[Remote] = []
+    for one in find(context.engine, context.lab, observed):
+        actions = plan(one)
+        kinds = {action.do for action in actions}
+        if not configure and (Do.ADD_REMOTE in kinds or (one.daemon and not one.daemon.enabled)):
+            continue
+        for action in actions:
+            doing = Text("connecting the remote node")
+            context.say(
+                Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason)
+            )
+            if action.do is Do.START_REMOTE:
+                _start(context, one)
+            elif action.do is Do.ADD_REMOTE:
+                _add(context, one)
+        done += actions
+        view = one.roster.view
+        is_online = view and one.name in view.healthy and one.daemon and one.daemon.connected
+        if not (is_online or (view and _is_disabled(view, one.name))):
+            awaited.append(one)
+    if awaited:
+        context.say(Text("waiting for the remote nodes"))
+        together(awaited, lambda one: _await(context, one))
+    return done
+
+
+def _start(context: Context, one: Remote) -> None:
+    """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
+    engine, machine = context.engine, context.engine.node(one.node.name)
+    if one.daemon and not one.daemon.installed:
+        raise ActionFailed(
+            Text("The image of {node} lacks Pacemaker Remote (pacemaker-remoted).", node=one.node.name),
+            fix=Text("add it to the image, then recreate the lab"),
+            code="remote.not_installed",
+        )
+    action = "start"
+    if not (one.daemon and one.daemon.key and one.daemon.key == one.key):
+        if one.key:
+            key = engine.node(one.member).get(remote.KEY)
+        else:
+            key = context.secrets.of_cluster(one.node.cluster).pacemaker_key
+            for member in filter(engine.is_on, (each.name for each in one.roster.lab.nodes)):
+                engine.node(member).put(pacemaker_key_files(key))
+        machine.put(pacemaker_key_files(key))
+        action = "start" if one.daemon and one.daemon.connected else "restart"  # it caches the key
+    for words in ("enable", action):
+        machine.run(["systemctl", words, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
+
+
+def _add(context: Context, one: Remote) -> None:
+    member = context.engine.node(one.member)
+    present = member.run(["cibadmin", "--query", "--scope=configuration"], timeout=SYSTEMCTL_SECONDS).stdout
+    taken = {each.name.lower() for each in one.roster.entries}
+    if one.name.lower() in taken or remote.has_resource(present, one.name):
+        raise ActionFailed(
+            Text(
+                "Cannot add {node} as a remote node: the cluster uses the name {name} for something else.",
+                node=one.node.name,
+                name=one.name,
+            ),
+            fix=f"labctl exec{lab_flag(context.lab.name)} {one.member} -- pcs config",
+            code="remote.name_in_use",
+        )
+    added = remote.additions(context.lab, one.node, present, Pace(context.pace).operation_seconds)
+    argv = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
+    member.run(argv, stdin=ET.tostring(added, encoding="unicode"), timeout=SYSTEMCTL_SECONDS)
+
+
+def _has_failed(view: ClusterView, connection: str) -> bool:
+    failed = {each.resource for each in view.failures} | {each.resource for each in view.counts}
+    return connection in failed and not _is_disabled(view, connection)
+
+
+def _is_disabled(view: ClusterView, connection: str) -> bool:
+    return any(each.id == connection and each.disabled for each in view.resources)
+
+
+def _await(context: Context, one: Remote) -> None:
+    """Wait until the node is online, or until the idle cluster leaves it offline, e.g. because of a ban.
+
+    The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.
+    """
+    engine, members = context.engine, [node.name for node in one.roster.lab.nodes]
+    idle, is_cleaned = 0, False
+    fix = f"labctl why {one.node.name}{lab_flag(context.lab.name)}"
+
+    def outcome() -> str:
+        nonlocal idle, is_cleaned
+        member, view = next(state.cluster_views(engine, [one.member, *members]), ("", None))
+        daemon = _daemon(engine, one.node)
+        if view is None or daemon is None or not daemon.running:
+            return ""
+        is_online = one.name in view.healthy
+        if is_online and not daemon.connected:
+            return ""
+        if is_online and not (context.fencing and fence_device(one.node) in view.stopped_devices):
+            return "online"
+        is_lost = any(node.name == one.name and node.unclean for node in view.nodes)
+        idle = 0 if is_lost or state.is_recovering([engine.node(member)]) else idle + 1
+        if idle and not (is_online or is_cleaned) and _has_failed(view, one.name):
+            argv = ["crm_resource", "--cleanup", f"--resource={one.name}"]
+            idle, is_cleaned = 0, engine.node(member).run(argv, timeout=SYSTEMCTL_SECONDS, check=False).ok
+        return "" if idle < IDLE_POLLS else "online" if is_online else "offline"
+
+    found = wait_until(
+        Text("the remote node {node} to come online", node=one.node.name),
+        outcome,
+        timeout=context.timeout(CONNECT_SECONDS),
+        every=POLL_SECONDS * context.pace,
+        fix=fix,
+        code="remote.not_connected",
+    )
+    if found == "offline":
+        context.say(
+            Text("the cluster leaves the remote node {node} offline: {fix}", node=one.node.name, fix=fix)
+        )

@@ -16,6 +16,7 @@ units:
   pcsd: pcsd.service
   corosync: corosync.service
   pacemaker: pacemaker.service
+  pacemaker_remote: pacemaker_remote.service
   sbd: sbd.service
   qdevice: corosync-qdevice.service
   qnetd: corosync-qnetd.service
@@ -71,7 +72,8 @@ values:
 # What the acceptance test demands of a node, besides the units and paths above.
 programs: [
   booth, chronyc, cibadmin, cmp, corosync-cfgtool, corosync-quorumtool, crm_mon, crm_simulate, curl, diff,
-  firewall-cmd, ip, ipmitool, iscsiadm, lvm, mkfs.xfs, nft, nmcli, pcs, python3, ssh, sshpass, sudo, targetcli, tc,
+  firewall-cmd, ip, ipmitool, iscsiadm, lvm, mkfs.xfs, nft, nmcli, pacemaker-remoted, pcs, python3, ssh, sshpass,
+  sudo, targetcli, tc,
 ]
 agents: ["ocf:heartbeat:Filesystem", "ocf:heartbeat:IPaddr2", "ocf:pacemaker:Dummy", "stonith:fence_ipmilan"]
 # Units and paths that a healthy node may lack.

@@ -7,3 +7,21 @@ for script in /etc/init.d/*; do
     name=${script##*/}
     [ ! -e "/lib/systemd/system/$name.service" ] || rm -f "$script" /etc/rc?.d/???"$name"
 done
+
+# Red Hat's family can have Pacemaker and Pacemaker Remote side by side, but Debian's packages conflict. They share
+# no file, so the daemon and its unit are unpacked without dpkg. If an update has replaced the installed version in
+# the mirror, the current one serves, provided that it links with the installed libraries.
+(
+    cd "$(mktemp -d)" || exit
+    apt-get update -qq -o Acquire::Languages=none
+    download() { apt-get download -qq -o APT::Sandbox::User=root "$1"; }
+    download "pacemaker-remote=$(dpkg-query -W -f '${Version}' pacemaker)" || download pacemaker-remote
+    dpkg-deb --fsys-tarfile pacemaker-remote_*.deb > files.tar
+    tar -xf files.tar -C / --keep-directory-symlink --exclude=./etc --exclude='changelog*'
+    apt-get clean
+    rm -rf /var/lib/apt/lists/*
+)
+LD_BIND_NOW=1 pacemaker-remoted --version > /dev/null || {
+    echo "labctl: pacemaker-remoted does not fit the installed Pacemaker; run labctl build --force" >&2
+    exit 1
+}

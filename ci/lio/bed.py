@@ -33,6 +33,8 @@ from labctl.wait import wait_until
 FAMILIES = ("debian", "el-like")
 SYSTEM_SPARE_MIB, IMAGES_SPARE_MIB = 16384, 256
 BOOT_SECONDS = 300.0
+# norandmaps: QEMU reuses translated code only at the same address.
+KERNEL_ARGUMENTS = "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off norandmaps"
 DISKS = ("disk", "images")
 PROGRAMS = {
     "qemu-system-x86_64": "qemu-system-x86", "qemu-img": "qemu-utils", "mke2fs": "e2fsprogs",
@@ -101,7 +103,7 @@ class Bed:
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
              "-kernel", self.folder / "tree/vmlinuz", "-initrd", self.folder / "tree/initrd.img",
-             "-append", "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off",
+             "-append", KERNEL_ARGUMENTS,
              "-drive", f"file={self.folder}/disk.qcow2,if=virtio,cache=unsafe",
              "-drive", f"file={self.folder}/images.qcow2,if=virtio,cache=unsafe",
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",

@@ -9,6 +9,7 @@
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py vm [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py why [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py import [--rounds N] [--json FILE]
 
@@ -45,6 +46,7 @@ import bench_snapshot  # noqa: E402
 import bench_storage  # noqa: E402
 import bench_table  # noqa: E402
 import bench_vm  # noqa: E402
+import bench_why  # noqa: E402
 
 import labctl  # noqa: E402
 from labctl.errors import BUG, FAILED, LabError  # noqa: E402
@@ -55,7 +57,9 @@ from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = ("up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "image", "import")
+BENCHES = (
+    "up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "why", "image", "import",
+)  # fmt: skip
 PLAIN, UP = "bench-plain", "bench-up"
 
 
@@ -73,6 +77,7 @@ def main() -> int:
             "course": _bench_course,
             "vm": _bench_vm,
             "failover": _bench_failover,
+            "why": _bench_why,
             "image": _bench_image,
             "import": _bench_import,
         }[arguments.what](arguments)
@@ -265,6 +270,15 @@ def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_import(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, partial(bench_import.measure, timed=_timed), bench_import.table)
+
+
+def _bench_why(arguments: argparse.Namespace) -> dict[str, Any]:
+    loads = [bench_table.busy()]
+    figures = bench_why.measure(arguments.rounds, arguments.nodes, arguments.family, _timed)
+    host = {**_host(), "family": arguments.family, "nodes": arguments.nodes, "loads": loads}
+    print(bench_table.caption(host, arguments.rounds), end="\n\n")
+    print(bench_why.table(figures))
+    return {"host": host, "why": figures}
 
 
 def _bench_vm(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -1,53 +1,28 @@
-"""Explaining where a resource runs, or the state of a node."""
+"""Explaining where a resource of a lab runs, or the state of a node."""
 
 from __future__ import annotations
 
-from typing import Literal
-
-from pydantic import Field
-
 from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
-from labctl.api.faults import FaultInfo, active_faults
+from labctl.api.faults import active_faults
 from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Message, Result
-from labctl.checks import explain
+from labctl.api.why_result import Explanation, Reason, account_fields
 from labctl.checks.explain_node import of_node
-from labctl.checks.roster import find_machine, rosters
-from labctl.description.model import Lab as Description
+from labctl.checks.resource_state import find
+from labctl.checks.result import in_node
+from labctl.checks.roster import Roster, find_machine, rosters
+from labctl.checks.timeline import concerning
 from labctl.engine.base import Engine
 from labctl.errors import unknown
+from labctl.explain.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import for_lab
+from labctl.probe.facts import NodeFacts
+from labctl.probe.facts.elements import parse
+from labctl.scheduler.simulation import live_cib
 from labctl.text import Text
 
-
-class Reason(Result):
-    message: Message
-    hint: str = Field(description="A command that changes it, or an empty string.")
-
-
-class NodeScore(Result):
-    """Whether the resource can run on one node."""
-
-    node: str
-    runs: bool
-    score: str | None
-    codes: list[str]
-    message: Message
-
-
-class Explanation(Result):
-    """Why a resource or node is in its current state."""
-
-    lab: str
-    name: str
-    kind: Literal["resource", "node"]
-    runs: list[str] = Field(description="The nodes that run the resource, or the resources on the node.")
-    reasons: list[Reason]
-    nodes: list[NodeScore]
-    events: list[ClusterEvent]
-    faults: list[FaultInfo]
+__all__ = ["Explanation", "why"]
 
 
 @operation
@@ -57,31 +32,32 @@ def why(lab: LabHandle, name: str) -> Explanation:
     known = lab.resolved()
     with lab.engine() as engine:
         seen = _examine(engine, known, name)
-    answer = _explain(known.lab, seen, name)
-    if answer is None:
+        clusters = rosters(known.lab, seen.facts)
+        for roster in clusters:
+            if result := _of_resource(lab, engine, roster, seen, name):
+                return result
+    node = find_machine(known.lab, clusters, name)
+    if node is None:
+        resources = (one for roster in clusters if roster.view for one in roster.view.resources)
         names = [
-            each for one in rosters(known.lab, seen.facts) for each in explain.names(one.lab, seen.facts)
+            *(each for one in resources for each in (*one.parents, one.id)),
+            *(one.name for one in known.lab.nodes),
         ]
-        names += [node.name for node in known.lab.nodes if node.name not in names]
         raise unknown(
-            Text("resource or node"), name, names, fix=f"labctl status{lab.flag}", code="why.not_found"
+            Text("resource or node"),
+            name,
+            dict.fromkeys(names),
+            fix=f"labctl status{lab.flag}",
+            code="why.not_found",
         )
+    answer = of_node(known.lab, seen.facts, node, seen.results, seen.events)
     return Explanation(
         lab=lab.name,
         name=answer.name,
-        kind="node" if answer.kind == "node" else "resource",
+        kind="node",
         runs=list(answer.runs_on),
         reasons=[Reason(message=text, hint=for_lab(lab.name, command)) for text, command in answer.lines],
-        nodes=[
-            NodeScore(
-                node=each.node,
-                runs=each.runs,
-                score=None if each.score is None else explain.points(each.score),
-                codes=[reason.code for reason in each.reasons],
-                message=each.text,
-            )
-            for each in answer.places
-        ],
+        nodes=[],
         events=[ClusterEvent.of(each) for each in answer.events],
         faults=active_faults(lab),
     )
@@ -96,12 +72,22 @@ def _examine(engine: Engine, known: ResolvedLab, name: str) -> Examined:
     return examine(engine, known, active_tests=False, since=HISTORY_SECONDS)
 
 
-def _explain(description: Description, seen: Examined, name: str) -> explain.Answer | None:
-    clusters = rosters(description, seen.facts)
-    for roster in clusters:
-        # A remote node and the resource that connects to it have the same name.
-        is_remote = any(one.name == name and one.kind == "remote" and one.machine for one in roster.entries)
-        if not is_remote and (answer := explain.of_resource(roster.lab, seen.facts, name, seen.events)):
-            return answer
-    node = find_machine(description, clusters, name)
-    return of_node(description, seen.facts, node, seen.results, seen.events) if node else None
+def _of_resource(
+    lab: LabHandle, engine: Engine, roster: Roster, seen: Examined, name: str
+) -> Explanation | None:
+    machine, view = roster.reference or "", roster.view
+    own, found = seen.facts.get(machine), find(view, name) if view else []
+    # A remote node and the resource that connects to it have the same name.
+    is_remote = any(one.name == name and one.kind == "remote" and one.machine for one in roster.entries)
+    if is_remote or not (found and view and isinstance(own, NodeFacts)):
+        return None
+    node, cib = engine.node(machine), parse(own.whole_cib)
+    account = of_live(live_cib(node) if cib is None else cib, view, own.scores, name, node)
+    return Explanation(
+        lab=lab.name,
+        name=name,
+        kind="resource",
+        events=[ClusterEvent.of(each) for each in concerning(seen.events, name, [one.id for one in found])],
+        faults=active_faults(lab),
+        **account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv))),
+    )

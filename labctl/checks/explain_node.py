@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from labctl.checks.cluster import trouble
-from labctl.checks.explain import Answer
 from labctl.checks.resource_state import short
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import roster_of, rosters
@@ -17,6 +17,16 @@ from labctl.text import Text
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
 BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})
+
+
+@dataclass(frozen=True)
+class Answer:
+    """runs_on: the resources on the node.  lines: sentences, each with the command that changes it, or ""."""
+
+    name: str
+    runs_on: tuple[str, ...]
+    lines: tuple[tuple[str, str], ...]
+    events: tuple[Event, ...] = ()
 
 
 def of_node(
@@ -56,7 +66,7 @@ def of_node(
     running = tuple(dict.fromkeys(one.id for one in there if one.runs and name in one.nodes))
     if known and known.online and not running:
         lines.append((Text("No resources are running on this node."), ""))
-    return Answer(node.name, "node", running, tuple(lines), (), tuple(concerning(events, name)))
+    return Answer(node.name, running, tuple(lines), tuple(concerning(events, name)))
 
 
 def _is_about(result: CheckResult, node: NodeSpec, name: str) -> bool:

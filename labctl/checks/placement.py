@@ -1,7 +1,7 @@
 """Why a resource does not run, or not on a node: from its configuration and its history.
 
 The rules are those of Pacemaker's scheduler (Pacemaker Explained, "Resource Constraints", "Responding to
-Resource Failure"); `labctl why` shows its scores besides.
+Resource Failure"). This is the quick estimate of the checks; labctl.explain asks the scheduler.
 """
 
 from __future__ import annotations
@@ -146,7 +146,7 @@ def on_node(view: ClusterView, config: Configuration, resource: Resource, host: 
     yield from _by_state(view, host)
     yield from _by_policy(view, config, resource, host)
     yield from _by_rule(config, names_of(resource), host)
-    yield from _by_utilization(view, config, resource, host)
+    yield from by_utilization(view, config, resource, host)
     if any(count.bars and count.node == host and count.resource == resource.id for count in view.counts):
         argv = ("pcs", _kind(resource), "cleanup", resource.id)
         yield Reason("failed", _failed(view, resource.id, host), argv, host)
@@ -173,7 +173,7 @@ def on_node(view: ClusterView, config: Configuration, resource: Resource, host: 
             )
 
 
-def _by_utilization(
+def by_utilization(
     view: ClusterView, config: Configuration, resource: Resource, host: str
 ) -> Iterator[Reason]:
     """Reasons from utilization attributes: the node's remaining capacity is too small."""

@@ -31,6 +31,18 @@ class Agent(NamedTuple):
 STUB_PROVIDER = "stub"
 REMOTE_AGENT = Agent("ocf", "pacemaker", "remote")
 FENCE_AGENT = Agent("stonith", "", "fence_labctl")
+ONLINE = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}  # of a node_state
+# Cluster properties. Newer Pacemakers accept both names, the families' only the old (lib/common/options.c).
+OLD_NAMES = {
+    "fencing-enabled": "stonith-enabled",
+    "fencing-action": "stonith-action",
+    "fencing-timeout": "stonith-timeout",
+    "fencing-max-attempts": "stonith-max-attempts",
+    "fencing-watchdog-timeout": "stonith-watchdog-timeout",
+    "fencing-reaction": "fence-reaction",
+    "stop-removed-resources": "stop-orphan-resources",
+    "cancel-removed-actions": "stop-orphan-actions",
+}
 
 
 def is_true(value: str | None) -> bool:

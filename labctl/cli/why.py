@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -9,41 +10,61 @@ import typer
 from labctl import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
-from labctl.cli.options import (
-    JsonOption,
-    LabOption,
-    open_lab,
-)
+from labctl.cli.options import FamilyOption, JsonOption, LabOption, open_lab, showing_progress
 from labctl.cli.status_text import print_events
-from labctl.errors import OK
+from labctl.errors import OK, UsageError
 from labctl.paths import DEFAULT_LAB
 from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:
-    add(app, "why", why, result="labctl.api.why:Explanation", examples=["labctl why web", "labctl why node2"])
+    examples = ["labctl why web", "labctl why node2", "labctl why --cib pe-input-42.bz2 web"]
+    add(app, "why", why, result="labctl.api.why_result:Explanation", examples=examples)
 
 
 def why(
     name: Annotated[
         str, typer.Argument(metavar="RESOURCE|NODE", help="Name of a resource, group, clone or node.")
     ],
+    cib: Annotated[
+        Path | None,
+        typer.Option(
+            "--cib",
+            metavar="FILE",
+            help="Explain a saved CIB or scheduler input instead of the lab's cluster.",
+        ),
+    ] = None,
+    family: FamilyOption = None,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
 ) -> int:
-    """Explain where a resource runs or why it is stopped, or the state of a node."""
-    result = open_lab(lab).why(name)
+    """Explain where a resource runs or why it is stopped, or the state of a node.
+
+    With --cib no lab is needed: the scheduler of the node image of --family reads the file.
+    """
+    if cib is not None:
+        from labctl.api.why_saved import why_saved
+
+        with showing_progress("labctl why") as context:
+            result = why_saved(context, cib, name, family=family or "auto")
+    elif family:
+        raise UsageError(Text("--family requires --cib."), fix="labctl why --help")
+    else:
+        result = open_lab(lab).why(name)
     if as_json:
         console.document(result.document())
         return OK
     for line in fault_lines(lab, result.faults):
         console.line(line)
+    for note in result.cib.notes if result.cib else ():
+        console.line(note)
     for reason in result.reasons:
         console.line(reason.message)
         if reason.hint:
             console.line(Text("  → {command}", command=reason.hint))
     if result.nodes:
-        rows = [[each.node.partition(".")[0], each.score or "-", each.message] for each in result.nodes]
+        rows = [[each.label, each.score or "-", each.message] for each in result.nodes]
         console.table([Text("node"), Text("score"), Text("why")], rows)
-    print_events(result.events)
+    if result.cib is None:
+        print_events(result.events)
     return OK

@@ -9,9 +9,10 @@ from xml.etree import ElementTree as ET
 
 from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
-from labctl.course.scheduler import FAILURES, configuration, forget, resource_of, simulate
+from labctl.course.scheduler import FAILURES, forget, resource_of
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
+from labctl.scheduler.simulation import live_cib, simulate
 from labctl.text import Joined, ProgressCallback, Text
 
 SECONDS = 15.0
@@ -34,7 +35,7 @@ def move_through_nodes(
     node = env.node(on)
     left: list[str] = []
     try:
-        resource = resource_of(configuration(node), service)
+        resource = resource_of(live_cib(node), service)
         if not resource:
             yield Text("the cluster has no resource {name}", name=service)
             return
@@ -91,7 +92,7 @@ def _move_timeout(env: ExerciseEnv) -> float:
 
 def _wanted(node: Node, resource: str) -> bool:
     """Whether the resource would run on some node if it had never failed."""
-    cib = configuration(node)
+    cib = live_cib(node)
     forget(cib, FAILURES)
     return bool(simulate(node, cib).where.get(resource))
 

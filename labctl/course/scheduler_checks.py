@@ -14,9 +14,7 @@ from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import Observation
 from labctl.course.scheduler import (
     PRIMITIVES,
-    Simulation,
     can_run,
-    configuration,
     failure,
     forget,
     members,
@@ -24,11 +22,11 @@ from labctl.course.scheduler import (
     never_failed,
     never_ran,
     resource_of,
-    simulate,
     stop,
 )
 from labctl.engine.base import Node
 from labctl.errors import LabError
+from labctl.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.text import Joined, Text
 
 INFINITY_SCORE = 1_000_000  # Pacemaker's INFINITY
@@ -37,7 +35,7 @@ INFINITY_SCORE = 1_000_000  # Pacemaker's INFINITY
 def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[str]:
     """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
-        cib = configuration(node)
+        cib = live_cib(node)
         found = list(_Evaluation(observed, check, node, cib).answers())
     except (LabError, ET.ParseError) as error:
         reason = error.message if isinstance(error, LabError) else error
@@ -65,7 +63,7 @@ def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
 def ineffective_constraints_on(node: Node) -> list[str]:
     """ineffective_constraints() of the node's cluster; [] if it has none."""
     try:
-        return list(ineffective_constraints(configuration(node)))
+        return list(ineffective_constraints(live_cib(node)))
     except (LabError, ET.ParseError):
         return []
 

@@ -4,20 +4,9 @@ from __future__ import annotations
 
 import re
 
-from labctl.cibfile.elements import Configuration
+from labctl.cibfile.elements import OLD_NAMES, Configuration
 from labctl.twin.report import Report
 
-# Newer Pacemakers accept both names; the families' would ignore the new ones (lib/common/options.c).
-OLD_NAMES = {
-    "fencing-enabled": "stonith-enabled",
-    "fencing-action": "stonith-action",
-    "fencing-timeout": "stonith-timeout",
-    "fencing-max-attempts": "stonith-max-attempts",
-    "fencing-watchdog-timeout": "stonith-watchdog-timeout",
-    "fencing-reaction": "fence-reaction",
-    "stop-removed-resources": "stop-orphan-resources",
-    "cancel-removed-actions": "stop-orphan-actions",
-}
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 

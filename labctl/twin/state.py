@@ -9,7 +9,7 @@ import re
 from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
+from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
 from labctl.twin.nodes import Machine
 from labctl.twin.report import Report
 
@@ -64,8 +64,7 @@ def _globally_unique(configuration: Configuration) -> set[str]:
 def _online(status: ET.Element, machine: Machine) -> ET.Element:
     if machine.role == "remote":
         return ET.SubElement(status, "node_state", id=machine.name, uname=machine.name, remote_node="true")
-    joined = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
-    return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **joined})
+    return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **ONLINE})
 
 
 def _is_online(state: ET.Element) -> bool:

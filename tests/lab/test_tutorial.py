@@ -35,5 +35,6 @@ def test_the_tutorial(image, make_lab):
     assert moves in ([["node2"], [other], ["node2"]] for other in ("node1", "node3"))
     assert VIP in output["exec node2"]
     assert moves[1][0] in output["why vip"]
+    assert "location-vip-node2" in output["why vip"]
     assert "fenced" in output["why node2"]
     assert not lab.exists

@@ -62,6 +62,8 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", *GROUND)),
     "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
+    "scheduler": (("labctl.scheduler",), ("cibfile", "facts", "text", "errors")),
+    "explain": (("labctl.explain",), ("scheduler", "cibfile", "checks", "facts", "text", "errors")),
     "lab": (
         ("labctl.lab",),
         ("description", "engine.base", "engine", "storage", "cluster", "bmc", "bubble",
@@ -69,7 +71,8 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "exercises": (
         ("labctl.course",),
-        ("cluster", "checks", "probe", "facts", "guest", "engine.base", "description", "yamlfile", *GROUND),
+        ("cluster", "checks", "probe", "facts", "guest", "engine.base", "description", "yamlfile",
+         "scheduler", *GROUND),
     ),
     "drills": (
         ("labctl.drills",),
@@ -87,7 +90,8 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "api": (
         ("labctl.api",),
-        ("exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
+        ("explain", "scheduler",
+         "exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
          "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
          "agents", "cibfile", "twin", *GROUND),
     ),

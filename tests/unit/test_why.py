@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from labctl.api.cluster_events import ClusterEvent
-from labctl.checks.explain import names, of_resource
 from labctl.checks.explain_node import of_node
 from labctl.checks.lab_checks import validate
 from labctl.checks.timeline import concerning, last_fencing, sentence
@@ -18,17 +17,13 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.probe.facts import (
     Event,
-    FailCount,
-    Fencing,
     NodeFacts,
     ProbeFailure,
     history,
-    parse_configuration,
-    parse_crm_mon,
 )
 from labctl.probe.facts.scores import parse_scores
 from tests.fakes import recorded
-from tests.fakes.recorded import Table, edited, part, view
+from tests.fakes.recorded import edited, part, view
 
 FOLDER = Path(__file__).parent / "recorded"
 NAMES = {number: f"node{number}.example.com" for number in (1, 2, 3)}
@@ -47,14 +42,6 @@ def events() -> tuple[Event, ...]:
     for line in (FOLDER / "fencing.journal").read_text().splitlines():
         journals.setdefault(line.split()[1], []).append(line)
     return history(journals, NAMES)
-
-
-@pytest.fixture(scope="module")
-def faulty() -> Table:
-    """A cluster with many faults (test_checks_resources.py)."""
-    cluster = parse_crm_mon((FOLDER / "many-faults.crm_mon.xml").read_text())
-    told = parse_configuration((FOLDER / "many-faults.cib.xml").read_text())
-    return edited(lambda own: replace(own, cluster=cluster, configuration=told))
 
 
 def test_the_journals_of_all_nodes_are_one_story(events) -> None:
@@ -85,67 +72,13 @@ def test_scores_are_those_of_the_last_step() -> None:
     assert parse_scores("no XML") == {}
 
 
-@pytest.mark.parametrize(
-    ("name", "runs", "command"),
-    [
-        ("web", (), "cleanup web"),
-        ("g", (), "clear g"),
-        ("d1", (), "clear g"),
-        ("off", (), "enable off"),
-        ("st-clone", (N2, N1), ""),
-        ("fence-node1", (N2,), ""),
-    ],
-)
-def test_a_resource_is_explained(lab, faulty, name, runs, command) -> None:
-    answer = of_resource(lab, faulty, name, ())
-    assert answer is not None
-    assert (answer.kind, answer.runs_on) == ("resource", runs)
-    commands = [hint for _, hint in answer.lines if hint]
-    assert any(hint.endswith(command) for hint in commands) if command else not commands
-    assert [place.runs for place in answer.places] == [host in runs for host in (N1, N2, N3)]
-
-
 def test_nobody_knows_what_runs_on_a_lost_node(lab) -> None:
     own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    assert own.cluster is not None
     nodes = tuple(
         replace(node, online=node.name != N3, unclean=node.name == N3) for node in own.cluster.nodes
     )
     vip = replace(own.cluster.resources[0], id="vip", agent="ocf:heartbeat:IPaddr2", nodes=(N3,))
-    failed = Fencing(N3, "reboot", "failed", reason="No such device")
-    table = edited(view(nodes=nodes, resources=(vip,), fencings=(failed,)))
-    answer = of_resource(lab, table, "vip", ())
-    assert answer is not None
-    assert answer.runs_on == ()
-    assert any("No such device" in text for text, _ in answer.lines)
-    assert of_node(lab, table, lab.node("node3"), (), ()).runs_on == ()
-
-
-def test_what_is_stopped_of_a_group_that_runs_is_named(lab) -> None:
-    own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    assert own.cluster is not None
-    first = replace(own.cluster.resources[0], id="fs", agent="ocf:heartbeat:Filesystem", parents=("site",))
-    web = replace(first, id="web", role="Stopped", nodes=())
-    counts = tuple(FailCount("web", host, 1_000_000, 1_000_000) for host in (N1, N2, N3, "node4.example.com"))
-    answer = of_resource(lab, edited(view(resources=(first, web), counts=counts)), "site", ())
-    assert answer is not None
-    assert answer.runs_on == first.nodes
-    assert [hint for text, hint in answer.lines if "web" in text] == [
-        "labctl exec node1 -- pcs resource cleanup web"
-    ]
-
-
-def test_what_may_be_about_to_start_is_waited_for(lab) -> None:
-    own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    assert own.cluster is not None
-    assert not own.cluster.busy
-    new = replace(own.cluster.resources[0], id="db", agent="ocf:heartbeat:pgsql", role="Stopped", nodes=())
-    answer = of_resource(lab, edited(view(resources=(new,), busy=True)), "db", ())
-    assert answer is not None
-    assert [hint for _, hint in answer.lines if hint] == ["labctl exec node1 -- crm_resource --wait"]
+    assert of_node(lab, edited(view(nodes=nodes, resources=(vip,))), lab.node("node3"), (), ()).runs_on == ()
 
 
 def test_times_name_their_zone(
@@ -158,11 +91,6 @@ def test_times_name_their_zone(
         print_events([ClusterEvent.of(each) for each in events])
     time.tzset()
     assert "KST" in capsys.readouterr().out
-
-
-def test_what_there_is_to_ask_for(lab, faulty) -> None:
-    assert {"g", "d1", "st-clone", "st", "web", "node4"} <= set(names(lab, faulty))
-    assert of_resource(lab, faulty, "nothing", ()) is None
 
 
 def test_a_node_is_explained_by_what_fails_on_it(lab, events) -> None:
@@ -218,9 +146,3 @@ def test_a_node_that_is_off_or_in_standby_is_explained(lab) -> None:
 def test_monitor_results_of_pacemaker_2_and_3(result, kinds) -> None:
     line = f"1.5 {N1} pacemaker-controld[7]:  notice: Result of monitor operation for db on {N1}: {result}"
     assert [event.kind for event in history({N1: [line]}, NAMES)] == kinds
-
-
-def test_a_fatal_error_is_explained_alike_on_pacemaker_3(lab, faulty) -> None:
-    xml = (FOLDER / "many-faults.crm_mon.xml").read_text().replace("not configured", "Not configured")
-    newer = {name: replace(own, cluster=parse_crm_mon(xml)) for name, own in faulty.items()}
-    assert of_resource(lab, newer, "badvip", ()) == of_resource(lab, faulty, "badvip", ())

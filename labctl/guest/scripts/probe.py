@@ -73,6 +73,7 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
     }
     if request.get("resources_only"):
         found = {name: found[name] for name in OF_RESOURCES}
+        found["cib"] = ["cibadmin", "--query"]  # with the status section
     if request.get("blocks"):  # with more columns, lsblk would read from every disk
         found["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
     if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):  # noqa: PTH110

@@ -200,9 +200,9 @@ def authoritative_node(views: Mapping[str, ClusterView]) -> str | None:
     return max(views, key=rank, default=None)
 
 
-def parse_crm_mon(text: str) -> ClusterView | None:
+def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
     """None when crm_mon had no answer (no daemon) or what it wrote is not its XML."""
-    root = parse(text)
+    root = parse(text) if isinstance(text, str) else text
     summary = root.find("summary") if root is not None else None
     if root is None or summary is None:
         return None

@@ -168,8 +168,10 @@ def parse_cib(text: str) -> FenceSetup | None:
 def parse_configuration(text: str) -> Configuration | None:
     """The properties and constraints, from the same text."""
     configuration = _section(text)
-    if configuration is None:
-        return None
+    return None if configuration is None else configuration_of(configuration)
+
+
+def configuration_of(configuration: ET.Element) -> Configuration:
     properties = pairs(configuration, "crm_config//nvpair")
     counts = properties.get("placement-strategy", "default") != "default"
     return Configuration(

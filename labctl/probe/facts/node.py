@@ -82,6 +82,7 @@ class NodeFacts:
     outside: whether a name server outside answered, None when nobody asked.
     controller: the state of pacemaker-controld, "S_IDLE" only on a DC with nothing to do.
     cib: digest of the cluster's configuration without its status, "" when there is none.
+    whole_cib: its XML with the status; only from a probe of the resources.
     stratum: chronyd's own, None when it does not answer.
     pcs_hosts: None when there is no such file.  silent: tool → why it said nothing.
     pcsd: host name → "" when its pcsd let this node in by its token, else what happened: "token" when it
@@ -117,6 +118,7 @@ class NodeFacts:
     controller: str = ""
     fencing: FenceSetup | None = None
     cib: str = ""
+    whole_cib: str = ""
     pcs_hosts: tuple[str, ...] | None = None
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
     power: Mapping[str, str] = field(default_factory=dict)
@@ -169,6 +171,9 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     commands: Mapping[str, Mapping[str, Any]] = document["commands"]
     out = {name: str(answer["out"]) if answer["rc"] is not None else "" for name, answer in commands.items()}
     good = {name: text if commands[name]["rc"] == 0 else "" for name, text in out.items()}
+    whole_cib = good["cib"] if good.get("cib", "").startswith("<cib") else ""
+    if whole_cib:
+        good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
     routes = [route for route in _documents(good.get("routes", "")) if route.get("dst") == "default"]
     controller, cluster = _controller(good.get("controller", "")), parse_crm_mon(good.get("crm_mon", ""))
     if cluster is not None:
@@ -209,6 +214,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
             for name, answer in commands.items()
             if answer["rc"] != 0 and name not in MAY_FAIL
         },
+        whole_cib=whole_cib,
         configuration=parse_configuration(good.get("cib", "")),
         pcsd=dict(document.get("pcsd", {})),
         qnetd=dict(document.get("qnetd", {})),

@@ -1,0 +1,237 @@
+#!/usr/bin/env python3
+"""Asks `why --cib` about every resource in a directory of CIBs, and prints the counts (docs/why.md).
+
+    ci/why_corpus.py DIRECTORY [--family NAME] [--cache DIRECTORY] [--answers FILE] [--jobs N] [NAME …]
+
+The reference is `crm_simulate --simulate`, which carries out each action; `why` only reads the transition
+graph. Needs root and the node image. Exits with 1 if a goal is missed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import hashlib
+import json
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+from xml.etree import ElementTree as ET
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+
+from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.why_saved import open_saved
+from labctl.context import Context
+from labctl.errors import BadFile, LabError
+from labctl.explain.answer import Account
+from labctl.explain.saved import SavedCluster
+from labctl.explain.search import Goal, Trial
+from labctl.image.sandbox import Sandbox
+from labctl.probe.facts import PROMOTED
+from labctl.probe.facts.cluster import STARTED
+from labctl.scheduler.simulation import SIMULATE
+from labctl.threads import ThreadPool
+
+SECONDS = 900.0
+WANTED_SHARE = 0.98
+FAULTS = ("errors", "contradictions", "causes not confirmed", "promoted instances not named")
+ROWS = (
+    "files", "files rejected", "answers", "answers with a corrected reference",
+    "stopped resources", "stopped resources with a cause",
+    "unpromoted clones", "unpromoted clones with a cause", "moves", "moves with a cause", "missing instances",
+    "missing instances with a cause", "causes", "promoted instances", *FAULTS,
+)  # fmt: skip
+KINDS = {"unpromoted": "unpromoted clones", "moved": "moves", "missing": "missing instances"}
+Roles = list[tuple[str, str, bool]]  # resource, node, and whether it is promoted
+
+
+@dataclass
+class Reference:
+    """Where resources run after a simulated transition, parsed without the code of `why`."""
+
+    sandbox: Sandbox
+    cache: Path | None
+    known: dict[str, list[Roles]] = field(default_factory=dict)
+
+    def roles(self, cib: ET.Element) -> list[Roles]:
+        """As in the revised status, and corrected."""
+        text = ET.tostring(cib, encoding="unicode")
+        key = hashlib.sha256(f"{self.sandbox.feature_set}{text}".encode()).hexdigest()
+        if key not in self.known:
+            file = self.cache / key if self.cache else None
+            if file and file.exists():
+                self.known[key] = json.loads(file.read_text())
+            else:
+                self.known[key] = self._simulated(text)
+                if file:
+                    file.write_text(json.dumps(self.known[key]))
+        return self.known[key]
+
+    def _simulated(self, text: str) -> list[Roles]:
+        output = self.sandbox.run(SIMULATE, stdin=text, timeout=SECONDS, check=False).stdout
+        root = ET.fromstring(output or "<none/>")  # noqa: S314 (Pacemaker's output)
+        status = root.find("revised_cluster_status")
+        if status is None:
+            raise LabError("The reference simulation failed.")
+        lost = {one.get("name") for one in status.iterfind("nodes/node[@unclean='true'][@online='false']")}
+        roles = {
+            (one.get("id", ""), node.get("name", "")): one.get("role") in PROMOTED
+            for one in status.iter("resource")
+            for node in one.iterfind("node")
+            if one.get("role") in STARTED and node.get("name") not in lost
+        }
+        corrected = dict(roles)
+        _correct(corrected, root)
+        return [[(name, node, role) for (name, node), role in one.items()] for one in (roles, corrected)]
+
+
+def _correct(roles: dict[tuple[str, str], bool], output: ET.Element) -> None:
+    """Let the executed actions override the revised status, in their order.
+
+    crm_simulate keeps the history of a fenced guest node, which a cluster erases, and does not show a
+    simulated result that sorts before a recorded one.
+    """
+    unique = {
+        one.get("id") for clone in output.iterfind(".//*[@unique='true']") for one in clone.iter("resource")
+    }
+    for action in output.iterfind("transition/*"):
+        name, node, task = action.get("resource", ""), action.get("node", ""), action.get("op")
+        if action.tag == "pseudo_action" and action.get("task", "").startswith(f"stonith-{node}-"):
+            same, task = [key for key in roles if key[1] == node], "stop"
+        elif action.tag == "rsc_action":
+            name = name if name in unique else name.partition(":")[0]
+            same = [key for key in roles if key[1] == node and name in (key[0], key[0].partition(":")[0])]
+        else:
+            continue
+        if task in ("stop", "migrate_to", "start", "migrate_from", "promote", "demote"):
+            for key in same:
+                del roles[key]
+            if task not in ("stop", "migrate_to"):
+                roles[name, node] = task == "promote"
+
+
+def nodes_of(roles: Roles, names: list[str], *, promoted: bool = False) -> set[str]:
+    return {
+        node
+        for name, node, role in roles
+        if (name in names or name.partition(":")[0] in names) and role >= promoted
+    }
+
+
+def is_reached(goal: Goal, roles: Roles) -> bool:
+    found = (nodes_of(roles, [name], promoted=goal.promoted) for name in goal.primitives)
+    return all(goal.node in nodes if goal.node else len(nodes) >= goal.count for nodes in found)
+
+
+def judged(saved: SavedCluster, reference: Reference, name: str, account: Account) -> Iterator[str]:
+    """The rows in which an answer counts."""
+    cluster = saved.inquiry.cluster
+    (revised, truth), members = reference.roles(saved.cib), cluster.members(name)
+    runs, promoted = nodes_of(truth, members), nodes_of(truth, members, promoted=True)
+    texts = [line.text for line in account.lines]
+    could = any("could run on this node" in one.text for one in account.places)
+    barred = any(one.codes and one.node in runs for one in account.places)
+    if (
+        (runs, promoted) != (set(account.will_run), set(account.will_promote))
+        or barred
+        or (could and not runs)
+    ):
+        yield "contradictions"
+    yield "answers"
+    if (runs, promoted) != (nodes_of(revised, members), nodes_of(revised, members, promoted=True)):
+        yield "answers with a corrected reference"
+    if members != [name]:  # groups and clones would count their primitives again
+        return
+    for node in promoted:
+        yield "promoted instances"
+        sentences = (
+            text.rstrip(".").replace(",", "").split()
+            for text in texts
+            if "promote" in text and " on " in text
+        )
+        if node not in account.will_promote or not any(cluster.short(node) in words for words in sentences):
+            yield "promoted instances not named"
+    if not runs and cluster.top(name) in {*cluster.elements, *cluster.guests}:
+        yield "stopped resources"
+        if any(one.effect == "stopped" and one.causes for one in account.findings):
+            yield "stopped resources with a cause"
+    yield from _confirmations(saved, reference, account, truth)
+
+
+def _confirmations(
+    saved: SavedCluster, reference: Reference, account: Account, truth: Roles
+) -> Iterator[str]:
+    def roles(trial: Trial) -> Roles:
+        return reference.roles(saved.inquiry.without(trial))[1] if trial else truth
+
+    for finding in account.findings:
+        if kind := KINDS.get(finding.effect):
+            yield from [kind, f"{kind} with a cause"] if finding.causes else [kind]
+        for cause in finding.causes:
+            yield "causes"
+            rest = [one for one in cause.remedy if one is not cause.suspect]
+            if not is_reached(finding.goal, roles(cause.remedy)) or is_reached(finding.goal, roles(rest)):
+                yield "causes not confirmed"
+
+
+def examine(path: Path, sandbox: Sandbox, cache: Path | None) -> list[dict[str, Any]]:
+    """One record for the file, and one for each answer."""
+    records: list[dict[str, Any]] = [{"file": path.name, "counts": ["files"]}]
+    try:
+        saved, _ = open_saved(Context(), path, sandbox.family)
+    except BadFile as error:
+        return [{"file": path.name, "counts": ["files", "files rejected"], "lines": [str(error)]}]
+    reference = Reference(sandbox, cache)
+    for name in saved.names():
+        try:
+            if account := saved.of_resource(name):
+                counts, lines = (
+                    list(judged(saved, reference, name, account)),
+                    [one.text for one in account.lines],
+                )
+                places = [f"{one.node}: {one.text}" for one in account.places]
+                records.append(
+                    {"file": path.name, "name": name, "counts": counts, "lines": lines, "nodes": places}
+                )
+        except Exception as error:  # noqa: BLE001 (counted)
+            records.append({"file": path.name, "name": name, "counts": ["errors"], "lines": [repr(error)]})
+    return records
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser.add_argument("directory", type=Path)
+    parser.add_argument("names", nargs="*", help="only the files with these names, without their suffix")
+    parser.add_argument("--family", default="auto")
+    parser.add_argument("--cache", type=Path, help="keep the reference's results in this directory")
+    parser.add_argument("--answers", type=Path, help="write every answer there, as JSON lines")
+    parser.add_argument("--jobs", type=int, default=2)
+    arguments = parser.parse_intermixed_args()
+    files = [
+        one
+        for one in sorted(arguments.directory.glob("*"))
+        if one.suffix in (".xml", ".bz2") and (not arguments.names or one.stem in arguments.names)
+    ]
+    if not files:
+        parser.error("no files found")
+    if arguments.cache:
+        arguments.cache.mkdir(parents=True, exist_ok=True)
+    sandbox, counts = pacemaker_sandbox(Context(), arguments.family), Counter[str]()
+    with ThreadPool(arguments.jobs) as pool, (arguments.answers or Path("/dev/null")).open("w") as answers:
+        for records in pool.map(lambda path: examine(path, sandbox, arguments.cache), files):
+            for record in records:
+                counts.update(record["counts"])
+                print(json.dumps(record), file=answers, flush=True)
+                if faults := sorted(set(FAULTS).intersection(record["counts"])):
+                    print(f"{record['file']} {record['name']}: {', '.join(faults)}", file=sys.stderr)
+    print(f"| | {sandbox.family} |\n| --- | ---: |")
+    print("\n".join(f"| {row} | {counts[row]} |" for row in ROWS))
+    is_enough = counts["stopped resources with a cause"] >= WANTED_SHARE * counts["stopped resources"]
+    return 0 if is_enough and not any(counts[row] for row in FAULTS) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,131 @@
+"""The result of `why`."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, Literal
+
+from pydantic import Field
+
+from labctl.api.cluster_events import ClusterEvent
+from labctl.api.faults import FaultInfo
+from labctl.api.result import Message, Result, internal, optional
+from labctl.explain.answer import Account, Effect, Finding
+from labctl.explain.suspects_constraints import points
+from labctl.text import Text
+
+Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
+
+
+class Reason(Result):
+    message: Message
+    hint: str = Field(description="A command that changes it, or an empty string.")
+
+
+class NodeScore(Result):
+    """Whether the resource can run on one node."""
+
+    node: str
+    runs: bool
+    score: str | None
+    codes: list[str]
+    message: Message
+    label: str = internal("")
+
+
+class Cause(Result):
+    """A root cause that the scheduler has confirmed, or the code "unknown"."""
+
+    effect: Effect
+    code: str
+    resource: str = Field(description="The resource that it applies to; empty if it applies to all.")
+    nodes: list[str] = Field(description="The nodes on which it applies; empty if it applies everywhere.")
+    id: str = Field(description="The constraint, ticket, option or attribute; may be empty.")
+    through: list[str] = Field(description="The resources on the way to it, in order.")
+    message: Message
+    hint: str
+
+
+class Scheduled(Result):
+    """The state after the scheduler's next transition."""
+
+    runs: list[str]
+    promoted: list[str]
+
+
+class Source(Result):
+    """A saved CIB, and the family whose Pacemaker has read it."""
+
+    file: str
+    family: str
+    notes: list[Message]
+
+
+class Explanation(Result):
+    """Why a resource or node is in its current state."""
+
+    lab: str = Field(description="Empty for a saved CIB.")
+    name: str
+    kind: Literal["resource", "node"]
+    runs: list[str] = Field(description="The nodes that run the resource, or the resources on the node.")
+    reasons: list[Reason]
+    nodes: list[NodeScore]
+    events: list[ClusterEvent]
+    faults: list[FaultInfo]
+    promoted: list[str] = Field(default=[], description="The nodes on which the resource is promoted.")
+    causes: list[Cause] = Field(
+        default=[], description="Why the scheduler stops, moves or does not promote it."
+    )
+    scheduled: Scheduled | None = optional(description="Only for a saved CIB.")
+    cib: Source | None = optional(description="Only for a saved CIB.")
+
+
+def account_fields(account: Account, hint: Hint = shlex.join) -> dict[str, Any]:
+    """The fields of an Explanation that an account fills."""
+    return {
+        "runs": list(account.runs),
+        "promoted": list(account.promoted),
+        "reasons": [
+            Reason(message=one.text, hint=hint(one.argv) if one.argv else "") for one in account.lines
+        ],
+        "nodes": [
+            NodeScore(
+                node=one.node,
+                runs=one.runs,
+                score=None if one.score is None else points(one.score),
+                codes=list(one.codes),
+                message=one.text,
+                label=one.label,
+            )
+            for one in account.places
+        ],
+        "causes": [cause for finding in account.findings for cause in _causes(finding, hint)],
+    }
+
+
+def _causes(finding: Finding, hint: Hint) -> Iterator[Cause]:
+    if not finding.causes:
+        text = Text("The cause is unknown.")
+        yield Cause(
+            effect=finding.effect,
+            code="unknown",
+            resource="",
+            nodes=[],
+            id="",
+            through=[],
+            message=text,
+            hint="",
+        )
+    for cause in finding.causes:
+        suspect = cause.suspect
+        yield Cause(
+            effect=finding.effect,
+            code=suspect.code,
+            resource=cause.resource,
+            nodes=list(suspect.nodes),
+            id=suspect.id,
+            through=[step.target for step in cause.path],
+            message=suspect.text,
+            hint=hint(suspect.argv) if suspect.argv else "",
+        )

@@ -1,0 +1,45 @@
+"""Explaining a resource or node of a saved CIB, without a lab."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from labctl import cibfile
+from labctl.api.handle import operation
+from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
+from labctl.context import Context
+from labctl.errors import unknown
+from labctl.explain.saved import SavedCluster
+from labctl.image.family import AUTO
+from labctl.text import Text
+
+
+@operation
+def why_saved(context: Context, file: Path | str, name: str, *, family: str = AUTO) -> Explanation:
+    """Explain a resource or node of a CIB, a scheduler input or an archive of `pcs config backup`.
+
+    Raises BadFile for the file, and UsageError if it has no such name.
+    """
+    saved, family = open_saved(context, Path(file), family)
+    resource = saved.of_resource(name)
+    account = resource or saved.of_node(name)
+    if account is None:
+        raise unknown(Text("resource or node"), name, saved.names(), code="why.not_found")
+    return Explanation(
+        lab="",
+        name=name,
+        kind="resource" if resource else "node",
+        events=[],
+        faults=[],
+        scheduled=Scheduled(runs=list(account.will_run), promoted=list(account.will_promote)),
+        cib=Source(file=str(file), family=family, notes=saved.notes),
+        **account_fields(account),
+    )
+
+
+def open_saved(context: Context, file: Path, family: str) -> tuple[SavedCluster, str]:
+    """The cluster in a file, and the family whose scheduler reads it."""
+    cib = cibfile.read(file).root
+    sandbox = pacemaker_sandbox(context, family, cib.get("crm_feature_set", ""))
+    return SavedCluster(cib, str(file), sandbox, sandbox.feature_set), sandbox.family

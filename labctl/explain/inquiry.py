@@ -1,0 +1,56 @@
+"""Asks the scheduler about one cluster, and remembers its answers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile.schema import Runner
+from labctl.explain.answer import Effect, Finding
+from labctl.explain.cluster import Cluster
+from labctl.explain.search import Goal, Search, Trial
+from labctl.explain.suspect import Suspect, without
+from labctl.explain.suspects import Suspects
+from labctl.probe.facts import ClusterView, Scores
+from labctl.scheduler.decision import Change, Decision, placements
+from labctl.scheduler.placement import Placement
+
+MOST_ELEMENTS = 200_000  # in the copies that one command gets, to bound the memory
+
+
+class Inquiry:
+    """Without a runner, all causes are unknown."""
+
+    def __init__(
+        self, cluster: Cluster, scores: Scores, runner: Runner | None = None, changes: Sequence[Change] = ()
+    ) -> None:
+        self.cluster, self.scores, self.changes = cluster, scores, changes
+        self.suspects = Suspects(cluster)
+        self._runner = runner
+        self._placements: dict[frozenset[Suspect], Placement | None] = {}
+
+    @classmethod
+    def of(cls, decision: Decision, runner: Runner, view: ClusterView | None = None) -> Inquiry:
+        """view: that of the running cluster, which also knows its pending actions and fencing history."""
+        cluster = Cluster(decision.cib, view or decision.view, decision.after)
+        return cls(cluster, decision.scores, runner, decision.changes)
+
+    def find(self, effect: Effect, goal: Goal) -> Finding:
+        """If the primitives cannot all reach the goal, the causes for the first. Raises LabError."""
+        search = Search(self.suspects, goal, self._schedule, self._placements)
+        causes = search.causes() if self._runner else []
+        if not causes and goal.primitives[1:]:
+            first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
+            return replace(first, is_complete=not first.causes)
+        return Finding(effect, goal, tuple(causes), search.is_complete)
+
+    def without(self, trial: Trial) -> ET.Element:
+        return without(self.cluster.cib, trial)
+
+    def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
+        if self._runner is None:
+            return [None] * len(trials)
+        size = max(1, MOST_ELEMENTS // sum(1 for _ in self.cluster.cib.iter()))
+        batches = (trials[start : start + size] for start in range(0, len(trials), size))
+        return [one for batch in batches for one in placements(self._runner, list(map(self.without, batch)))]

@@ -1,0 +1,82 @@
+"""A possible cause, with the change that removes it from a copy of the CIB."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import IntEnum
+from xml.etree import ElementTree as ET
+
+from labctl.probe.facts import INFINITY
+
+
+class Rank(IntEnum):
+    """The order in which suspects are tried. Removing a link would hide the obstacle behind it."""
+
+    OBSTACLE = 0
+    PREFERENCE = 1
+    LINK = 2
+
+
+@dataclass(frozen=True)
+class Edit:
+    """Sets attributes of an element, gives it a first child, or with neither removes it."""
+
+    element: ET.Element
+    attributes: Mapping[str, str] = field(default_factory=dict)
+    child: ET.Element | None = None
+
+
+@dataclass(frozen=True, eq=False)
+class Suspect:
+    """code: stable, see docs/why.md.  text: a clause; its value `nodes` can be merged with similar ones.
+
+    resources: those that it applies to; empty for all.  nodes: where it applies; empty for everywhere.
+    id: of the constraint, ticket, option or attribute.  argv: a command that removes it.
+    bars: it certainly keeps the resources off the nodes.  promotion: it only concerns promotion.
+    follows: it is expected while the resource is stopped, so it is only named if nothing else is.
+    """
+
+    code: str
+    text: str
+    edits: tuple[Edit, ...]
+    resources: tuple[str, ...] = ()
+    nodes: tuple[str, ...] = ()
+    id: str = ""
+    argv: tuple[str, ...] = ()
+    rank: Rank = Rank.OBSTACLE
+    bars: bool = False
+    promotion: bool = False
+    follows: bool = False
+
+
+def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
+    """Add a set of options that takes precedence over the owner's other sets."""
+    return Edit(owner, child=option_set(kind, values))
+
+
+def option_set(kind: str, values: Mapping[str, str]) -> ET.Element:
+    block = ET.Element(kind, id="labctl-why", score=str(INFINITY))
+    for name, value in values.items():
+        ET.SubElement(block, "nvpair", id=f"labctl-why-{name}", name=name, value=value)
+    return block
+
+
+def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
+    """A copy of the CIB from which the suspects are removed. It is not checked against a schema."""
+    changed = copy.deepcopy(cib)
+    copies = dict(zip(cib.iter(), changed.iter(), strict=True))
+    removed = set()
+    for edit in (edit for suspect in suspects for edit in suspect.edits):
+        element = copies[edit.element]
+        element.attrib.update(edit.attributes)
+        if edit.child is not None:
+            element.insert(0, copy.deepcopy(edit.child))
+        elif not edit.attributes:
+            removed.add(element)
+    for parent in copies.values() if removed else ():
+        if not removed.isdisjoint(parent):
+            parent[:] = [child for child in parent if child not in removed]
+    changed.set("validate-with", "none")
+    return changed

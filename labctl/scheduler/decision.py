@@ -1,0 +1,110 @@
+"""The scheduler's decision for a CIB, read from its transition graph (crm_simulate --run)."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile.schema import Runner
+from labctl.errors import ActionFailed
+from labctl.probe.facts import ClusterView, Scores, parse_crm_mon
+from labctl.probe.facts.clones import primitive_of
+from labctl.probe.facts.elements import parse
+from labctl.probe.facts.scores import parse_scores
+from labctl.scheduler import placement
+from labctl.scheduler.placement import Placement
+from labctl.text import Text
+
+SECONDS = 120.0
+SEPARATOR = "\036"  # XML cannot contain it
+# /run still has space when a node's disk is full. crm_simulate writes a shadow copy of its input.
+_ENTER = """
+directory=$(mktemp -d -p /run 2>/dev/null || mktemp -d) && trap 'rm -rf "$directory"' EXIT &&
+cd "$directory" && export CIB_shadow_dir="$directory" || exit
+"""
+_RUN = "crm_simulate --run --output-as=xml"
+# Without --simulate, the output is the upgraded input. --save-input would add the implicit resources.
+ONE = rf"""{_ENTER}
+cat >cib; {_RUN} --xml-file cib --show-scores --save-graph graph --save-output input
+for part in graph input; do printf '\036'; cat $part 2>/dev/null; done; true
+"""
+# Each line of the input is a CIB.
+MANY = rf"""{_ENTER}
+split -l 1 -d -a 4 - cib
+ls | xargs -P "$(nproc)" -n 1 sh -c '{_RUN} --xml-file $0 --save-graph $0.graph >$0.out 2>/dev/null; true'
+for cib in cib????; do for part in out graph; do cat $cib.$part 2>/dev/null; printf '\036'; done; done
+"""
+
+
+@dataclass(frozen=True)
+class Change:
+    """An entry of the transition's summary. action: e.g. "restart" or "fence". reason: Pacemaker's words."""
+
+    subject: str
+    action: str
+    reason: str = ""
+
+
+@dataclass(frozen=True)
+class Decision:
+    """cib: the input, in the schema that the scheduler reads.  view: the nodes and resources before the
+    transition, without a summary.  after: the placement after it.
+    """
+
+    cib: ET.Element
+    view: ClusterView
+    scores: Scores
+    after: Placement
+    changes: tuple[Change, ...] = ()
+
+
+def decide(runner: Runner, cib: ET.Element) -> Decision:
+    """Raises LabError; its code is scheduler.failed if Pacemaker rejects the CIB."""
+    result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
+    output, graph, upgraded = map(parse, (*result.stdout.split(SEPARATOR), "", "")[:3])
+    if output is None or graph is None or upgraded is None or (view := _view(output)) is None:
+        errors = [] if output is None else [one.text or "" for one in output.iterfind("status/errors/error")]
+        raise ActionFailed(
+            Text("Pacemaker's scheduler cannot process the CIB."),
+            details="\n".join([*result.stderr.strip().splitlines(), *errors][:10])[:2000],
+            code="scheduler.failed",
+        )
+    scores = parse_scores(result.stdout.partition(SEPARATOR)[0])
+    return Decision(upgraded, view, scores, placement.after(view, graph), _changes(output))
+
+
+def placements(runner: Runner, cibs: Sequence[ET.Element]) -> list[Placement | None]:
+    """The placement after each CIB's transition, from one command; None where the scheduler failed."""
+    # Line breaks in attributes are written as references, so only white space is replaced.
+    lines = "".join(ET.tostring(cib, encoding="unicode").replace("\n", " ") + "\n" for cib in cibs)
+    parts = runner.run(["sh", "-c", MANY], timeout=SECONDS, stdin=lines).stdout.split(SEPARATOR)
+    found: list[Placement | None] = [None] * len(cibs)
+    for index in range(min(len(cibs), len(parts) // 2)):
+        output, graph = parse(parts[2 * index]), parse(parts[2 * index + 1])
+        if output is not None and graph is not None and (view := _view(output)):
+            found[index] = placement.after(view, graph)
+    return found
+
+
+def _view(output: ET.Element) -> ClusterView | None:
+    """crm_simulate lists nodes, resources and failures as crm_mon does, but has no summary."""
+    status = output.find("cluster_status")
+    if status is None:
+        return None
+    ET.SubElement(status, "summary")
+    return parse_crm_mon(status)
+
+
+def _changes(output: ET.Element) -> tuple[Change, ...]:
+    nodes = [
+        Change(one.get("node", "").partition(" ")[0], "fence", one.get("reason", ""))
+        for one in output.iterfind("actions/node_action")
+        if one.get("task", "").startswith("Fence") and one.get("task") != "Fence (on)"
+    ]
+    resources = [
+        Change(primitive_of(one.get("resource", "")), one.get("action", ""), one.get("reason", ""))
+        for one in output.iterfind("actions/rsc_action")
+        if one.get("blocked") != "true"
+    ]
+    return (*nodes, *resources)

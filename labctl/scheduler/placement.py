@@ -1,0 +1,101 @@
+"""Where resources run, before and after a transition."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterable, Mapping
+from graphlib import CycleError, TopologicalSorter
+from xml.etree import ElementTree as ET
+
+from labctl.probe.facts import PROMOTED, ClusterView
+from labctl.probe.facts.clones import primitive_of
+
+Instances = dict[str, dict[str, bool]]  # node → instance id → whether it is promoted
+LEAVING, ARRIVING = ("stop", "migrate_to"), ("start", "migrate_from")
+
+
+class Placement:
+    """The active instances of each primitive. Those on an unreachable node do not count."""
+
+    def __init__(self, primitives: Mapping[str, Instances]) -> None:
+        self._primitives = primitives
+
+    @classmethod
+    def of(cls, view: ClusterView) -> Placement:
+        return cls(_active(view))
+
+    def nodes(self, resource: str, *, promoted: bool = False) -> tuple[str, ...]:
+        """resource: a primitive, or one instance of a globally unique clone (NAME:NUMBER)."""
+        whole = resource == primitive_of(resource)
+        return tuple(
+            node
+            for node, instances in self._primitives.get(primitive_of(resource), {}).items()
+            if any((whole or name == resource) and role >= promoted for name, role in instances.items())
+        )
+
+    def any_nodes(self, resources: Iterable[str], *, promoted: bool = False) -> tuple[str, ...]:
+        """The nodes that run at least one of these."""
+        return tuple(dict.fromkeys(node for one in resources for node in self.nodes(one, promoted=promoted)))
+
+    def on(self, node: str) -> tuple[str, ...]:
+        return tuple(name for name, nodes in self._primitives.items() if nodes.get(node))
+
+
+def after(view: ClusterView, graph: ET.Element) -> Placement:
+    """The placement once all actions of a transition graph have succeeded.
+
+    The graph has only the actions that can run (Pacemaker, lib/pacemaker/pcmk_graph_producer.c). For one
+    resource on one node their order is fixed: demote, stop, start, promote.
+    """
+    primitives, actions = _active(view), _executed(graph)
+    for fencing in actions:
+        is_unfencing = fencing.find("attributes[@CRM_meta_stonith_action='on']") is not None
+        if fencing.get("operation") == "stonith" and not is_unfencing:
+            for nodes in primitives.values():
+                nodes.pop(fencing.get("on_node", ""), None)
+    for operations in (("demote",), LEAVING, ARRIVING, ("promote",)):
+        for action in actions:
+            primitive = action.find("primitive")
+            if action.get("operation") in operations and primitive is not None:
+                nodes = primitives.setdefault(primitive_of(primitive.get("id", "")), {})
+                _apply(nodes.setdefault(action.get("on_node", ""), {}), primitive, operations)
+    return Placement(primitives)
+
+
+def _executed(graph: ET.Element) -> list[ET.Element]:
+    """The actions, except for those that wait forever because of a loop in the ordering."""
+    actions, waiting = {}, TopologicalSorter[str]()
+    for synapse in graph.iterfind("synapse"):
+        for action in synapse.iterfind("action_set/*"):
+            actions[action.get("id", "")] = action
+            waiting.add(
+                action.get("id", ""), *(one.get("id", "") for one in synapse.iterfind("inputs/trigger/*"))
+            )
+    with contextlib.suppress(CycleError):  # it still hands out everything that the loop does not block
+        waiting.prepare()
+    found = []
+    while ready := [name for name in waiting.get_ready() if name in actions]:
+        found += [actions[name] for name in ready]
+        waiting.done(*ready)
+    return found
+
+
+def _apply(instances: dict[str, bool], primitive: ET.Element, operations: Collection[str]) -> None:
+    # An anonymous instance has a number in some places only.
+    name = primitive.get("id", "")
+    known = (name, primitive.get("long-id", ""), primitive_of(name))
+    name = next((each for each in known if each in instances), name)
+    if operations == LEAVING:
+        instances.pop(name, None)
+    elif name in instances or "demote" not in operations:
+        instances[name] = "promote" in operations
+
+
+def _active(view: ClusterView) -> dict[str, Instances]:
+    found: dict[str, Instances] = {}
+    lost = view.lost
+    for one in view.resources:
+        for node in one.nodes if one.runs else ():
+            if node not in lost:
+                found.setdefault(primitive_of(one.id), {}).setdefault(node, {})[one.id] = one.role in PROMOTED
+    return found

@@ -1,0 +1,226 @@
+"""The parts of `why` that need no scheduler; tests/lab/test_why_saved.py has those that do."""
+
+import random
+from dataclasses import replace
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from labctl.errors import TimedOut
+from labctl.explain.cluster import Cluster
+from labctl.explain.inquiry import Inquiry
+from labctl.explain.links import Links
+from labctl.explain.locations import locations
+from labctl.explain.resource import Story, of_live
+from labctl.explain.search import MOST_PARTS, Goal, Search
+from labctl.explain.suspect import without
+from labctl.explain.suspects import Suspects
+from labctl.probe.facts import ClusterNode, ClusterView, Fencing, Resource
+from labctl.scheduler.placement import Placement, after
+from tests.rig.cib_states import (
+    NEVER,
+    cib,
+    clone,
+    colocation,
+    disabled,
+    element,
+    expression,
+    group,
+    location,
+    node,
+    order,
+    primitive,
+    resource_set,
+    section,
+)  # fmt: skip
+
+
+def view_of(root, **running):
+    """A status for the CIB. running: the node of each resource that runs."""
+    nodes = tuple(
+        ClusterNode(one.get("uname"), one.get("crmd") == "online", False, False, False, False)
+        for one in root.iter("node_state")
+    )
+    resources = []
+    for top in root.find("configuration/resources"):
+        for name in (one.get("id") for one in top.iter("primitive")):
+            role, where = ("Started", (running[name],)) if name in running else ("Stopped", ())
+            parents = () if top.tag == "primitive" else (top.get("id"),)
+            resources.append(
+                Resource(name, "ocf:x:y", role, where, True, True, False, False, False, "", parents)
+            )
+    return ClusterView("n1", True, False, False, nodes, tuple(resources))
+
+
+def cluster_of(*parts, **running):
+    root = cib(*parts)
+    return Cluster(root, view_of(root, **running))
+
+
+class Unreachable:
+    calls = 0
+
+    def run(self, *_, **__):
+        self.calls += 1
+        raise TimedOut("late")
+
+
+def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
+    root, runner = cib(group("g", primitive("a"), primitive("b")), location("g", "n2")), Unreachable()
+    account = of_live(root, view_of(root, a="n1", b="n1"), {}, "g", runner)
+    assert (account.runs, account.findings, runner.calls) == (("n1",), (), 0)
+    assert [one.codes for one in account.places] == [(), ("constraint",)]
+
+
+def test_without_the_scheduler_the_cause_is_unknown():
+    root = cib(primitive("a"), location("a", "n2"))
+    account = of_live(root, view_of(root), {}, "a", Unreachable())
+    assert [one.causes for one in account.findings] == [()]
+    assert account.places[1].codes == ("constraint",)
+
+
+def story(root, view, name):
+    """For a scheduler that starts the resource on n2."""
+    cluster = Cluster(root, view, Placement({name: {"n2": {name: False}}}))
+    return Story(Inquiry(cluster, {}), name, is_live=True).account()
+
+
+def test_what_is_about_to_start_is_waited_for():
+    root = cib(primitive("db"))
+    assert [one.argv for one in story(root, view_of(root), "db").lines if one.argv] == [
+        ("crm_resource", "--wait")
+    ]
+
+
+def test_nobody_knows_what_runs_on_a_lost_node():
+    root = cib(primitive("vip"))
+    view = view_of(root, vip="n1")
+    nodes = (replace(view.nodes[0], online=False, unclean=True), view.nodes[1])
+    failed = Fencing("n1", "reboot", "failed", reason="No such device")
+    account = story(root, replace(view, nodes=nodes, fencings=(failed,)), "vip")
+    assert account.runs == ()
+    assert any("No such device" in one.text for one in account.lines)
+
+
+@pytest.mark.parametrize(
+    ("constraint", "expected"),
+    [
+        (element("rsc_order", resource_set("a", "b", "c")), "b<a c<b"),
+        (
+            element("rsc_order", resource_set("a", "b", sequential="false"), resource_set("c", "d")),
+            "c<a c<b d<c",
+        ),
+        (
+            element("rsc_colocation", resource_set("a", "b"), resource_set("c", "d"), score="INFINITY"),
+            "a<d b<a d<c",
+        ),
+        (order("a", "b", first_action="stop"), "a<b"),
+        (order("a", "b", kind="Optional"), ""),
+        (colocation("a", "b", 100), ""),
+    ],
+)
+def test_who_needs_whom(constraint, expected):
+    links = Links(cluster_of(*map(primitive, "abcd"), constraint))
+    steps = [step for name in "abcd" for step in links.primaries(name) if step.link.is_needed]
+    assert sorted(f"{step.dependent}<{step.primary}" for step in steps) == expected.split()
+
+
+@pytest.mark.parametrize(
+    ("parts", "nodes", "is_certain"),
+    [
+        ([expression("speed", "lt", 10)], ["n1"], True),  # as numbers; an unset attribute is not less
+        ([expression("speed", "lt", 10, type="string")], [], True),
+        ([expression("speed", "ne", 9)], ["n2", "n3"], True),
+        ([expression("#uname", "eq", "N2")], ["n2"], True),
+        ([expression("speed", "defined"), element("date_expression", operation="gt")], ["n1", "n2"], False),
+        ([element("rule", id_ref="rule")], ["n1", "n2", "n3"], False),  # refers to itself
+    ],
+)
+def test_rules(parts, nodes, is_certain):
+    constraint = element("rsc_location", element("rule", *parts, id="rule", score=NEVER), rsc="a")
+    [found] = locations(
+        cluster_of(primitive("a"), constraint, node("n1", speed=9), node("n2", speed=10), node("n3"))
+    )
+    assert (list(found.scores), found.is_certain) == (nodes, is_certain)
+
+
+@pytest.mark.parametrize(
+    ("pattern", "resources", "is_certain"),
+    [("^a", ("ab",), True), ("!^a", ("b",), True), ("(a+)+$", ("ab", "b"), False), ("(", ("ab", "b"), False)],
+)
+def test_only_simple_patterns_are_evaluated(pattern, resources, is_certain):
+    constraint = element("rsc_location", rsc_pattern=pattern, node="n1", score=NEVER)
+    [found] = locations(cluster_of(primitive("ab"), primitive("b"), constraint))
+    assert (found.resources, found.is_certain) == (resources, is_certain)
+
+
+def test_the_original_cib_is_not_changed():
+    cluster = cluster_of(
+        clone("c", disabled("a"), promotable="true"), location("c", "n1"), node("n1", standby="on")
+    )
+    before = ET.tostring(cluster.cib)
+    changed = ET.tostring(without(cluster.cib, Suspects(cluster).all))
+    assert ET.tostring(cluster.cib) == before
+    assert not [word for word in (b"Stopped", b"rsc_location", b"standby") if word in changed]
+
+
+def search(count, needed):
+    """A group of disabled members, and a scheduler that starts the last one once `needed` are enabled."""
+    names = [f"r{number}" for number in range(count)]
+    rounds = []
+
+    def scheduler(trials):
+        rounds.append(len(trials))
+        works = (needed <= {one.resources[0] for one in trial} for trial in trials)
+        return [Placement({names[-1]: {"n1": {names[-1]: False}}} if each else {}) for each in works]
+
+    made = Search(Suspects(cluster_of(group("g", *map(disabled, names)))), Goal((names[-1],)), scheduler, {})
+    return {one.resource for one in made.causes()}, made.is_complete, rounds
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_the_search_finds_exactly_the_suspects_that_matter(seed):
+    chance = random.Random(seed)  # noqa: S311 (a seeded test)
+    count = chance.randint(4, 30)
+    needed = {f"r{number}" for number in chance.sample(range(count), chance.randint(1, 4))}
+    assert search(count, needed)[:2] == (needed, True)
+
+
+def test_one_cause_takes_one_run():
+    assert search(1, {"r0"}) == ({"r0"}, True, [1])
+
+
+def test_many_causes_are_cut_off_and_that_is_said():
+    found, is_complete, rounds = search(100, {f"r{number}" for number in range(100)})
+    assert (len(found), is_complete) == (MOST_PARTS, False)
+    assert sum(rounds) < 30
+
+
+def test_an_unreachable_goal_has_no_causes():
+    assert search(3, {"other"})[0] == set()
+
+
+def graph(*actions):
+    """actions: an operation, its node, and the operations that it waits for."""
+    root = section("transition_graph")
+    for task, host, *inputs in map(str.split, actions):
+        action = element("rsc_op", element("primitive", id="a"), id=task, operation=task)
+        action.set("on_node", host)
+        triggers = (section("trigger", element("rsc_op", id=one)) for one in inputs)
+        root.append(section("synapse", section("action_set", action), section("inputs", *triggers)))
+    return root
+
+
+@pytest.mark.parametrize(
+    ("actions", "nodes", "promoted"),
+    [
+        (["start n1", "stop n1"], ("n1",), ()),
+        (["stop n1", "start n1 stop promote", "promote n1 start"], (), ()),
+        (["migrate_from n2", "migrate_to n1"], ("n2",), ()),
+        (["promote n2", "start n2", "stop n1", "demote n1"], ("n2",), ("n2",)),
+        (["monitor n2", "demote n2"], ("n1",), ()),
+    ],
+)
+def test_the_placement_after_a_transition(actions, nodes, promoted):
+    placement = after(view_of(cib(primitive("a")), a="n1"), graph(*actions))
+    assert (placement.nodes("a"), placement.nodes("a", promoted=True)) == (nodes, promoted)

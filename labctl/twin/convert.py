@@ -15,6 +15,7 @@ from labctl.twin import agents, corosync, fencing, nodes, passwords, properties,
 from labctl.twin.lab_file import lab_file
 from labctl.twin.report import Report, printable
 
+FEATURE_SET = "3.1.0"  # of Pacemaker 2.0; `pcs -f` needs one, and a newer one than its own stops Pacemaker
 OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so they need no upgrade
 
 
@@ -79,7 +80,7 @@ def convert(
     agents.replace(configuration, new_agents, report)
     agents.silence_alerts(configuration, report)
     twin = schema.document(configuration.element, cib.get("validate-with", ""))
-    twin.set("have-quorum", "1")
+    twin.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
     twin[-1] = state.carry_over(configuration, next(cib.iterfind("status")), machines, report)
     passwords.remove(configuration, report)
     _warn_of_kept(new_agents, report)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from labctl.cibfile.elements import OLD_NAMES, Configuration
+from labctl.cibfile.elements import OLD_NAMES, Configuration, is_true
 from labctl.twin.report import Report
 
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
@@ -12,21 +12,32 @@ WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 def adapt(configuration: Configuration, report: Report) -> bool:
     """Returns whether the cluster relied on self-fencing with a watchdog."""
-    pairs = list(configuration.section("crm_config").iter("nvpair"))
-    renamed = {OLD_NAMES[name] for pair in pairs if (name := pair.get("name", "")) in OLD_NAMES}
-    unwanted, watchdog = set(), False
-    for pair in pairs:
-        name, value = pair.get("name", ""), pair.get("value", "")
-        if OLD_NAMES.get(name, name) == WATCHDOG_TIMEOUT and name not in renamed:
-            watchdog = re.fullmatch(r"0+[a-z]*", value) is None
-        # Pacemaker exits if it has a watchdog timeout and SBD is not running.
-        if OLD_NAMES.get(name, name) == WATCHDOG_TIMEOUT or name in renamed or (
-            (name, value) == ("have-watchdog", "true")
-        ):  # fmt: skip
-            unwanted.add(pair)
-            report.add("property", name, value)
-        elif name in OLD_NAMES:
+    _rename(configuration, report)
+    values = configuration.properties()
+    has_devices = any(configuration.agent(one).standard == "stonith" for one in configuration.primitives())
+    # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
+    watchdog = is_true(values.get("have-watchdog")) and not has_devices
+    watchdog = watchdog or re.fullmatch(r"0+[a-z]*", values.get(WATCHDOG_TIMEOUT, "0")) is None
+    # Pacemaker exits if it has a watchdog timeout and SBD is not running.
+    _drop(configuration, {WATCHDOG_TIMEOUT}, report)
+    if is_true(values.get("have-watchdog")):
+        _drop(configuration, {"have-watchdog"}, report)
+    return watchdog
+
+
+def _rename(configuration: Configuration, report: Report) -> None:
+    """If a property has both names, the new one counts."""
+    _drop(
+        configuration, {OLD_NAMES[name] for name in configuration.properties() if name in OLD_NAMES}, report
+    )
+    for pair in configuration.section("crm_config").iter("nvpair"):
+        if (name := pair.get("name", "")) in OLD_NAMES:
             pair.set("name", OLD_NAMES[name])
             report.add("property", name, name, OLD_NAMES[name])
-    configuration.remove(unwanted)
-    return watchdog
+
+
+def _drop(configuration: Configuration, names: set[str], report: Report) -> None:
+    pairs = [pair for pair in configuration.section("crm_config").iter("nvpair") if pair.get("name") in names]
+    for pair in pairs:
+        report.add("property", pair.get("name", ""), pair.get("value", ""))
+    configuration.remove(set(pairs))

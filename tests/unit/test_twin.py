@@ -151,9 +151,9 @@ def test_templates_are_replaced_too():
     assert parameters(twin, "f") == {"pcmk_host_list": "a"}
 
 
-@pytest.mark.parametrize("name", ["stonith-watchdog-timeout", "fencing-watchdog-timeout"])
+@pytest.mark.parametrize("name", ["stonith-watchdog-timeout", "fencing-watchdog-timeout", "have-watchdog"])
 def test_a_bmc_takes_the_place_of_the_watchdog(name):
-    twin = twin_of(cib(properties={name: "10s", "have-watchdog": "true"}))
+    twin = twin_of(cib(properties={name: "1"}))
     assert parameters(twin, "fence-lab") == {"pcmk_host_list": "a b"}
     assert Configuration(twin.cib.find("configuration")).properties() == {}
 

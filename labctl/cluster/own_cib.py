@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
@@ -13,6 +14,7 @@ from labctl.description.model import Lab
 
 # Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
 OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")
+MAX_DELAY_SECONDS = 30.0
 PROMOTED = "8"  # OCF_RUNNING_PROMOTED
 
 
@@ -86,6 +88,14 @@ def initial_state(cib: ET.Element) -> dict[str, NodeState]:
         )
         for node in cib.iterfind("status/node_state")
     }
+
+
+def transition_delay(cib: ET.Element) -> float:
+    """The seconds for which the controller waits before a transition, up to MAX_DELAY_SECONDS."""
+    properties = Configuration(next(cib.iter("configuration"))).properties()
+    value = properties.get("transition-delay", properties.get("crmd-transition-delay", ""))
+    found = re.match(r"\s*([0-9]{1,9})\s*(ms|m|)", value)
+    return min(int(found[1]) * {"ms": 0.001, "m": 60, "": 1}[found[2]], MAX_DELAY_SECONDS) if found else 0
 
 
 def granted_tickets(cib: ET.Element) -> list[str]:

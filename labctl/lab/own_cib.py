@@ -19,8 +19,10 @@ from labctl.text import Text
 from labctl.wait import wait_until
 
 SECONDS = 120.0
-# The controller is also idle for a moment between a change and the transition that follows it.
-IDLE = f'for _ in 1 2 3; do sleep 0.4; [ "$({state.DC_STATE})" = S_IDLE ] || exit 1; done'
+# The controller is also idle between a change and the transition that follows it: for a moment, or for the
+# cluster's transition-delay. $0: the number of looks.
+LOOK_SECONDS = 0.4
+IDLE = f'for _ in $(seq "$0"); do sleep {LOOK_SECONDS}; [ "$({state.DC_STATE})" = S_IDLE ] || exit 1; done'
 # The stub's first probe then finds the resource running (guest/scripts/stub_agent.sh).
 PLACE = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
 while read -r role name; do
@@ -113,10 +115,11 @@ def _replace(node: Node, configuration: ET.Element) -> None:
 
 def _await_idle(context: Context, node: Node) -> None:
     """Not `crm_resource --wait`: it also waits for actions that cannot run, which a foreign CIB may have."""
+    looks = str(3 + round(own_cib.transition_delay(_parsed(context)) / LOOK_SECONDS))
     try:
         wait_until(
             Text("the cluster to become idle"),
-            lambda: node.run(["sh", "-c", IDLE], timeout=SECONDS, check=False).ok,
+            lambda: node.run(["sh", "-c", IDLE, looks], timeout=SECONDS, check=False).ok,
             timeout=context.timeout(SECONDS + context.lab.cib_text.count("<primitive ")),
         )
     except TimedOut:

@@ -10,8 +10,9 @@ from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
+from labctl.text import Text
 from labctl.twin.nodes import Machine
-from labctl.twin.report import Report
+from labctl.twin.report import Report, printable
 
 OK, PROMOTED = "0", "8"  # OCF exit codes
 FAILURE = re.compile(r"fail-count-")
@@ -27,6 +28,7 @@ def carry_over(
     states = {node.get("uname", "").lower(): node for node in status.iterfind("node_state")}
     resources = {one.get("id", ""): one for one in configuration.primitives()}
     unique = _globally_unique(configuration)
+    offline = set()
     for machine in machines:
         if machine.role == "qnetd":
             continue
@@ -34,8 +36,10 @@ def carry_over(
         old = states.get(machine.name.lower(), ET.Element("node_state"))
         if machine.role == "member" and states and not _is_online(old):
             report.add("status", machine.name, "offline", "online")
+            offline.add(machine.name)
             continue
-        _attributes(configuration, old, state, machine, report)
+        values = _transient(old, unique)
+        _attributes(configuration, values, state, machine, report)
         history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
         for resource in old.iterfind("lrm/lrm_resources/lrm_resource"):
             instance = resource.get("id", "")
@@ -44,6 +48,7 @@ def carry_over(
                 agent = configuration.agent(resources[name])
                 if agent.provider == STUB_PROVIDER or agent == REMOTE_AGENT:
                     agent.assign(_probed(history, instance if name in unique else name, result))
+    _warn_of_missing_attributes(configuration, offline, report)
     granted = [one for one in status.iterfind("tickets/ticket_state") if is_true(one.get("granted"))]
     if granted:
         tickets = ET.SubElement(new, "tickets")
@@ -77,16 +82,25 @@ def _is_time(value: str) -> bool:
     return value.isdecimal() and value != "0"
 
 
+def _transient(state: ET.Element, unique: set[str]) -> dict[str, str]:
+    """Pacemaker 1.1 numbered the promotion scores of anonymous clones; the twin's numbers would differ."""
+    values = {}
+    for pair in state.iterfind("transient_attributes//nvpair"):
+        name = pair.get("name", "")
+        numbered = re.fullmatch(r"master-(.+):[0-9]+", name)
+        values[f"master-{numbered[1]}" if numbered and numbered[1] not in unique else name] = pair.get(
+            "value", ""
+        )
+    return values
+
+
 def _attributes(
-    configuration: Configuration, old: ET.Element, state: ET.Element, machine: Machine, report: Report
+    configuration: Configuration, values: dict[str, str], state: ET.Element, machine: Machine, report: Report
 ) -> None:
     """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
 
     Promotion scores stay transient, or the role would return to a failed node as soon as it is back.
     """
-    values = {
-        pair.get("name", ""): pair.get("value", "") for pair in old.iterfind("transient_attributes//nvpair")
-    }
     for name, value in values.items():
         if FAILURE.match(name) and value != "0":
             report.add("status", f"{machine.name}: {name}", value)
@@ -106,6 +120,30 @@ def _attributes(
     configuration.add_set(node, "instance_attributes", f"nodes-{state.get('id')}", others)
     for name in others:
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
+
+
+def _warn_of_missing_attributes(configuration: Configuration, offline: set[str], report: Report) -> None:
+    """Production's agents set them, but the CIB has no status, or none for a node that was offline."""
+    tested = {one.get("attribute", "") for one in configuration.section("constraints").iter("expression")}
+    for primitive in configuration.primitives():
+        if configuration.agent(primitive).type in ("ping", "pingd", "ethmonitor", "attribute"):
+            tested.discard(configuration.values(primitive, "instance_attributes").get("name", "pingd"))
+    nodes = {
+        node.get("uname", ""): configuration.values(node, "instance_attributes")
+        for node in configuration.section("nodes")
+    }
+    for name in sorted(tested):
+        lacking = [node for node, values in nodes.items() if name not in values]
+        if len(lacking) < len(nodes):
+            lacking = [node for node in lacking if node in offline]
+        if lacking and not name.startswith(("#", "ethmonitor-", "opa-", "master-")):
+            message = Text(
+                "A rule tests the node attribute {name!r}, which is not set on {nodes}. If an agent sets it"
+                " in production, set it in the twin with `pcs node attribute`.",
+                name=name,
+                nodes=printable(", ".join(lacking)),
+            )
+            report.warn("import.missing_attribute", message)
 
 
 def _last_result(resource: ET.Element) -> str:

@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 from pathlib import Path
 from types import SimpleNamespace
 from xml.etree import ElementTree as ET
@@ -76,6 +77,26 @@ def test_everything_that_decides_placement_stays():
         {"gateway": "started", "db": "started"}, {"master-db": "3600"}
     )
     assert len(twin.findall("configuration/nodes//nvpair[@name='pingd']")) == 3
+
+
+def test_promotion_scores_of_pacemaker_1_lose_their_instance_numbers():
+    text = (EXAMPLE / "cib.xml").read_text().replace('name="master-db"', 'name="master-db:1"')
+    assert own_cib.initial_state(twin_of(text).cib)["shop-b"].attributes == {"master-db": "3601"}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "named"),
+    [
+        ('uname="shop_c" in_ccm="true"', 'uname="shop_c" in_ccm="0"', []),  # the stub of ping sets pingd
+        ('type="ping"', 'type="other"', []),  # the status has it
+        ('attribute="disks"', 'attribute="health"', [("health", "SHOP-A, SHOP-B, shop_c")]),
+        ('(type="p)ing"|(uname="shop_c" in_ccm=")true"', r'\1\2"', [("pingd", "shop_c")]),
+    ],
+)
+def test_attributes_that_rules_need_and_the_twin_lacks_are_named(old, new, named):
+    twin = twin_of(re.sub(old, new, (EXAMPLE / "cib.xml").read_text()))
+    found = [text.values for code, text in twin.report.warnings if code == "import.missing_attribute"]
+    assert [(one["name"], one["nodes"]) for one in found] == named
 
 
 def test_no_secret_or_recipient_is_written_or_listed():

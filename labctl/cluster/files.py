@@ -79,9 +79,15 @@ def _settings(node: NodeSpec) -> list[File]:
 
 
 def hosts_with(lab: Lab, present: str) -> File:
-    """/etc/hosts with the lab's names as they should be, and with the lines that somebody has added."""
-    own = {"localhost", *(name.lower() for node in lab.nodes for name in lab.host_names(node))}
-    added = [line for line in present.splitlines() if line.strip() and not own & set(line.lower().split())]
+    """/etc/hosts with the lab's names as they should be, and with the names that somebody has added."""
+    own = set(lab.hosts_table().lower().split())
+    added = []
+    for line in filter(str.strip, present.splitlines()):
+        address, *names = line.partition("#")[0].split() or [""]
+        if own.isdisjoint(map(str.lower, names)):
+            added.append(line)
+        elif theirs := [name for name in names if name.lower() not in own]:  # a cluster may depend on them
+            added.append(" ".join([address, *theirs]))
     return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
 
 

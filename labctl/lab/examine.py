@@ -100,6 +100,12 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
 
 
 def _events(lab: Lab, facts: Facts) -> tuple[Event, ...]:
-    known = {name: own for name, own in facts.items() if isinstance(own, NodeFacts)}
-    names = {one.id: one.name for roster in rosters(lab, facts) for one in roster.members}
-    return history({name: own.journal for name, own in known.items()}, names)
+    """Cluster by cluster, because corosync logs node ids, which each cluster assigns itself."""
+    journals = {name: own.journal for name, own in facts.items() if isinstance(own, NodeFacts)}
+    first, *others = rosters(lab, facts)
+    events: list[Event] = []
+    for roster in others:
+        own = {name: journals.pop(name) for name in roster.machines if name in journals}
+        events += history(own, {one.id: one.name for one in roster.members})
+    events += history(journals, {one.id: one.name for one in first.members})
+    return tuple(sorted(events, key=lambda event: event.at))

@@ -9,7 +9,8 @@ import json
 from dataclasses import dataclass
 
 from labctl.bubble.start import Bubble
-from labctl.checks.result import CheckResult, failed, in_node, passed, skipped
+from labctl.checks.causes import of_machine
+from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.cluster import secrets
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
@@ -72,7 +73,8 @@ class Logins:
                 hint = in_node(node.name, "passwd", BY_PASSWORD[check][1])
             reason = Text("the password was rejected") if error == REJECTED else error
             message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
-            results[check] = failed(check, node.name, message, for_lab(self.lab.name, hint))
+            problem = Problem(message, after=of_machine(node.name, "reach") if check == KEY else frozenset())
+            results[check] = failed(check, node.name, problem, for_lab(self.lab.name, hint))
         return results
 
     def _password(self, check: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import closing
 
 from labctl.bubble.start import Bubble
+from labctl.checks.causes import linked
 from labctl.checks.result import CheckResult
 from labctl.cluster.pcs import await_pcsd
 from labctl.cluster.state import member_of
@@ -25,7 +26,7 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
         seen = examine(engine, known, active_tests=True)
         if _awaited_pcsd(engine, seen.facts):
             seen = examine(engine, known, active_tests=True)
-        return [*seen.results, *Logins(known.lab, paths, bubble, engine, seen.facts).check()]
+        return linked([*seen.results, *Logins(known.lab, paths, bubble, engine, seen.facts).check()])
 
 
 def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:

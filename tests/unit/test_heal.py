@@ -57,9 +57,9 @@ def test_the_fence_devices_alone_are_those_of_the_first_cib(lab: Lab) -> None:
 
 
 def test_names_are_restored_and_those_of_others_stay(lab: Lab) -> None:
-    present = "127.0.0.1 localhost\n10.9.9.9 node1.example.com\n192.168.90.200 web.example.com\n"
+    present = "127.0.0.1 localhost\n10.9.9.9 node1.example.com alice\n192.168.90.200 web.example.com\n"
     lines = hosts_with(lab, present).content.decode().splitlines()
-    assert "192.168.90.200 web.example.com" in lines
+    assert {"192.168.90.200 web.example.com", "10.9.9.9 alice"} <= set(lines)
     assert [line for line in lines if "node1.example.com" in line] == [
         "192.168.90.110 node1.example.com node1"
     ]

@@ -35,27 +35,38 @@ def device(lab, node, **changes):
     return f"pcs stonith create bmc-{node} fence_ipmilan lanplus=1 pcmk_host_list={NAMES[node]} {words}"
 
 
+def build(lab):
+    lab.up("--nodes", "3", "--until", "nodes", "--storage", "none", "--no-snapshot")
+    hosts = lab.json("inventory")["_meta"]["hostvars"]
+    # On the network that the lab file does not give to corosync.
+    nodes = " ".join(
+        f"{name} addr={hosts[node]['labctl_addresses']['default']}" for node, name in NAMES.items()
+    )
+    sh(
+        lab,
+        f"pcs host auth {nodes} -u hacluster -p centos; pcs cluster setup shop {nodes} --start --wait",
+    )
+    sh(lab, f"{device(lab, 'node1')}; {device(lab, 'node2')}; pcs property set load-threshold=10000%")
+    sh(lab, "pcs resource create app ocf:pacemaker:Dummy; pcs constraint location app prefers db2.prod")
+    sh(lab, SETTLE)
+
+
 @pytest.fixture(scope="module")
-def shop(image, tmp_path_factory):
+def built(image):
+    """On bare nodes, not enabled at boot, and without a fence device for one node."""
     lab = Driver("t-own")
-    lab.log = tmp_path_factory.mktemp("own")
     try:
-        lab.up("--nodes", "3", "--until", "nodes", "--storage", "none", "--no-snapshot")
-        hosts = lab.json("inventory")["_meta"]["hostvars"]
-        # On the network that the lab file does not give to corosync.
-        nodes = " ".join(
-            f"{name} addr={hosts[node]['labctl_addresses']['default']}" for node, name in NAMES.items()
-        )
-        sh(
-            lab,
-            f"pcs host auth {nodes} -u hacluster -p centos; pcs cluster setup shop {nodes} --start --wait",
-        )
-        sh(lab, f"{device(lab, 'node1')}; {device(lab, 'node2')}; pcs property set load-threshold=10000%")
-        sh(lab, "pcs resource create app ocf:pacemaker:Dummy; pcs constraint location app prefers db2.prod")
-        sh(lab, SETTLE)
+        build(lab)
         yield lab
     finally:
         lab.down()
+
+
+@pytest.fixture(scope="module")
+def shop(built):
+    """The same lab after `up`."""
+    built.up()
+    return built
 
 
 def roots(lab):
@@ -70,7 +81,9 @@ def await_roots(lab, *expected):
         seen[:] = roots(lab)
         return [(one["id"], one["node"]) for one in seen] == list(expected)
 
-    wait_until(f"the root causes {expected}", reached, timeout=120, every=1.0, last_seen=lambda: str(seen))
+    wait_until(
+        f"the root causes {expected}", reached, timeout=lab.patience, every=1.0, last_seen=lambda: str(seen)
+    )
     return seen
 
 
@@ -94,17 +107,17 @@ def wait(lab, *words):
     return json.loads(labctl("wait", *words, "--json", "--lab", lab.name).stdout)
 
 
-def test_on_bare_nodes_it_is_judged_and_up_adds_only_what_is_missing(shop):
-    [root] = await_roots(shop, ("fencing.devices", "node3"))
-    assert shop("validate", check=False).rc == 1
-    left = shop.up_json("--until", "nodes")
+def test_on_bare_nodes_it_is_judged_and_up_adds_only_what_is_missing(built):
+    [root] = await_roots(built, ("fencing.devices", "node3"))
+    assert built("validate", check=False).rc == 1
+    left = built.up_json("--until", "nodes")
     assert (dos(left), [one["id"] for one in left["unrepaired"]]) == ([], ["fencing.devices"])
     assert "labctl up" not in left["unrepaired"][0]["hint"]
     follow(root["hint"])
-    assert devices(shop) == ["bmc-node1", "bmc-node2", "fence-node3"]
-    assert shop("validate").rc == 0
-    assert dos(shop.up_json()) == []
-    assert "disabled" in sh(shop, "systemctl is-enabled corosync || true")
+    assert devices(built) == ["bmc-node1", "bmc-node2", "fence-node3"]
+    assert built("validate").rc == 0
+    assert dos(built.up_json()) == []
+    assert "disabled" in sh(built, "systemctl is-enabled corosync || true")
 
 
 def test_status_why_and_wait_know_the_names(shop):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Asks `why --cib` about every resource in a directory of CIBs, and prints the counts (docs/why.md).
 
-    ci/why_corpus.py DIRECTORY [--family NAME] [--cache DIRECTORY] [--answers FILE] [--jobs N] [NAME …]
+    ci/why_corpus.py DIRECTORY [NAME …] [--family NAME] [--quick] [--cache DIRECTORY] [--answers FILE]
 
 The reference is `crm_simulate --simulate`, which carries out each action; `why` only reads the transition
 graph. Needs root and the node image. Exits with 1 if a goal is missed.
@@ -15,6 +15,7 @@ import json
 import sys
 from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import as_completed
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -42,7 +43,8 @@ ROWS = (
     "files", "files rejected", "answers", "answers with a corrected reference",
     "stopped resources", "stopped resources with a cause",
     "unpromoted clones", "unpromoted clones with a cause", "moves", "moves with a cause", "missing instances",
-    "missing instances with a cause", "causes", "promoted instances", *FAULTS,
+    "missing instances with a cause", "causes", "causes checked again",
+    "promoted instances", *FAULTS,
 )  # fmt: skip
 KINDS = {"unpromoted": "unpromoted clones", "moved": "moves", "missing": "missing instances"}
 Roles = list[tuple[str, str, bool]]  # resource, node, and whether it is promoted
@@ -54,6 +56,7 @@ class Reference:
 
     sandbox: Sandbox
     cache: Path | None
+    rechecks: bool
     known: dict[str, list[Roles]] = field(default_factory=dict)
 
     def roles(self, cib: ET.Element) -> list[Roles]:
@@ -97,6 +100,11 @@ def _correct(roles: dict[tuple[str, str], bool], output: ET.Element) -> None:
     unique = {
         one.get("id") for clone in output.iterfind(".//*[@unique='true']") for one in clone.iter("resource")
     }
+    before = Counter(
+        (one.get("id"), node.get("name"))
+        for one in output.iterfind("cluster_status//resource")
+        for node in one
+    )
     for action in output.iterfind("transition/*"):
         name, node, task = action.get("resource", ""), action.get("node", ""), action.get("op")
         if action.tag == "pseudo_action" and action.get("task", "").startswith(f"stonith-{node}-"):
@@ -106,7 +114,15 @@ def _correct(roles: dict[tuple[str, str], bool], output: ET.Element) -> None:
             same = [key for key in roles if key[1] == node and name in (key[0], key[0].partition(":")[0])]
         else:
             continue
-        if task in ("stop", "migrate_to", "start", "migrate_from", "promote", "demote"):
+        # With several anonymous instances on a node, the action does not say which one it means.
+        if before[name, node] <= 1 and task in (
+            "stop",
+            "migrate_to",
+            "start",
+            "migrate_from",
+            "promote",
+            "demote",
+        ):
             for key in same:
                 del roles[key]
             if task not in ("stop", "migrate_to"):
@@ -172,19 +188,21 @@ def _confirmations(
             yield from [kind, f"{kind} with a cause"] if finding.causes else [kind]
         for cause in finding.causes:
             yield "causes"
+            if not reference.rechecks:
+                continue
+            yield "causes checked again"
             rest = [one for one in cause.remedy if one is not cause.suspect]
             if not is_reached(finding.goal, roles(cause.remedy)) or is_reached(finding.goal, roles(rest)):
                 yield "causes not confirmed"
 
 
-def examine(path: Path, sandbox: Sandbox, cache: Path | None) -> list[dict[str, Any]]:
+def examine(path: Path, reference: Reference) -> list[dict[str, Any]]:
     """One record for the file, and one for each answer."""
     records: list[dict[str, Any]] = [{"file": path.name, "counts": ["files"]}]
     try:
-        saved, _ = open_saved(Context(), path, sandbox.family)
+        saved, _ = open_saved(Context(), path, reference.sandbox.family)
     except BadFile as error:
         return [{"file": path.name, "counts": ["files", "files rejected"], "lines": [str(error)]}]
-    reference = Reference(sandbox, cache)
     for name in saved.names():
         try:
             if account := saved.of_resource(name):
@@ -208,6 +226,9 @@ def main() -> int:
     parser.add_argument("--family", default="auto")
     parser.add_argument("--cache", type=Path, help="keep the reference's results in this directory")
     parser.add_argument("--answers", type=Path, help="write every answer there, as JSON lines")
+    parser.add_argument(
+        "--quick", action="store_true", help="do not check the causes again with the reference"
+    )
     parser.add_argument("--jobs", type=int, default=2)
     arguments = parser.parse_intermixed_args()
     files = [
@@ -221,8 +242,9 @@ def main() -> int:
         arguments.cache.mkdir(parents=True, exist_ok=True)
     sandbox, counts = pacemaker_sandbox(Context(), arguments.family), Counter[str]()
     with ThreadPool(arguments.jobs) as pool, (arguments.answers or Path("/dev/null")).open("w") as answers:
-        for records in pool.map(lambda path: examine(path, sandbox, arguments.cache), files):
-            for record in records:
+        reference = Reference(sandbox, arguments.cache, not arguments.quick)
+        for done in as_completed([pool.submit(examine, path, reference) for path in files]):
+            for record in done.result():
                 counts.update(record["counts"])
                 print(json.dumps(record), file=answers, flush=True)
                 if faults := sorted(set(FAULTS).intersection(record["counts"])):

@@ -148,6 +148,7 @@ class Cluster:
             kind = "container" if node in self.guests else "remote" if own.remote else "cluster"
             values = {one.get("name", ""): one.get("value", "") for one in self.attribute_pairs(node)[::-1]}
             values |= {"#uname": node, "#id": own.id, "#kind": kind}
+            values["#is_dc"] = str(own.id == self.cib.get("dc-uuid")).lower()
             self._attributes[node] = values
         return self._attributes[node]
 

@@ -26,7 +26,7 @@ READERS: dict[str, Callable[[str], object]] = {
     "number": float,
     "version": lambda text: tuple(map(int, text.split("."))),
 }
-NOT_EVALUATED = ("#is_dc", "#cluster-name", "#site-name", "#role")
+NOT_EVALUATED = ("#cluster-name", "#site-name", "#role")
 MOST_EXPRESSIONS = 50  # per rule; references between rules can form loops
 
 

@@ -85,7 +85,7 @@ class Places:
             for one in self._own
             if one.bars
             and node in one.nodes
-            and (is_excluded or (not one.resources and one.code != "health"))
+            and (is_excluded or (not one.resources and one.code not in ("health", "node-score")))
         ]
         if is_excluded:
             found += self._by_primaries(node)
@@ -119,6 +119,9 @@ class Places:
             return
         if cluster.is_bundle(self._top):
             yield "limit", Text("each replica of the bundle {name} has its own nodes", name=self._top)
+            return
+        if guest := cluster.guests.get(self._primitive):
+            yield "with", Text("the connection to a guest node runs where {name} does", name=guest)
             return
         for one in self._suspects.of(name for name in self._dependents.found if name != self._primitive):
             if one.bars and node in one.nodes:

@@ -125,7 +125,7 @@ class Story:
 
     @property
     def _is_multiply_active(self) -> bool:
-        return any(one.nodes[1:] and not one.failed for one in self._found)
+        return any(one.nodes[1:] for one in self._found)
 
     def _plan(self) -> Iterator[Line]:
         """What the transition changes."""
@@ -135,18 +135,17 @@ class Story:
             if change.action == "fence" and change.subject in hosts:
                 values = {"node": cluster.short(change.subject), "reason": why_fenced(change.reason)}
                 yield Line(Text("The scheduler decides to fence {node}: {reason}.", **values))
-        if set(self._after) != set(self._now):
-            yield Line(
-                Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after))
-                if self._after
-                else Text("The scheduler decides to stop it.")
-            )
-        if self._will_promote and set(self._will_promote) != set(self._promoted):
-            yield Line(
-                Text("The scheduler decides to promote it on {nodes}.", nodes=self._names(self._will_promote))
-            )
-        elif self._promoted and self._after and not self._will_promote:
-            yield Line(Text("The scheduler decides to demote it."))
+        if set(self._after) - set(self._now):
+            yield Line(Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after)))
+        elif left := [node for node in self._now if node not in self._after]:
+            yield Line(Text("The scheduler decides to stop it on {nodes}.", nodes=self._names(left)))
+        if set(self._will_promote) - set(self._promoted):
+            nodes = self._names(self._will_promote)
+            yield Line(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
+        elif demoted := [
+            node for node in self._promoted if node in self._after and node not in self._will_promote
+        ]:
+            yield Line(Text("The scheduler decides to demote it on {nodes}.", nodes=self._names(demoted)))
 
         def stays(name: str) -> bool:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))

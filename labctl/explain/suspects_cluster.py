@@ -87,7 +87,9 @@ def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
         )
         yield suspect("offline", text, (_online(cluster, node), *leaving))
     elif values.get("shutdown", "0") != "0":
-        yield suspect("shutdown", Text("{node} is shutting down", node=name), leaving)
+        yield suspect(
+            "shutdown", Text("{node} is shutting down", node=name), (_online(cluster, node), *leaving)
+        )
     if is_true(values.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
         yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
@@ -97,7 +99,11 @@ def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
             ("pcs", "node", "unmaintenance", node.name),
         )
         yield suspect("node-maintenance", text, removal("maintenance"), argv=argv)
-    if (element := cluster.node_element(node.name)) is not None and element.get("type") == "ping":
+    element = cluster.node_element(node.name)
+    if element is not None and score(element.get("score", "0")) < 0:
+        text = Text("{node} has the base score {score}", node=name, score=element.get("score"))
+        yield suspect("node-score", text, (Edit(element, {"score": "0"}),))
+    if element is not None and element.get("type") == "ping":
         text = Text("{node} only counts for quorum (its type is ping)", node=name)
         yield suspect("node-type", text, (Edit(element, {"type": "member"}),))
     strategy = cluster.properties.get("node-health-strategy", "none").lower()

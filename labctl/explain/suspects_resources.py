@@ -93,6 +93,9 @@ def _clone_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[
     for key, former in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
         if not cluster.number(name, key, former, default=1):
             yield _limit(name, key, 0, option(element, META, {key: "1"}))
+    promoted = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
+    if 0 < (allowed := cluster.most_promoted(name) or 0) < promoted:
+        yield _limit(name, "promoted-max", allowed, option(element, META, {"promoted-max": str(promoted)}))
     if (least := cluster.number(name, "clone-min", default=0)) > len(cluster.where(name)):
         text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=least)
         edits = (option(element, META, {"clone-min": "0"}),)
@@ -119,8 +122,15 @@ def _stickiness(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Su
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
         owners = [one for one in element.iter() if one.tag == "primitive" or one is element]
-        edits = tuple(option(one, META, {"resource-stickiness": "INFINITY"}) for one in owners)
-        yield Suspect("stickiness", text, edits, (name,), id="resource-stickiness", rank=Rank.LINK)
+        edits = [option(one, META, {"resource-stickiness": "INFINITY"}) for one in owners]
+        # A cleanup also removes the record of where it runs, so its nodes get a preference instead.
+        section = cluster.configuration.section("constraints")
+        for node in cluster.now.any_nodes(members):
+            wish = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
+            edits.append(Edit(section, child=wish))
+        yield Suspect(
+            "stickiness", text, tuple(edits), (name,), id="resource-stickiness", rank=Rank.LINK, follows=True
+        )
 
 
 def promotion_score(cluster: Cluster, name: str, node: str) -> int | None:

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from graphlib import CycleError, TopologicalSorter
 from xml.etree import ElementTree as ET
 
 from labctl.probe.facts import PROMOTED, ClusterView
 from labctl.probe.facts.clones import primitive_of
 
-Instances = dict[str, dict[str, bool]]  # node → instance id → whether it is promoted
-LEAVING, ARRIVING = ("stop", "migrate_to"), ("start", "migrate_from")
+# For each node, the id of each instance and whether it is promoted. Anonymous instances can share an id.
+Instances = dict[str, list[tuple[str, bool]]]
 
 
 class Placement:
@@ -22,7 +22,7 @@ class Placement:
 
     @classmethod
     def of(cls, view: ClusterView) -> Placement:
-        return cls(_active(view))
+        return cls(_active(view, view.lost))
 
     def nodes(self, resource: str, *, promoted: bool = False) -> tuple[str, ...]:
         """resource: a primitive, or one instance of a globally unique clone (NAME:NUMBER)."""
@@ -30,7 +30,7 @@ class Placement:
         return tuple(
             node
             for node, instances in self._primitives.get(primitive_of(resource), {}).items()
-            if any((whole or name == resource) and role >= promoted for name, role in instances.items())
+            if any((whole or name == resource) and role >= promoted for name, role in instances)
         )
 
     def any_nodes(self, resources: Iterable[str], *, promoted: bool = False) -> tuple[str, ...]:
@@ -47,18 +47,21 @@ def after(view: ClusterView, graph: ET.Element) -> Placement:
     The graph has only the actions that can run (Pacemaker, lib/pacemaker/pcmk_graph_producer.c). For one
     resource on one node their order is fixed: demote, stop, start, promote.
     """
-    primitives, actions = _active(view), _executed(graph)
+    actions = _executed(graph)
+    # A lost remote node keeps its resources if its connection starts again.
+    started = {one.get("operation_key", "").removesuffix("_start_0") for one in actions}
+    primitives = _active(view, view.lost - started)
     for fencing in actions:
         is_unfencing = fencing.find("attributes[@CRM_meta_stonith_action='on']") is not None
         if fencing.get("operation") == "stonith" and not is_unfencing:
             for nodes in primitives.values():
                 nodes.pop(fencing.get("on_node", ""), None)
-    for operations in (("demote",), LEAVING, ARRIVING, ("promote",)):
+    for operations in (("demote",), ("stop",), ("start", "migrate_from"), ("promote",)):
         for action in actions:
             primitive = action.find("primitive")
             if action.get("operation") in operations and primitive is not None:
                 nodes = primitives.setdefault(primitive_of(primitive.get("id", "")), {})
-                _apply(nodes.setdefault(action.get("on_node", ""), {}), primitive, operations)
+                _apply(nodes.setdefault(action.get("on_node", ""), []), primitive, operations[0])
     return Placement(primitives)
 
 
@@ -80,22 +83,23 @@ def _executed(graph: ET.Element) -> list[ET.Element]:
     return found
 
 
-def _apply(instances: dict[str, bool], primitive: ET.Element, operations: Collection[str]) -> None:
-    # An anonymous instance has a number in some places only.
+def _apply(instances: list[tuple[str, bool]], primitive: ET.Element, operation: str) -> None:
     name = primitive.get("id", "")
-    known = (name, primitive.get("long-id", ""), primitive_of(name))
-    name = next((each for each in known if each in instances), name)
-    if operations == LEAVING:
-        instances.pop(name, None)
-    elif name in instances or "demote" not in operations:
-        instances[name] = "promote" in operations
+    # An anonymous instance has a number in some places only.
+    names = (name, primitive.get("long-id", ""), primitive_of(name))
+    roles = (True, False) if operation == "demote" else (False, True)
+    old = next(((one, role) for one in names for role in roles if (one, role) in instances), None)
+    if old:
+        instances.remove(old)
+    if operation in ("start", "promote") or (old and operation == "demote"):
+        instances.append((old[0] if old else name, operation == "promote"))
 
 
-def _active(view: ClusterView) -> dict[str, Instances]:
+def _active(view: ClusterView, lost: frozenset[str]) -> dict[str, Instances]:
     found: dict[str, Instances] = {}
-    lost = view.lost
     for one in view.resources:
         for node in one.nodes if one.runs else ():
             if node not in lost:
-                found.setdefault(primitive_of(one.id), {}).setdefault(node, {})[one.id] = one.role in PROMOTED
+                instances = found.setdefault(primitive_of(one.id), {}).setdefault(node, [])
+                instances.append((one.id, one.role in PROMOTED))
     return found

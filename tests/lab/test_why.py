@@ -8,7 +8,6 @@ from labctl import Lab
 from tests.rig.driver import FQDN, labctl
 
 DUMMY = "ocf:pacemaker:Dummy"
-WAIT = "crm_resource --wait --timeout=120s"
 
 
 @pytest.fixture
@@ -17,14 +16,15 @@ def configure(main):
 
     def apply(*commands):
         edits = "; ".join(f"pcs -f /root/new.xml {command}" for command in commands)
-        push = f"pcs cluster cib-push --config /root/new.xml; {WAIT}"
+        push = "pcs cluster cib-push --config /root/new.xml"
         main.on("node1", "sh", "-ec", f"cp /root/before.xml /root/new.xml; {edits}; {push}")
+        Lab(main.name).wait_for_idle()
 
     main.on("node1", "pcs", "cluster", "cib", "/root/before.xml")
     yield apply
-    main.on(
-        "node1", "sh", "-c", f"pcs cluster cib-push --config /root/before.xml; {WAIT}; crm_resource --cleanup"
-    )
+    main.on("node1", "pcs", "cluster", "cib-push", "--config", "/root/before.xml")
+    Lab(main.name).wait_for_idle()
+    main.on("node1", "crm_resource", "--cleanup")
 
 
 def follow(lab, answer):

@@ -22,6 +22,7 @@ from tests.rig.cib_states import (
     expression,
     group,
     location,
+    monitor,
     node,
     order,
     primitive,
@@ -137,6 +138,12 @@ def test_why_the_promoted_role_moves(why):
     answer = why(cib(database(), with_database("n1", 5, "promote"), with_database("n2", 10)), "db-clone")
     assert (answer.promoted, answer.scheduled.promoted) == (["n1"], ["n2"])
     assert [(one.effect, one.code, one.nodes) for one in answer.causes] == [("moved", "promotion", ["n1"])]
+
+
+def test_a_failure_moves_a_resource(why):
+    history = result("app"), result("app", "monitor", 5, interval=10000)
+    answer = why(cib(app(monitor()), node("n1"), node("n2", *history)))
+    assert [(one.effect, one.code, one.nodes) for one in answer.causes] == [("moved", "failed", ["n2"])]
 
 
 def test_a_dependent_draws_a_resource_to_its_node(why):

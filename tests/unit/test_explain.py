@@ -216,7 +216,7 @@ def graph(*actions):
     [
         (["start n1", "stop n1"], ("n1",), ()),
         (["stop n1", "start n1 stop promote", "promote n1 start"], (), ()),
-        (["migrate_from n2", "migrate_to n1"], ("n2",), ()),
+        (["migrate_from n2", "migrate_to n1", "stop n1"], ("n2",), ()),
         (["promote n2", "start n2", "stop n1", "demote n1"], ("n2",), ("n2",)),
         (["monitor n2", "demote n2"], ("n1",), ()),
     ],
@@ -224,3 +224,8 @@ def graph(*actions):
 def test_the_placement_after_a_transition(actions, nodes, promoted):
     placement = after(view_of(cib(primitive("a")), a="n1"), graph(*actions))
     assert (placement.nodes("a"), placement.nodes("a", promoted=True)) == (nodes, promoted)
+
+
+def test_stopping_a_surplus_instance_leaves_the_other():
+    view = view_of(cib(clone("c", primitive("a"))), a="n1")
+    assert after(replace(view, resources=view.resources * 2), graph("stop n1")).nodes("a") == ("n1",)

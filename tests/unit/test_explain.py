@@ -81,7 +81,7 @@ def test_without_the_scheduler_the_cause_is_unknown():
 
 def story(root, view, name):
     """For a scheduler that starts the resource on n2."""
-    cluster = Cluster(root, view, Placement({name: {"n2": {name: False}}}))
+    cluster = Cluster(root, view, Placement({name: {"n2": [(name, False)]}}))
     return Story(Inquiry(cluster, {}), name, is_live=True).account()
 
 
@@ -172,7 +172,7 @@ def search(count, needed):
     def scheduler(trials):
         rounds.append(len(trials))
         works = (needed <= {one.resources[0] for one in trial} for trial in trials)
-        return [Placement({names[-1]: {"n1": {names[-1]: False}}} if each else {}) for each in works]
+        return [Placement({names[-1]: {"n1": [(names[-1], False)]}} if each else {}) for each in works]
 
     made = Search(Suspects(cluster_of(group("g", *map(disabled, names)))), Goal((names[-1],)), scheduler, {})
     return {one.resource for one in made.causes()}, made.is_complete, rounds

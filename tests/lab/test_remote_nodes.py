@@ -69,16 +69,12 @@ def test_up_brings_back_a_node_that_is_off(lab):
     assert is_online(lab)
 
 
-def test_up_restores_the_key_and_the_daemon(lab):
-    lab.on(REMOTE, "sh", "-c", f"systemctl disable --now {UNIT} && echo wrong >{KEY}")
-    assert ("start-remote", REMOTE) in dos(lab.up_json("--dry-run"))
-    assert ("start-remote", REMOTE) in dos(lab.up_json())
-    assert is_online(lab)
-
-
-def test_a_disabled_connection_stays_disabled(lab):
+def test_up_restores_the_key_and_the_daemon_but_enables_no_connection(lab):
     pcs(lab, "resource", "disable", NAME, "--wait=120")
     assert dos(json.loads(lab.up("--json", check=False).stdout)) == []
+    lab.on(REMOTE, "sh", "-c", f"systemctl disable --now {UNIT} && echo wrong >{KEY}")
+    for words in (["--dry-run"], []):
+        assert dos(json.loads(lab.up("--json", *words, check=False).stdout)) == [("start-remote", REMOTE)]
     assert not is_online(lab)
     pcs(lab, "resource", "enable", NAME)
     await_app(lab)

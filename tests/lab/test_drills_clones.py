@@ -1,4 +1,4 @@
-"""Clones in `status` and in drills, on a cluster that a user has built with other names."""
+"""Clones in `status` and in drills, on a cluster whose node names are not its machines' names."""
 
 from __future__ import annotations
 
@@ -12,38 +12,60 @@ from tests.rig.driver import LABCTL, Begun, Driver, labctl
 
 LONG = 900.0  # s; a drill on a slow machine
 NAMES = {"node1": "Alpha", "node2": "beta"}
-SETUP = """
-pcs cluster destroy --all
-pcs host auth Alpha addr=node1 beta addr=node2 -u hacluster -p centos
-pcs cluster setup shop Alpha addr=node1 beta addr=node2 --start --enable --wait=180
+LAB = """
+services:
+  node1: {x-lab: {node_name: Alpha}}
+  node2: {x-lab: {node_name: beta}}
+x-lab: {cluster: {name: shop, dc_deadtime: 1s}}
 """
-# Its state file is not at the default path, so only Pacemaker knows its role.
-OPAQUE = "ocf:pacemaker:Stateful state=/run/opaque"
-RESOURCES = f"""
-pcs cluster cib /tmp/cib
-for words in \\
-  "resource create db ocf:pacemaker:Stateful promotable" \\
-  "resource create opaque {OPAQUE} promotable" \\
-  "resource create both ocf:heartbeat:Stateful promotable meta promoted-max=2" \\
-  "resource create cache ocf:pacemaker:Dummy clone" \\
-  "resource create app ocf:pacemaker:Dummy state=/run/app" \\
-  "resource create never ocf:pacemaker:Dummy" \\
-  "constraint location never avoids Alpha beta" \\
-  "stonith create ipmi1 fence_ipmilan $0 ipport=7751 pcmk_host_list=Alpha pcmk_delay_base=20s" \\
-  "stonith create ipmi2 fence_ipmilan $0 ipport=7752 pcmk_host_list=beta"
-do pcs -f /tmp/cib $words; done
-pcs cluster cib-push /tmp/cib --config --wait=180
-"""
+
+
+def nvpairs(tag, name, options):
+    pairs = "".join(
+        f'<nvpair id="{name}-{key}" name="{key}" value="{value}"/>' for key, value in options.items()
+    )
+    return f'<{tag} id="{name}-{tag}">{pairs}</{tag}>'
+
+
+def primitive(name, provider, agent, **options):
+    head = f'<primitive id="{name}" class="ocf" provider="{provider}" type="{agent}">'
+    return f"{head}{nvpairs('instance_attributes', name, options)}</primitive>"
+
+
+def clone(name, provider, agent, meta, **options):
+    inside = primitive(name, provider, agent, **options) + nvpairs("meta_attributes", f"{name}-clone", meta)
+    return f'<clone id="{name}-clone">{inside}</clone>'
+
+
+def location(name, node, score):
+    return f'<rsc_location id="{name}-on-{node}" rsc="{name}" node="{node}" score="{score}"/>'
+
+
+# With `state`, a drill does not know the state file, so only Pacemaker can tell where the resource runs.
+RESOURCES = [
+    clone("db", "pacemaker", "Stateful", {"promotable": "true"}),
+    clone("opaque", "pacemaker", "Stateful", {"promotable": "true"}, state="/run/opaque"),
+    clone("both", "heartbeat", "Stateful", {"promotable": "true", "promoted-max": "2"}),
+    clone("cache", "pacemaker", "Dummy", {}),
+    primitive("app", "pacemaker", "Dummy", state="/run/app"),
+    primitive("never", "pacemaker", "Dummy"),
+]
+
+
+def configure(lab, resources, constraints):
+    xml = f"<resources>{''.join(resources)}</resources><constraints>{''.join(constraints)}</constraints>"
+    lab.on(
+        "node1", "cibadmin", "--modify", "--allow-create", f"--xml-text=<configuration>{xml}</configuration>"
+    )
 
 
 @pytest.fixture(scope="module")
-def _shop(image):
-    lab = Driver("t-drill-clones")
+def _shop(image, tmp_path_factory):
+    lab, file = Driver("t-drill-clones"), tmp_path_factory.mktemp("shop") / "lab.yaml"
+    file.write_text(LAB)
     try:
-        lab.up("--nodes", "2", "--storage", "none", "--no-snapshot")
-        lab.on("node1", "sh", "-ec", SETUP, timeout=LONG)
-        bmc = "ip=192.168.122.1 lanplus=1 username=centos password=centos power_wait=0"
-        lab.on("node1", "sh", "-ec", RESOURCES, bmc, timeout=LONG)
+        lab.up("--file", str(file), "--storage", "none", "--no-snapshot")
+        configure(lab, RESOURCES, [location("never", node, "-INFINITY") for node in NAMES.values()])
         yield lab
     finally:
         lab.down()
@@ -70,8 +92,8 @@ def clones(lab):
     return {each["id"]: each for each in lab.json("status")["cluster"]["clones"]}
 
 
-def promoted_machine(lab, clone):
-    [name] = clones(lab)[clone]["promoted"]
+def promoted_machine(lab, clone_id):
+    [name] = clones(lab)[clone_id]["promoted"]
     return next(machine for machine, own in NAMES.items() if own == name)
 
 
@@ -139,9 +161,10 @@ def test_a_promotion_behind_the_back_of_pacemaker_is_found(shop):
 
 
 def test_the_test_service_runs_in_an_opt_in_cluster(shop):
-    names = ("db-clone", "ipmi1", "ipmi2")
-    allow = "".join(f"pcs constraint location {name} prefers Alpha=0 beta=0; " for name in names)
-    shop.on("node1", "sh", "-ec", f"{allow}pcs property set symmetric-cluster=false; crm_resource --wait")
+    configure(shop, [], [location("fence-node1", "beta", 0), location("fence-node2", "Alpha", 0)])
+    shop.on(
+        "node1", "sh", "-c", "crm_attribute --name symmetric-cluster --update false && crm_resource --wait"
+    )
     try:
         before = shop.on("node1", "cibadmin", "--query", "--scope=configuration").stdout
         assert statuses(drill(shop, "failover"))["drill.answers"] == "passed"

@@ -18,6 +18,7 @@ from labctl.text import Text
 HOLD_SECONDS = 60.0
 FAULT_SECONDS = 30.0  # for a fault that may have no effect on the cluster
 MOMENT_SECONDS = 3.0  # for a failure that the cluster must ignore
+UNFENCED_SECONDS = 8.0  # added to a split without fencing
 CIB = "/var/lib/pacemaker/cib"
 
 
@@ -30,8 +31,15 @@ def failover(actions: ClusterActions, _: Step) -> None:
 def split_brain(actions: ClusterActions, _: Step) -> None:
     """Isolate the node that runs the service from all other nodes."""
     others = [node for node in actions.members.traced if node != actions.service_node]
-    with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
+    _cut(actions, f"{actions.service_node}/{','.join(others)}")
+
+
+def _cut(actions: ClusterActions, between: str) -> None:
+    """Without fencing both sides live on, and need time to act and to be sampled."""
+    with actions.fault(Fault("cut", between=between)):
         actions.await_recovery(timeout=HOLD_SECONDS)
+        if (view := actions.members.roster.view) and view.stonith is False:
+            cancellation().sleep(UNFENCED_SECONDS * actions.members.engine.pace)
 
 
 def flip(actions: ClusterActions, step: Step) -> None:
@@ -125,8 +133,7 @@ def any_fault(actions: ClusterActions, step: Step) -> None:
 
 
 def split(actions: ClusterActions, step: Step) -> None:
-    with actions.fault(Fault("cut", between=step.where)):
-        actions.await_recovery(timeout=HOLD_SECONDS)
+    _cut(actions, step.where)
 
 
 def reattach(actions: ClusterActions, step: Step) -> None:

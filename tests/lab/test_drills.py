@@ -44,6 +44,7 @@ def drill(lab: Driver, *words: str, code: int = OK) -> dict[str, Any]:
     """Its report."""
     result = labctl("drill", *words, "--lab", lab.name, "--json", timeout=LONG, check=False)
     assert result.rc == code, result.describe()
+    assert result.stdout, result.describe()
     document: dict[str, Any] = json.loads(result.stdout)
     return document
 

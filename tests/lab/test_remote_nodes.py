@@ -33,6 +33,12 @@ def pcs(lab, *words):
     return lab.on("node1", "pcs", *words)
 
 
+def remove(lab, name):
+    """pcs stops the daemon first, which gets a connected node fenced with Pacemaker 2.1.5."""
+    pcs(lab, "resource", "disable", name, "--wait=120")
+    pcs(lab, "cluster", "node", "remove-remote", name)
+
+
 def is_online(lab):
     view = lab.view("node1")
     return view and NAME in view.healthy and lab.on(REMOTE, "cibadmin", "--query", check=False).ok
@@ -89,17 +95,18 @@ def test_a_drill_follows_a_resource_on_the_remote_node(lab):
 
 
 def test_a_connection_with_another_name_is_not_added_twice(lab):
-    pcs(lab, "cluster", "node", "remove-remote", NAME)
+    lab.up()  # pcsd starts last after a fencing
+    remove(lab, NAME)
     pcs(lab, "host", "auth", "edge", f"addr={NAME}", "-u", "hacluster", "-p", "centos")
     pcs(lab, "cluster", "node", "add-remote", "edge", NAME, "--wait=120")
     assert ("add-remote", REMOTE) not in dos(json.loads(lab.up("--json", check=False).stdout))
     assert NAME not in resources(lab)
-    pcs(lab, "cluster", "node", "remove-remote", "edge")
+    remove(lab, "edge")
 
 
 def test_a_restore_keeps_a_removed_node_out_and_up_adds_it(lab):
     if NAME in resources(lab):
-        pcs(lab, "cluster", "node", "remove-remote", NAME)
+        remove(lab, NAME)
     lab.snapshot("create", "without")
     lab.snapshot("restore", "without")
     assert NAME not in resources(lab)

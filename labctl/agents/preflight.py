@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
+
+from labctl.agents.environment import Host, Site
+from labctl.agents.observation import QUERY_SECONDS, observe
 from labctl.checks.result import in_node
 from labctl.description.model import Lab
-from labctl.errors import ActionFailed
+from labctl.engine.base import Engine
+from labctl.errors import ActionFailed, LabError
 from labctl.paths import for_lab, lab_flag
 from labctl.probe.facts import ClusterView
 from labctl.text import Text
@@ -17,15 +22,18 @@ def eligible_nodes(view: ClusterView) -> frozenset[str]:
     return view.healthy - {node.name for node in view.nodes if node.standby or node.maintenance}
 
 
-def require_usable(view: ClusterView | None, lab: Lab) -> ClusterView:
-    """Return the view if the cluster can run the test. Raises ActionFailed."""
+def find_site(engine: Engine, lab: Lab) -> Site:
+    """Return the nodes that can run the test, by the names that the cluster uses. Raises ActionFailed."""
     flag = lab_flag(lab.name)
-    if view is None:
+    names = [node.name for node in lab.nodes]
+    found = observe(engine, names)
+    if found is None:
         raise ActionFailed(
             Text("The cluster has no quorum or does not respond."),
             fix=f"labctl up{flag}",
             code="agent.no_quorum",
         )
+    view = found.view
     for name, is_set in (("maintenance-mode", view.maintenance), ("stop-all-resources", view.stops_all)):
         if is_set:
             off = in_node(lab.nodes[0].name, "pcs", "property", "set", f"{name}=false")
@@ -34,7 +42,9 @@ def require_usable(view: ClusterView | None, lab: Lab) -> ClusterView:
                 fix=for_lab(lab.name, off),
                 code="agent.cluster_unmanaged",
             )
-    if len(eligible_nodes(view)) < MIN_NODES:
+    eligible = eligible_nodes(view)
+    hosts = tuple(host for name in names if (host := _host(engine, name)) and host.uname in eligible)
+    if len(hosts) < MIN_NODES:
         raise ActionFailed(
             Text(
                 "The test requires {count} online nodes that are not in standby or maintenance mode.",
@@ -43,4 +53,13 @@ def require_usable(view: ClusterView | None, lab: Lab) -> ClusterView:
             fix=f"labctl validate{flag}",
             code="agent.too_few_nodes",
         )
-    return view
+    return Site(hosts, tuple(node.name for node in view.nodes), found.cib.get("crm_feature_set", ""))
+
+
+def _host(engine: Engine, name: str) -> Host | None:
+    """None if the machine is off or not in a cluster."""
+    script = "crm_node --name && crm_node --cluster-id"
+    with contextlib.suppress(LabError, ValueError):
+        uname, number = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS).stdout.split()
+        return Host(name, uname, number)
+    return None

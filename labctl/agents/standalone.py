@@ -1,36 +1,37 @@
 """Tests an OCF resource agent on one node, without Pacemaker: file, metadata, actions and ocf-tester.
 
-Required actions, exit codes and metadata:
+Each step returns its success message, or raises ActionFailed. The requirements are those of
 https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
-ocf-tester prints "* rc=CODE: PROBLEM" for each failure and then exits with 1:
-https://github.com/ClusterLabs/resource-agents/blob/main/tools/ocf-tester.in
 """
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
 from xml.etree import ElementTree as ET
 
-from labctl.engine.base import TIMEOUT_CODES, File, Node
+from labctl.agents.agent import GRACE, RUNNER, TOOLS, Agent, output, require, wrong_exit_code
+from labctl.agents.environment import PROBE, Host
+from labctl.agents.metadata import (
+    NOT_RUNNING,
+    REFUSALS,
+    REQUIRED_ACTIONS,
+    RUNS,
+    RUNS_UNPROMOTED,
+    SUCCESS,
+    UNIMPLEMENTED,
+    parse_meta_data,
+)
+from labctl.agents.resource import ID, PROVIDER, Mode
 from labctl.errors import ActionFailed
-from labctl.guest import scripts
 from labctl.run import Result
 from labctl.text import Joined, Text
 
-ID: Final = "labctl-agent-test"  # of the test resource
-ROOT: Final = "/usr/lib/ocf"
-DIRECTORY: Final = f"{ROOT}/resource.d/labctl"  # a separate OCF provider
-RUNNER: Final = "/run/labctl-agent-test"
-SUCCESS, UNIMPLEMENTED, NOT_RUNNING, PROMOTED = 0, 3, 7, 8
-REQUIRED_ACTIONS: Final = ("start", "stop", "monitor")
-DEFAULT_TIMEOUT: Final = 20.0  # seconds; Pacemaker's default for an action
-GRACE: Final = 15.0  # seconds added for the overhead of a call
-TESTER_SECONDS: Final = 600.0  # it calls each action several times
+PCS_SECONDS: Final = 60.0
+TESTER_REPEATS: Final = 10  # ocf-tester calls no action more often
 # Interpreter arguments that check a script's syntax without running it.
 PARSERS: Final[Mapping[str, tuple[str, ...]]] = {
     **dict.fromkeys(("sh", "bash", "dash", "ksh"), ("-n",)),
@@ -38,74 +39,21 @@ PARSERS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 
 
-@dataclass(frozen=True)
-class MetaData:
-    """An agent's metadata. actions: the timeout in seconds of each declared action."""
-
-    actions: Mapping[str, float] = field(default_factory=dict)
-    parameters: frozenset[str] = frozenset()
-    required: frozenset[str] = frozenset()
-
-    @property
-    def is_promotable(self) -> bool:
-        return {"promote", "demote"} <= self.actions.keys()
+class Refused(ActionFailed):
+    """The agent does not accept the resource's configuration."""
 
 
-@dataclass
-class Agent:
-    """The agent under test.
-
-    path: its file on the host.
-    options: the resource's parameters.
-    metadata: set by read_meta_data().
-    """
-
-    path: Path
-    options: Mapping[str, str]
-    metadata: MetaData = MetaData()
-
-    @property
-    def name(self) -> str:
-        """The resource type: the file name, restricted to characters that Pacemaker accepts."""
-        return re.sub(r"[^\w.-]", "-", self.path.name)
-
-    @property
-    def file(self) -> str:
-        """The agent's path on the nodes."""
-        return f"{DIRECTORY}/{self.name}"
-
-    def files(self) -> list[File]:
-        """Return the files to install on each node."""
-        runner = scripts.source("run_agent.sh").encode()
-        return [File(self.file, self.path.read_bytes(), 0o755), File(RUNNER, runner, 0o755)]
-
-    def command(self, *argv: str) -> list[str]:
-        """Wrap a command in the environment that Pacemaker gives to agents."""
-        limits = " ".join(f"{action}={seconds:.0f}" for action, seconds in self.metadata.actions.items())
-        given = {"OCF_ROOT": ROOT, "OCF_RESOURCE_INSTANCE": ID, "OCF_RESOURCE_TYPE": self.name}
-        given |= {"OCF_RESOURCE_PROVIDER": "labctl", "OCF_RA_VERSION_MAJOR": "1", "OCF_RA_VERSION_MINOR": "0"}
-        given |= {f"OCF_RESKEY_{name}": value for name, value in self.options.items()}
-        given |= {"AGENT_FILE": self.file, "AGENT_LIMITS": limits}
-        return ["env", *(f"{name}={value}" for name, value in given.items()), *argv]
-
-    def call(self, node: Node, action: str) -> Result:
-        """Run an action of the agent. Raises ActionFailed if it times out."""
-        limit = self.metadata.actions.get(action, DEFAULT_TIMEOUT)
-        result = node.run(self.command(RUNNER, action), timeout=limit + GRACE, check=False)
-        if result.rc in TIMEOUT_CODES:
-            values = {"action": action, "node": node.name, "seconds": limit}
-            raise ActionFailed(
-                Text("{action} on {node} timed out after {seconds:.0f} s", **values),
-                details=_output(result),
-            )
-        return result
+def mode_name(mode: Mode) -> Text:
+    return {
+        "primitive": Text("a primitive resource"),
+        "clone": Text("a clone"),
+        "promotable": Text("a promotable clone"),
+    }[mode]
 
 
-# Each step returns its success message, or raises ActionFailed.
-
-
-def check_file(agent: Agent, node: Node) -> str:
+def check_file(agent: Agent, host: Host) -> str:
     """Check that the file is executable and has no syntax errors."""
+    node = agent.engine.node(host.name)
     content, name = agent.path.read_bytes(), shlex.quote(str(agent.path))
     first = content.partition(b"\n")[0]
     if not agent.path.stat().st_mode & 0o111:
@@ -134,122 +82,174 @@ def check_file(agent: Agent, node: Node) -> str:
         return Text("the interpreter {program} is installed", program=program)
     read = node.run([program, *parser, agent.file], timeout=GRACE, check=False)
     if not read.ok:
-        raise ActionFailed(Text("{program} reports a syntax error", program=program), details=_output(read))
+        raise ActionFailed(Text("{program} reports a syntax error", program=program), details=output(read))
     return Text("{program} reports no syntax errors", program=program)
 
 
-def read_meta_data(agent: Agent, node: Node) -> str:
-    """Check the metadata against the given parameters, and store it in agent.metadata."""
-    result = agent.call(node, "meta-data")
-    if not result.ok:
-        raise ActionFailed(_wrong_exit_code("meta-data", result, SUCCESS), details=_output(result))
+def read_meta_data(agent: Agent, host: Host) -> str:
+    """Check the metadata against its schema and the given parameters, and store it in agent.metadata."""
+    result = agent.call(host, "meta-data")
+    require(result, "meta-data")
     try:
-        agent.metadata = parse_meta_data(result.stdout)
+        metadata = agent.metadata = parse_meta_data(result.stdout)
     except ET.ParseError as error:
         if not result.stdout.strip():
             raise ActionFailed(Text("the meta-data action prints nothing")) from error
         raise ActionFailed(
             Text("the meta-data action prints invalid XML: {reason}", reason=str(error))
         ) from error
-    if missing := [action for action in REQUIRED_ACTIONS if action not in agent.metadata.actions]:
+    roles = {"promote", "demote"}
+    required = [*REQUIRED_ACTIONS, *(sorted(roles) if roles & metadata.actions.keys() else ())]
+    if missing := [action for action in required if action not in metadata.actions]:
         raise ActionFailed(
             Text("required actions are missing from the metadata: {names}", names=", ".join(missing))
         )
-    if missing := sorted(agent.metadata.required - agent.options.keys()):
+    # pcs has a schema for each OCF version, and refuses agents that violate it (lib/resource_agent/xml.py).
+    describe = ["pcs", "resource", "describe", f"ocf:{PROVIDER}:{agent.name}"]
+    described = agent.engine.node(host.name).run(describe, timeout=PCS_SECONDS, check=False)
+    if not described.ok:
+        raise ActionFailed(Text("pcs rejects the metadata"), details=output(described))
+    if missing := metadata.missing(agent.request.parameters):
         raise ActionFailed(
             Text("required parameters are not set: {names}", names=", ".join(missing)),
             fix=shlex.join(["labctl", "agent", "test", str(agent.path), "-o", f"{missing[0]}=VALUE"]),
         )
-    if unknown := sorted(agent.options.keys() - agent.metadata.parameters):
+    if unknown := sorted(agent.request.parameters.keys() - metadata.parameters):
         raise ActionFailed(
             Text("parameters are not declared in the metadata: {names}", names=", ".join(unknown)),
-            details=Text("Declared parameters: {names}", names=", ".join(sorted(agent.metadata.parameters))),
+            details=Text("Declared parameters: {names}", names=", ".join(sorted(metadata.parameters))),
         )
-    return Text("the metadata declares {count} actions", count=len(agent.metadata.actions))
+    return Text("the metadata declares {count} actions", count=len(metadata.actions))
 
 
-def parse_meta_data(xml: str) -> MetaData:
-    """Parse the output of the meta-data action. Raises ParseError for invalid XML."""
-    root = ET.fromstring(xml.strip())  # noqa: S314 - the user's own agent
-    named = [(item.get("name", ""), item) for item in root.findall("parameters/parameter")]
-    return MetaData(
-        actions={
-            name: seconds(item.get("timeout", ""))
-            for item in root.findall("actions/action")
-            if re.fullmatch(r"[\w-]+", name := item.get("name", ""))
-        },
-        parameters=frozenset(name for name, _ in named),
-        required=frozenset(name for name, item in named if item.get("required") in ("1", "true")),
-    )
+def try_actions(agent: Agent, host: Host) -> str:
+    """Start, monitor and stop the resource in the first mode that the agent accepts, and keep that mode."""
+    refusals: dict[Mode, Refused] = {}
+    for configuration in agent.request.candidates(agent.metadata, len(agent.site.hosts)):
+        agent.configuration = configuration
+        try:
+            _start(agent, host)
+        except Refused as refusal:
+            refusals[configuration.mode] = refusal
+            continue
+        _monitor_and_stop(agent, host)
+        passed = Text(
+            "as {mode}, monitor exits with 7 before start, 0 after start, and 7 after stop",
+            mode=mode_name(configuration.mode),
+        )
+        return Joined("\n", [passed, *(describe_refusal(*each) for each in refusals.items())])
+    if len({str(each) for each in refusals.values()}) == 1:
+        raise next(iter(refusals.values()))
+    raise ActionFailed(Joined("\n", [describe_refusal(*each) for each in refusals.items()]))
 
 
-def seconds(text: str) -> float:
-    """Parse a timeout, e.g. 20, 20s, 20000ms or 2m. An invalid one gives DEFAULT_TIMEOUT."""
-    found = re.fullmatch(r"(\d+)\s*(ms|msec|s|sec|m|min|h|hr)?", text.strip())
-    units = {"ms": 0.001, "msec": 0.001, "m": 60, "min": 60, "h": 3600, "hr": 3600}
-    return max(1.0, int(found[1]) * units.get(found[2] or "", 1)) if found else DEFAULT_TIMEOUT
+def describe_refusal(mode: Mode, refusal: Refused) -> Text:
+    return Text("the agent refuses to run as {mode}: {reason}", mode=mode_name(mode), reason=refusal.text)
 
 
-def try_actions(agent: Agent, node: Node) -> str:
-    """Start, monitor and stop the resource once, and check the exit codes."""
-    valid = agent.call(node, "validate-all")
-    if valid.rc not in (SUCCESS, UNIMPLEMENTED):
-        raise ActionFailed(_wrong_exit_code("validate-all", valid, SUCCESS), details=_output(valid))
-    before = agent.call(node, "monitor")
-    if before.rc in (SUCCESS, PROMOTED):  # the service may already be running
-        agent.call(node, "stop")
-        before = agent.call(node, "monitor")
+def refuse(result: Result, action: str) -> Refused:
+    error = wrong_exit_code(result, action)
+    return Refused(error.message, details=error.details)
+
+
+def validate(agent: Agent, host: Host) -> None:
+    """Raises Refused if the optional action validate-all fails."""
+    if (valid := agent.call(host, "validate-all")).rc not in (SUCCESS, UNIMPLEMENTED):
+        raise refuse(valid, "validate-all")
+
+
+def _start(agent: Agent, host: Host) -> None:
+    validate(agent, host)
+    before = agent.call(host, PROBE)
+    if before.rc in RUNS:  # the user may have started the service
+        agent.stop(host)
+        before = agent.call(host, PROBE)
     if before.rc != NOT_RUNNING:
         text = Text("before start, monitor exited with {code}; expected 7 (not running)", code=before.rc)
-        raise ActionFailed(text, details=_output(before))
-    _require(agent.call(node, "start"), "start")
-    if (running := agent.call(node, "monitor")).rc != SUCCESS:
-        text = Text(
-            "after start, monitor exited with {code}; expected 0. start must wait until the service "
-            "is running",
-            code=running.rc,
-        )
-        raise ActionFailed(text, details=_output(running))
-    _require(agent.call(node, "stop"), "stop")
-    if (after := agent.call(node, "monitor")).rc != NOT_RUNNING:
+        raise (Refused if before.rc in REFUSALS else ActionFailed)(text, details=output(before))
+    started = agent.call(host, "start")
+    if started.rc in REFUSALS:
+        agent.call(host, "stop")  # as after every failed start
+        raise refuse(started, "start")
+    require(started, "start")
+
+
+def _monitor_and_stop(agent: Agent, host: Host) -> None:
+    if (running := agent.call(host, "monitor")).rc not in RUNS_UNPROMOTED:
+        if running.rc in RUNS:
+            text = Text("after start, monitor exited with {code}; start must not promote", code=running.rc)
+        else:
+            text = Text(
+                "after start, monitor exited with {code}; expected 0. start must wait until the service "
+                "is running",
+                code=running.rc,
+            )
+        raise ActionFailed(text, details=output(running))
+    if "reload-agent" in agent.metadata.actions:
+        require(agent.call(host, "reload-agent"), "reload-agent")
+    require(agent.call(host, "stop"), "stop")
+    if (after := agent.call(host, PROBE)).rc != NOT_RUNNING:
         text = Text(
             "after stop, monitor exited with {code}; expected 7. stop must wait until the service has"
             " stopped",
             code=after.rc,
         )
-        raise ActionFailed(text, details=_output(after))
-    return Text("monitor exits with 7 before start, 0 after start, and 7 after stop")
+        raise ActionFailed(text, details=output(after))
+    if left := agent.kill(host, "wait"):
+        raise ActionFailed(Text("stop left processes running: {names}", names=", ".join(left)))
 
 
-def ocf_tester(agent: Agent, node: Node) -> str:
-    """Check the remaining requirements of the OCF standard."""
-    # Parameters go through the environment, because ocf-tester's -o splits values at spaces.
-    tested = node.run(agent.command("ocf-tester", "-n", ID, RUNNER), timeout=TESTER_SECONDS, check=False)
-    problems: list[str] = list(dict.fromkeys(re.findall(r"^\* (rc=\d+: .*)$", tested.stdout, re.MULTILINE)))
-    if not tested.ok:
-        agent.call(node, "stop")  # ocf-tester may have left it running
-        problems = problems or [tested.describe()]
-    if (unknown := agent.call(node, "no-such-action")).rc != UNIMPLEMENTED:
+def ocf_tester(agent: Agent, host: Host) -> str:
+    """Check the remaining requirements of the standard, mainly that actions can be repeated."""
+    node = agent.engine.node(host.name)
+    installed = node.run(["sh", "-c", "command -v ocf-tester"], timeout=GRACE, check=False).ok
+    problems = _run_ocf_tester(agent, host) if installed else _repeat_actions(agent, host)
+    if problems:
+        agent.call(host, "stop")  # the resource may still be running
+    if (unknown := agent.call(host, "no-such-action")).rc != UNIMPLEMENTED:
         problems.append(
             Text("an unknown action exited with {code}; expected 3 (unimplemented)", code=unknown.rc)
         )
     if problems:
         raise ActionFailed(Joined("\n", problems))
-    return Text("the agent passed all ocf-tester tests")
+    if installed:
+        return Text("the agent passed all ocf-tester tests")
+    return Text("start and stop can be repeated; ocf-tester is not installed in this lab")
 
 
-def _require(result: Result, action: str) -> None:
-    if not result.ok:
-        raise ActionFailed(_wrong_exit_code(action, result, SUCCESS), details=_output(result))
+def _run_ocf_tester(agent: Agent, host: Host) -> list[str]:
+    """ocf-tester prints "* rc=CODE: PROBLEM" for each failure (resource-agents, tools/ocf-tester.in).
 
-
-def _wrong_exit_code(action: str, result: Result, wanted: int) -> Text:
-    return Text(
-        "{action} exited with {code}; expected {wanted}", action=action, code=result.rc, wanted=wanted
+    It would also call promote, demote, notify and migrate_to in states in which Pacemaker never does. These
+    are left out of the plan, and tested in the cluster.
+    """
+    plan = agent.plan(host, ("meta-data", "start", "stop", "monitor", PROBE))
+    plan["actions"]["validate-all"] = []  # optional, but ocf-tester requires it
+    plan["hide_degraded"] = True  # it does not know these exit codes of OCF 1.1
+    script = 'PATH=$1:$PATH exec ocf-tester -n "$2" "$3"'
+    tested = agent.run_plan(host, plan, "sh", "-c", script, "sh", TOOLS, ID, RUNNER, repeats=TESTER_REPEATS)
+    problems: list[str] = list(dict.fromkeys(re.findall(r"^\* (rc=\d+: .*)$", tested.stdout, re.MULTILINE)))
+    return problems or (
+        [] if tested.ok else [output(tested) or wrong_exit_code(tested, "ocf-tester").message]
     )
 
 
-def _output(result: Result) -> str:
-    """Return the last lines of the agent's output."""
-    lines: Sequence[str] = (result.stderr + result.stdout).strip().splitlines()
-    return "\n".join(lines[-10:])
+def _repeat_actions(agent: Agent, host: Host) -> list[str]:
+    expected: list[tuple[str, Collection[int]]] = [("start", RUNS_UNPROMOTED), ("stop", (NOT_RUNNING,))]
+    for action, codes in expected:
+        require(agent.call(host, action), action)
+        if not (again := agent.call(host, action)).ok:
+            return [repeat_failed(action, again)]
+        if (probe := agent.call(host, PROBE)).rc not in codes:
+            return [
+                Text("after a repeated {action}, monitor exited with {code}", action=action, code=probe.rc)
+            ]
+    return []
+
+
+def repeat_failed(action: str, result: Result) -> Text:
+    return Text(
+        "{action} exited with {code} although the resource was already in that state; expected 0",
+        action=action,
+        code=result.rc,
+    )

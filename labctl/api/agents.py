@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from labctl.agents.standalone import Agent
+from labctl.agents.agent import type_name
+from labctl.agents.resource import Mode, Request
 from labctl.agents.tester import AgentTest
 from labctl.api.check_report import CheckReport
 from labctl.api.handle import LabHandle, operation
@@ -18,7 +18,12 @@ from labctl.text import Text
 
 
 class AgentResult(CheckReport):
-    """One check for each step of a resource agent's test."""
+    """One check for each step of a resource agent's test.
+
+    modes: those in which the cluster ran the resource.
+    """
+
+    modes: list[Mode]
 
 
 @operation
@@ -27,6 +32,8 @@ def check_agent(
     file: Path | str,
     parameters: Mapping[str, str] | None = None,
     *,
+    mode: str | None = None,
+    meta: Mapping[str, str] | None = None,
     junit: Path | str | None = None,
     lock_timeout: float = 0,
 ) -> AgentResult:
@@ -34,27 +41,20 @@ def check_agent(
 
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """
-    agent = Agent(Path(file), dict(parameters or {}))
+    path, request = Path(file), Request.checked(parameters or {}, meta or {}, mode)
     if junit:
         require_output_path(Path(junit))
     lab.require_running()
-    if not agent.path.is_file():
+    if not path.is_file():
         raise UsageError(Text("There is no file {path}.", path=file), code="agent.file_not_found")
-    for name in agent.options:
-        if not re.fullmatch(r"\w+", name):  # it becomes part of an environment variable's name
-            raise UsageError(
-                Text("{name!r} is not a valid parameter name.", name=name),
-                details=Text("Use only letters, digits and underscores."),
-                code="agent.invalid_parameter",
-            )
     command = f"labctl agent test{lab.flag}"
     with (
         lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.note),
         lab.engine() as engine,
     ):
-        test = AgentTest(engine, lab.description().clusters[0], lab.paths, agent, lab.context.say)
-        results = test.run()
+        test = AgentTest(engine, lab.description().clusters[0], lab.paths, lab.context.say)
+        results = test.run(path, request)
     if junit:
-        suite = f"labctl agent test {agent.path.name}"
-        write_junit(results, Path(junit), suite, class_name=f"agent.{agent.name}", seconds=test.seconds)
-    return AgentResult.of(results)
+        suite = f"labctl agent test {path.name}"
+        write_junit(results, Path(junit), suite, class_name=f"agent.{type_name(path)}", seconds=test.seconds)
+    return AgentResult.of(results, modes=test.modes)

@@ -294,13 +294,17 @@ class Lab(LabHandle):
         file: Path | str,
         parameters: Mapping[str, str] | None = None,
         *,
+        mode: str | None = None,
+        meta: Mapping[str, str] | None = None,
         junit: Path | str | None = None,
         lock_timeout: float = 0,
     ) -> AgentResult:
         """Test an OCF resource agent, as `labctl agent test` does. `.ok` is the verdict."""
         from labctl.api.agents import check_agent
 
-        return check_agent(self, file, parameters, junit=junit, lock_timeout=lock_timeout)
+        return check_agent(
+            self, file, parameters, mode=mode, meta=meta, junit=junit, lock_timeout=lock_timeout
+        )
 
     # Course
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Literal
 
 import typer
 
@@ -16,19 +16,28 @@ from labctl.text import Text
 
 FILE = typer.Argument(metavar="FILE", help="Path of the resource agent on the host.")
 OPTION = typer.Option("--option", "-o", metavar="NAME=VALUE", help="Set a resource parameter. Repeatable.")
+AS = typer.Option(
+    "--as", metavar="MODE", help="Test only this mode. Default: the modes that the agent supports."
+)
+META = typer.Option(
+    "--meta", metavar="NAME=VALUE", help="Set a meta attribute or clone option, e.g. clone-max=2. Repeatable."
+)
 JUNIT = typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
 EXAMPLE = "labctl agent test ./my-agent -o port=8080"
+CLONE_EXAMPLE = "labctl agent test ./my-agent --as promotable --meta clone-max=2"
 
 
 def register(app: typer.Typer) -> None:
     group = typer.Typer(cls=Group, help="Test your own OCF resource agents.", no_args_is_help=True)
-    add(group, "test", check_agent, result="labctl.api.agents:AgentResult", examples=[EXAMPLE])
+    add(group, "test", check_agent, result="labctl.api.agents:AgentResult", examples=[EXAMPLE, CLONE_EXAMPLE])
     app.add_typer(group, name="agent")
 
 
 def check_agent(
     file: Annotated[Path, FILE],
     options: Annotated[list[str] | None, OPTION] = None,
+    mode: Annotated[Literal["primitive", "clone", "promotable"] | None, AS] = None,
+    meta: Annotated[list[str] | None, META] = None,
     lab: LabOption = DEFAULT_LAB,
     junit: Annotated[Path | None, JUNIT] = None,
     as_json: JsonOption = False,
@@ -37,11 +46,15 @@ def check_agent(
     """Test a resource agent with ocf-tester, then in the lab's cluster.
 
     The cluster must start, monitor, stop and move the resource, detect its failure, and recover it after its
-    node is powered off. The resource and the agent are removed afterwards.
+    node is powered off. A promotable clone must also be promoted and demoted. The resource and the agent are
+    removed afterwards.
     """
-    parameters = dict(map(_parameter, options or ()))
+    parameters = dict(_pair(each, EXAMPLE, "agent.invalid_parameter") for each in options or ())
+    attributes = dict(_pair(each, CLONE_EXAMPLE, "agent.invalid_meta") for each in meta or ())
     with showing_progress(f"labctl agent test{lab_flag(lab)}", quiet=as_json) as context:
-        result = open_lab(lab, context).check_agent(file, parameters, junit=junit, lock_timeout=wait)
+        result = open_lab(lab, context).check_agent(
+            file, parameters, mode=mode, meta=attributes, junit=junit, lock_timeout=wait
+        )
     if as_json:
         console.document(result.document())
     else:
@@ -49,12 +62,8 @@ def check_agent(
     return OK if result.ok else FAILED
 
 
-def _parameter(option: str) -> tuple[str, str]:
+def _pair(option: str, example: str, code: str) -> tuple[str, str]:
     name, equals, value = option.partition("=")
     if not equals:
-        raise UsageError(
-            Text("Expected NAME=VALUE, not {option!r}.", option=option),
-            fix=EXAMPLE,
-            code="agent.invalid_parameter",
-        )
+        raise UsageError(Text("Expected NAME=VALUE, not {option!r}.", option=option), fix=example, code=code)
     return name, value

@@ -1,22 +1,56 @@
-"""`labctl agent test` on agents with one fault each: it names the step, and what is wrong."""
+"""`labctl agent test` on good agents, and on agents with one defect each. See also test_agent_stock.py."""
 
 from __future__ import annotations
 
-import json
+import signal
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
+from xml.etree import ElementTree as ET
 
 import pytest
 
-from tests.rig.driver import Driver, labctl
+from labctl.agents import cleanup
+from labctl.agents.agent import Agent
+from labctl.agents.cluster import Cluster
+from labctl.agents.environment import PROBE
+from labctl.agents.preflight import find_site
+from labctl.agents.resource import ID, Request
+from labctl.agents.standalone import read_meta_data
+from labctl.errors import INTERRUPTED
+from labctl.lab import resolved
+from labctl.wait import wait_until
+from tests.rig.agents import NODES, assert_no_traces, run_test, small_lab
+from tests.rig.driver import FQDN, LABCTL, Begun
 
-SLEEPER = Path(__file__).parent / "agents/sleeper"
+AGENTS = Path(__file__).parent / "agents"
 Edit = Callable[[str], str]
 
 
-def having(old: str, new: str) -> Edit:
-    """The agent with one thing changed."""
+@pytest.fixture(scope="module")
+def lab(image):
+    with small_lab("t-agent") as made:
+        yield made
 
+
+@pytest.fixture
+def write(tmp_path, lab):
+    """Write one of the sample agents with these edits."""
+
+    def written(name: str, *edits: Edit) -> Path:
+        text = (AGENTS / name).read_text()
+        for edit in edits:
+            text = edit(text)
+        (tmp_path / name).write_bytes(text.encode())
+        (tmp_path / name).chmod(0o755)
+        return tmp_path / name
+
+    yield written
+    for node in NODES:
+        lab.on(node, "sh", "-c", "rm -f /run/replica-* /srv/replica-* /run/sleeper-*")
+
+
+def having(old: str, new: str) -> Edit:
     def edit(agent: str) -> str:
         assert agent.count(old) == 1, old
         return agent.replace(old, new)
@@ -24,95 +58,248 @@ def having(old: str, new: str) -> Edit:
     return edit
 
 
-# What is wrong → (the edit that makes it so, the step that must fail, what it must say).
-FAULTS: dict[str, tuple[Edit, str, str]] = {
-    "CRLF": (lambda agent: agent.replace("\n", "\r\n"), "agent.file", "CR LF"),
-    "syntax error": (having("*) exit 3 ;;\nesac", "*) exit 3 ;;"), "agent.file", "nexpected"),
-    "no interpreter": (having("#!/bin/sh", "#!/usr/bin/tclsh9"), "agent.file", "/usr/bin/tclsh9"),
-    "no meta-data": (having("meta-data) meta_data ;;", ""), "agent.meta-data", "exited with 3"),
-    "broken meta-data": (having("</actions>", ""), "agent.meta-data", "invalid XML"),
-    "no stop in the meta-data": (
-        having('<action name="stop" timeout="20s"/>', ""),
-        "agent.meta-data",
-        "metadata: stop",
+def on(action: str, script: str) -> Edit:
+    """The agent runs this script before the action."""
+    return having("\ncase $1 in\n", f'\nif [ "$1" = {action} ]; then {script}; fi\ncase $1 in\n')
+
+
+def timeout(action: str, old: int, new: int) -> Edit:
+    return having(f'"{action}" timeout="{old}s"', f'"{action}" timeout="{new}s"')
+
+
+CLONE_ONLY = (
+    '[ "${OCF_RESKEY_CRM_meta_notify-}" = true ] && [ -n "${OCF_RESKEY_CRM_meta_promoted_max-}" ] || exit 6'
+)
+ANY_MODE = having(CLONE_ONLY, "")
+NO_ROLES = having('<action name="promote" timeout="24s"/>\n<action name="demote" timeout="25s"/>', "")
+NO_SCORE = having("; score 5; }", "; }")
+KILL = 'if runs; then kill "$(cat "$pidfile")"; fi'
+NOTIFICATION = '"$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation"'
+
+# defect: (agent, edits, the steps that must fail, a value that the first one's message must name)
+DEFECTS: dict[str, tuple[str, list[Edit], list[str], str]] = {
+    "crlf": ("sleeper", [lambda agent: agent.replace("\n", "\r\n")], ["file"], "CR LF"),
+    "syntax-error": ("sleeper", [having("*) exit 3 ;;\nesac", "*) exit 3 ;;")], ["file"], "nexpected"),
+    "no-interpreter": ("sleeper", [having("#!/bin/sh", "#!/usr/bin/tclsh9")], ["file"], "/usr/bin/tclsh9"),
+    "no-metadata": ("sleeper", [having("meta-data) meta_data ;;", "")], ["meta-data"], "3"),
+    "metadata-not-xml": ("sleeper", [having("</actions>", "")], ["meta-data"], "XML"),
+    "metadata-lacks-stop": (
+        "sleeper",
+        [having('<action name="stop" timeout="20s"/>', "")],
+        ["meta-data"],
+        "stop",
     ),
-    "start that hangs": (
-        lambda agent: having('"start" timeout="20s"', '"start" timeout="4s"')(
-            having("        runs && exit 0", "        sleep 100")(agent)
-        ),
-        "agent.actions",
-        "start on node1 timed out after 4 s",
+    "metadata-lacks-demote": (
+        "replica",
+        [having('<action name="demote" timeout="25s"/>', "")],
+        ["meta-data"],
+        "demote",
     ),
-    "start that is early": (
-        having("        setsid sleep", "        exec sleep 2 & exit 0\n        setsid sleep"),
-        "agent.actions",
-        "after start, monitor exited with 7",
+    "metadata-violates-ocf-1.1": (
+        "replica",
+        [having('reloadable="1"', 'reloadable="often"')],
+        ["meta-data"],
+        "pcs",
     ),
-    "stop that does nothing": (
-        having('if runs; then kill "$(cat "$pidfile")"; fi\n        rm -f "$pidfile"', ":"),
-        "agent.actions",
-        "after stop, monitor exited with 0",
+    "metadata-needs-a-resource": (
+        "sleeper",
+        [on("meta-data", '[ -n "$OCF_RESKEY_CRM_meta_timeout" ] || exit 6')],
+        ["meta-data"],
+        "6",
     ),
-    "stop that fails": (having('rm -f "$pidfile"', "exit 1"), "agent.actions", "stop exited with 1"),
-    "monitor that is always content": (
-        having("monitor) runs || exit 7 ;;", "monitor) ;;"),
-        "agent.actions",
-        "before start, monitor exited with 0",
+    "start-hangs": ("sleeper", [timeout("start", 20, 2), on("start", "sleep 100")], ["actions"], "2 s"),
+    "start-returns-early": ("sleeper", [on("start", "sleep 2 & exit 0")], ["actions"], "7"),
+    "start-needs-home": ("sleeper", [on("start", '[ -n "$HOME" ] || exit 1')], ["actions"], "start"),
+    "start-promotes": ("replica", [having('{ echo 0 >"$state"', '{ echo 8 >"$state"')], ["actions"], "8"),
+    "stop-does-nothing": ("sleeper", [on("stop", "exit 0")], ["actions"], "0"),
+    "stop-fails": ("sleeper", [having('rm -f "$pidfile"', "exit 1")], ["actions"], "stop"),
+    "stop-leaves-the-process": ("sleeper", [having(KILL, "")], ["actions"], "sleep"),
+    "stop-leaves-the-state": ("replica", [on("stop", "exit 0")], ["actions", "clear"], "0"),
+    "monitor-always-succeeds": ("sleeper", [on("monitor", "exit 0")], ["actions"], "0"),
+    "monitor-fails-if-stopped": ("sleeper", [having("|| exit 7", "|| exit 1")], ["actions"], "1"),
+    "reload-agent-missing": ("replica", [having("    reload-agent) ;;\n", "")], ["actions"], "reload-agent"),
+    # These reach the cluster.
+    "start-only-on-one-node": (
+        "sleeper",
+        [on("start", "case $(uname -n) in node1*) ;; *) exit 1 ;; esac")],
+        ["start"],
+        "start",
     ),
-    "monitor with another code": (having("|| exit 7", "|| exit 1"), "agent.actions", "monitor exited with 1"),
-    "no code for unknown actions": (having("*) exit 3 ;;", "*) ;;"), "agent.ocf-tester", "expected 3"),
-}  # fmt: skip
+    "monitor-trusts-the-pid-file": (
+        "sleeper",
+        [having("monitor) runs ||", 'monitor) [ -e "$pidfile" ] ||'), timeout("monitor", 20, 3)],
+        ["failure"],
+        "sleep",
+    ),
+    "second-stop-fails": ("sleeper", [on("stop", "runs || exit 1")], ["ocf-tester", "failure"], "rc=1"),
+    "unknown-action-succeeds": ("sleeper", [having("*) exit 3 ;;", "*) ;;")], ["ocf-tester"], "3"),
+    "no-promotion-score": ("replica", [NO_SCORE], ["promote"], "crm_attribute"),
+    "promote-does-nothing": ("replica", [on("promote", "exit 0")], ["promote"], "monitor"),
+    "second-promote-fails": (
+        "replica",
+        [on("promote", '! grep -q 8 "$state" || exit 1')],
+        ["promote"],
+        "promote",
+    ),
+    "demote-does-nothing": ("replica", [on("demote", "exit 0")], ["demote"], "monitor"),
+    "notify-fails": (
+        "replica",
+        [on("notify", f"[ {NOTIFICATION} != pre-demote ] || exit 1")],
+        ["notify"],
+        "pre-demote",
+    ),
+    "role-survives-a-reboot": ("replica", [having("state=/run/", "state=/srv/")], ["fencing"], "monitor"),
+}
+# The cluster chooses where a primitive starts, but starts a clone everywhere.
+OPTIONS = {"start-only-on-one-node": ("--as", "clone")}
 
 
-def steps_of(lab: Driver, agent: Path, *words: str) -> dict[str, tuple[str, str]]:
-    """Each step's status and message."""
-    said = labctl("agent", "test", str(agent), "--lab", lab.name, "--json", *words, check=False, timeout=900)
-    document = json.loads(said.stdout)
-    assert said.rc == int(bool(document["failed"]))
-    return {check["id"]: (check["status"], check["message"]) for check in document["checks"]}
+@pytest.mark.parametrize("defect", DEFECTS)
+def test_a_defect_fails_its_step(lab, write, defect):
+    name, edits, steps, value = DEFECTS[defect]
+    report = run_test(lab, write(name, *edits), *OPTIONS.get(defect, ()))
+    assert report.having("failed") == steps
+    assert value in report.message(steps[0])
 
 
-@pytest.fixture
-def agent(tmp_path: Path) -> Path:
-    made = tmp_path / "sleeper"
-    made.write_bytes(SLEEPER.read_bytes())
-    made.chmod(0o755)
-    return made
+def test_a_good_primitive_passes(lab, write, tmp_path):
+    """It is degraded, starts a short-lived helper, and checks its timeout and a parameter."""
+    note = "a 'b' <c> & \"$d\" 한"
+    check = """[ "$OCF_RESKEY_note" = "$(cat /srv/note)" ] && [ "$OCF_RESKEY_CRM_meta_timeout" = 20000 ]"""
+    for node in NODES:
+        lab.on(node, "sh", "-c", 'printf %s "$1" >/srv/note', "sh", note)
+    degraded = on("monitor", '[ "${OCF_RESKEY_CRM_meta_interval-0}" != 0 ] && runs && exit 190')
+    agent = write("sleeper", on("start", f"{check} || exit 1; (sleep 3 &)"), degraded)
+    report = run_test(lab, agent, "-o", f"note={note}", "--junit", str(tmp_path / "junit.xml"))
+    assert (report.modes, report.having("failed")) == (["primitive"], [])
+    assert report.having("skipped") == ["clone", "promote", "demote", "recover", "notify"]
+    cases = ET.parse(tmp_path / "junit.xml").findall("testsuite/testcase")
+    assert [case.get("name") for case in cases] == [f"agent.{step}" for step in report.checks]
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault_is_named(main: Driver, agent: Path, fault: str) -> None:
-    edit, step, words = FAULTS[fault]
-    agent.write_bytes(edit(agent.read_text()).encode())
-    steps = steps_of(main, agent)
-    assert [name for name, (status, _) in steps.items() if status == "failed"] == [step]
-    assert words in steps[step][1]
+def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
+    report = run_test(lab, write("replica"))
+    assert (report.modes, report.having("failed"), report.having("skipped")) == (
+        ["promotable"],
+        [],
+        ["clone"],
+    )
+    for when in ("pre", "post"):
+        for operation in ("start", "stop", "promote", "demote"):
+            assert f"{when}-{operation}" in report.message("notify")
+    assert run_test(lab, write("replica"), "--as", "primitive").having("failed") == ["actions"]
 
 
-def test_a_second_stop_that_fails_costs_a_node(main: Driver, agent: Path) -> None:
-    """After a failure Pacemaker stops what does not run any more, and fences the node if that fails."""
-    agent.write_text(having("    stop)\n", "    stop)\n        runs || exit 1\n")(agent.read_text()))
-    failed = {
-        name: message for name, (status, message) in steps_of(main, agent).items() if status == "failed"
-    }
-    assert list(failed) == ["agent.ocf-tester", "agent.failure"]
-    assert "Stopping a stopped resource" in failed["agent.ocf-tester"]
-    assert "stop on" in failed["agent.failure"]
+def test_clone_options(lab, write):
+    options = ("globally-unique=true", "clone-max=4", "clone-node-max=2", "promoted-max=2")
+    check = '[ "$OCF_RESKEY_CRM_meta_clone_max $OCF_RESKEY_CRM_meta_promoted_max" = "4 2" ] || exit 1'
+    report = run_test(lab, write("replica", on("start", check)), *(f"--meta={each}" for each in options))
+    assert (report.modes, report.having("failed"), report.having("skipped")) == (
+        ["promotable"],
+        [],
+        ["clone"],
+    )
 
 
-def test_a_good_agent_passes(main: Driver, agent: Path) -> None:
-    steps = steps_of(main, agent, "-o", "seconds=7200", "-o", "note=two words")
-    assert {name: status for name, (status, _) in steps.items() if status != "passed"} == {
-        "agent.promote": "skipped"
-    }
-    agent.chmod(0o644)
-    assert steps_of(main, agent)["agent.file"] == ("failed", "the file is not executable")
+def test_an_agent_with_notifications_is_also_cloned(lab, write):
+    """In an opt-in cluster without fencing, with the first node in standby."""
+    settings = "pcs property set symmetric-cluster=$1 stonith-enabled=$1 && pcs node $2 node1" + FQDN
+    lab.on("node1", "sh", "-c", settings, "sh", "false", "standby")
+    try:
+        report = run_test(lab, write("replica", ANY_MODE, NO_ROLES, NO_SCORE))
+    finally:
+        lab.on("node1", "sh", "-c", settings, "sh", "true", "unstandby")
+    assert (report.modes, report.having("failed")) == (["primitive", "clone"], [])
+    assert report.having("skipped") == ["promote", "demote", "recover", "fencing"]
+    assert "node1" not in {check["node"] for check in report.checks.values()}
 
 
-def test_a_promotable_agent_of_pacemaker(main: Driver, tmp_path: Path) -> None:
-    agent = tmp_path / "Stateful"
-    main("cp", f"node1:/usr/lib/ocf/resource.d/pacemaker/{agent.name}", str(agent))
-    steps = steps_of(main, agent)
-    # Pacemaker's agents have roles in their meta-data that ocf-tester's DTD does not know.
-    assert [name for name, (status, _) in steps.items() if status != "passed"] == ["agent.ocf-tester"]
-    assert "ra-api-1.dtd" in steps["agent.ocf-tester"][1]
+def test_a_start_that_fails_halfway_is_undone(lab, write):
+    """Even if monitor does not report it."""
+    halfway = on("start", "touch /run/sleeper-half; exit 1")
+    report = run_test(lab, write("sleeper", halfway, on("stop", "rm -f /run/sleeper-half")))
+    assert report.having("failed") == ["actions"]
+    assert not lab.on("node1", "test", "-e", "/run/sleeper-half", check=False).ok
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+def test_an_interrupted_test_leaves_nothing(lab, write, tmp_path, number):
+    """After SIGKILL, the next test cleans up."""
+    agent = write("replica")
+    begun = Begun([*LABCTL, "agent", "test", str(agent), "--lab", lab.name], tmp_path / "log", None)
+
+    def promoted():
+        return any(each.is_promoted for each in lab.view(*NODES).resources)
+
+    wait_until("the promotion", promoted, timeout=lab.patience, every=0.5, last_seen=lambda: begun.said)
+    begun.signal(number)
+    assert begun.end() == (INTERRUPTED if number == signal.SIGINT else -number)
+    if number == signal.SIGKILL:
+        agent.chmod(0o644)
+        assert run_test(lab, agent).having("failed") == ["file"]
+    assert_no_traces(lab)
+    assert not any(lab.on(node, "test", "-e", f"/run/replica-{ID}", check=False).ok for node in NODES)
+
+
+# The test's own calls log to stderr instead.
+ONLY_UNDER_PACEMAKER = {"HA_LOGFACILITY", "HA_LOGFILE"}
+
+
+def recorded_calls(lab):
+    """The environment of the last call of each kind, from the log of the agent `replica`."""
+    calls = {}
+    for block in lab.on("node1", "sh", "-c", "cat /run/replica-log; rm /run/replica-log").stdout.split(
+        "\n\n"
+    ):
+        variables = dict(line.split("=", 1) for line in block.splitlines())
+        variables = {name: value for name, value in variables.items() if name not in ONLY_UNDER_PACEMAKER}
+        for name in variables.keys() & {
+            f"OCF_RESKEY_CRM_meta_notify_{each}_uname" for each in ("all", "available")
+        }:
+            variables[name] = sorted(variables[name].split())  # the order is arbitrary
+        names = ("interval", "notify_type", "notify_operation")
+        if variables and variables.get("OCF_RESKEY_CRM_meta_role") != "Promoted":
+            calls[variables["ACTION"], *(variables.get(f"OCF_RESKEY_CRM_meta_{n}") for n in names)] = (
+                variables
+            )
+    return calls
+
+
+@pytest.mark.parametrize(
+    ("mode", "notify", "kinds"),
+    [("primitive", None, 4), ("clone", "false", 4), ("clone", "true", 6), ("promotable", "true", 12)],
+)
+def test_direct_calls_get_pacemakers_environment(lab, write, mode, notify, kinds):
+    site = find_site(lab.engine, resolved.known(lab.paths).lab.clusters[0])
+    host = site.hosts[0]
+    request = Request({"log": "/run/replica-log"}, {"notify": notify} if notify else {})
+    edits = [ANY_MODE] if mode == "promotable" else [ANY_MODE, NO_SCORE]
+    agent = Agent(write("replica", *edits), request, lab.engine, replace(site, hosts=(host,)))
+    cluster = Cluster(agent)
+    agent.install()
+    try:
+        read_meta_data(agent, host)
+        agent.configuration = request.configuration(mode, agent.metadata, 1)
+        roles = ("promote", "demote") if mode == "promotable" else ()
+        for action in (PROBE, "start", "monitor", *roles, "stop"):
+            agent.call(host, action)
+        direct = recorded_calls(lab)
+
+        cluster.create()
+        cluster.settle(promoted=False)
+        if roles:  # one action in each transition, as in the direct calls
+            cluster.set_meta("target-role", "Started")
+            cluster.settle()
+            cluster.set_meta("target-role", "Unpromoted")
+            cluster.wait(
+                "the demotion",
+                lambda now: not now.promoted and now.is_running(agent.configuration, [host.uname]),
+            )
+        cluster.remove()
+        real = recorded_calls(lab)
+    finally:
+        cleanup.clear(cluster, crashed=(), attributes=())
+    assert len(real) == kinds
+    assert direct.keys() == real.keys()
+    for kind in real:
+        assert direct[kind] == real[kind], kind

@@ -111,6 +111,7 @@ ONLY_IN = {
         "labctl.guest.scripts.lio_target",
         "labctl.guest.scripts.log_in",
         "labctl.guest.scripts.probe",
+        "labctl.guest.scripts.run_agent",
     ),
     "rich": ("labctl.console", "labctl.streams"),
 }

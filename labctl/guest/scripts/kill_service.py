@@ -1,4 +1,8 @@
-"""Kills what a cluster resource runs in this machine, as a crash would.  argv: its id.  Prints the names.
+"""Kills what a cluster resource runs in this machine, as a crash would.  Prints the names.
+
+argv: the resource's id, a number of seconds, and "age" or "wait". Processes that end by themselves are not
+the service, e.g. the ARP announcements of IPaddr2. "wait" gives all of them these seconds, and "age" only
+until they are that old.
 
 Agents get their resource's id in the environment, and what they start inherits it.
 https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
@@ -8,39 +12,63 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import signal
 import sys
+import time
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 EXECUTORS = frozenset({"pacemaker-execd", "lrmd"})  # an action that is under way is below it
 
 
-def parent_and_name(pid: int) -> tuple[int, str]:
-    """From /proc/PID/stat (proc(5)); (0, "") when it has ended."""
-    with contextlib.suppress(OSError):
-        before, _, after = Path(f"/proc/{pid}/stat").read_text(errors="replace").rpartition(")")
-        return int(after.split()[1]), before.partition("(")[2]
-    return 0, ""
+class Process(NamedTuple):
+    pid: int
+    parent: int
+    name: str
+    age: float
+    marked: bool
 
 
-def is_action(pid: int) -> bool:
-    while pid > 1:
-        pid, name = parent_and_name(pid)
-        if name in EXECUTORS:
-            return True
-    return False
-
-
-def main(resource: str) -> None:
-    mark = f"OCF_RESOURCE_INSTANCE={resource}".encode()
-    for folder in Path("/proc").glob("[0-9]*"):
+def processes(resource: str) -> Iterator[Process]:
+    """All but zombies, from proc(5)."""
+    mark = re.compile(rf"OCF_RESOURCE_INSTANCE={re.escape(resource)}(:\d+)?".encode())
+    now = time.clock_gettime(time.CLOCK_BOOTTIME)
+    for directory in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):  # it has ended
-            pid = int(folder.name)
-            if mark in (folder / "environ").read_bytes().split(b"\0") and not is_action(pid):
-                name = parent_and_name(pid)[1]
-                os.kill(pid, signal.SIGKILL)
-                print(name)  # noqa: T201
+            before, _, after = (directory / "stat").read_text(errors="replace").rpartition(")")
+            fields = after.split()
+            if fields[0] != "Z":
+                marked = any(map(mark.fullmatch, (directory / "environ").read_bytes().split(b"\0")))
+                age = now - int(fields[19]) / os.sysconf("SC_CLK_TCK")
+                yield Process(int(directory.name), int(fields[1]), before.partition("(")[2], age, marked)
+
+
+def service(resource: str) -> list[Process]:
+    """The marked processes and their descendants, which may have overwritten their environment."""
+    known = {each.pid: each for each in processes(resource)}
+    found = []
+    for process in known.values():
+        line = [process]
+        while line[-1].parent in known and len(line) <= len(known):
+            line.append(known[line[-1].parent])
+        if any(each.marked for each in line) and not any(each.name in EXECUTORS for each in line):
+            found.append(process)
+    return found
+
+
+def main(resource: str, seconds: float, rule: str) -> None:
+    deadline = time.monotonic() + seconds
+    while (found := service(resource)) and time.monotonic() < deadline:
+        if rule == "age" and any(each.age >= seconds for each in found):
+            break
+        time.sleep(0.2)
+    for process in found:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(process.pid, signal.SIGKILL)
+            print(process.name)  # noqa: T201
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(sys.argv[1], float(sys.argv[2]), sys.argv[3])

@@ -1,0 +1,199 @@
+"""Changes the test resource in the cluster, and waits for the result."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass
+from typing import Final
+from xml.etree import ElementTree as ET
+
+from labctl.agents.agent import Agent
+from labctl.agents.environment import Host
+from labctl.agents.observation import Observation, observe
+from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
+from labctl.cluster.removal import removal_command
+from labctl.errors import ActionFailed, TimedOut
+from labctl.text import Text
+from labctl.wait import wait_until
+
+# Timeouts, before the engine's timeout factor is applied.
+COMMAND_SECONDS: Final = 60.0
+STEP_SECONDS: Final = 60.0  # in addition to the agent's own timeouts
+SCORE_SECONDS: Final = 30.0  # some agents set their scores only after several monitors
+FENCING_SECONDS: Final = 240.0
+ACTIONS: Final = ("monitor", "start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from")
+
+
+@dataclass
+class Cluster:
+    """source: the node that answered last, while nothing has happened that could have taken it away."""
+
+    agent: Agent
+    source: str = ""
+
+    @property
+    def hosts(self) -> tuple[Host, ...]:
+        return self.agent.site.hosts
+
+    def host(self, uname: str) -> Host:
+        return next(host for host in self.hosts if host.uname == uname)
+
+    def wait(
+        self,
+        what: str,
+        condition: Callable[[Observation], object],
+        *,
+        timeout: float = 0,
+        tolerated: Collection[str] = (),
+    ) -> Observation:
+        """Wait for a state. Raises ActionFailed at once if an action fails that is not tolerated."""
+        last: Observation | None = None
+
+        def reached() -> Observation | None:
+            nonlocal last
+            last = observe(self.agent.engine, [host.name for host in self.hosts])
+            if last is None:
+                return None
+            for one in last.failures:
+                if one.task not in tolerated:
+                    values = {"task": one.task, "node": one.node, "status": one.status}
+                    raise ActionFailed(
+                        Text("the {task} operation on {node} failed: {status}", **values), details=one.reason
+                    )
+            return last if condition(last) else None
+
+        def seen() -> str:
+            if last is None:
+                return Text("The cluster has no quorum or does not respond.")
+            roles = (f"{node}: {each.role}" for each in last.active for node in each.nodes)
+            return ", ".join(roles) or Text("the resource is stopped")
+
+        seconds = (timeout or self.transition_seconds + STEP_SECONDS) * self.agent.engine.pace
+        self.source = ""
+        found = wait_until(what, reached, timeout=seconds, every=0.5, at_most=1.5, last_seen=seen)
+        self.source = "" if found.failures else found.source
+        return found
+
+    @property
+    def transition_seconds(self) -> float:
+        """The time for which Pacemaker may wait for the agent during a recovery."""
+        return 2 * sum(self.agent.metadata.actions.get(action, 0) for action in ACTIONS)
+
+    def observe(self) -> Observation:
+        """The current state. After a failed stop, a node may be in the middle of being fenced."""
+        return self.wait(
+            Text("the cluster to respond"), lambda _: True, timeout=FENCING_SECONDS, tolerated=ACTIONS
+        )
+
+    def settle(
+        self, *, without: Host | None = None, promoted: bool = True, tolerated: Collection[str] = ()
+    ) -> Observation:
+        """Wait until all instances run in their roles, and Pacemaker's monitor has confirmed each."""
+        configuration = self.agent.configuration
+        nodes = [host.uname for host in self.hosts if host != without]
+        return self.wait(
+            Text("the resource to run"),
+            lambda now: (
+                now.is_running(configuration, nodes) and (not promoted or now.is_promoted(configuration))
+            ),
+            tolerated=tolerated,
+        )
+
+    def await_score(self, nodes: set[str], problem: Text) -> None:
+        """Wait until one of these nodes may be promoted."""
+        try:
+            self.wait(
+                Text("a promotion score"), lambda now: nodes & now.promotable_nodes, timeout=SCORE_SECONDS
+            )
+        except TimedOut as error:
+            advice = Text("An agent sets it with `crm_attribute --promotion --update SCORE`.")
+            raise ActionFailed(problem, details=advice) from error
+
+    def await_successor(self, now: Observation) -> None:
+        """Wait until an unpromoted instance could take over. A replica may first have to catch up."""
+        if now.promoted and (others := set(now.nodes) - set(now.promoted)):
+            self.await_score(
+                others, Text("no other instance can be promoted, because none has a promotion score")
+            )
+
+    def run(self, *argv: str, stdin: str | None = None, check: bool = True) -> None:
+        """Run a cluster-wide command on a node with quorum."""
+        node = self.agent.engine.node(self.source or self.observe().source)
+        node.run(argv, timeout=COMMAND_SECONDS, stdin=stdin, check=check)
+
+    def create(self) -> None:
+        """Add the resource in the agent's current configuration, together with its constraints."""
+        agent = self.agent
+        resource = resource_xml(agent.configuration, agent.name, agent.request.parameters, agent.metadata)
+        allowed = [host.uname for host in self.hosts]
+        agent.started.update(self.hosts)
+        self._add([resource], placement_xml(agent.configuration.id, agent.site.nodes, allowed))
+
+    def set_meta(self, name: str, value: str, resource: str = "") -> None:
+        target = ("--resource", resource or self.agent.configuration.id)
+        self.run("crm_resource", *target, "--meta", "--set-parameter", name, "--parameter-value", value)
+
+    def ban(self, host: Host, *, promoted: bool = False, probe: bool = True) -> None:
+        self._add([], [ban_xml(self.agent.configuration.id, host.uname, promoted=promoted, probe=probe)])
+
+    def lift_ban(self) -> None:
+        self.run("cibadmin", "--delete", "--xml-text", f'<rsc_location id="{BAN_ID}"/>')
+
+    def forget_failures(self) -> None:
+        self.run("crm_resource", "--cleanup", "--resource", self.agent.configuration.id)
+        self.wait(
+            Text("the cluster to clear the failure"),
+            lambda now: not (now.failures or now.has_fail_count),
+            tolerated=ACTIONS,
+        )
+
+    def remove(self) -> None:
+        """Stop the resource, and delete it with its constraints and history.
+
+        It is stopped first because Pacemaker stops a deleted clone without its options and notifications.
+        """
+        if not (resource := self.observe().configured):
+            return
+        members = {host.uname for host in self.hosts}
+        seconds = self.transition_seconds + FENCING_SECONDS
+        self.set_meta("maintenance", "false", resource)
+        self.set_meta("target-role", "Stopped", resource)
+        stopped = self.wait(
+            Text("the cluster to stop the resource"),
+            lambda now: all(each.blocked for each in now.active) and members <= now.view.healthy,
+            timeout=seconds,
+            tolerated=ACTIONS,
+        )
+        self.run(*removal_command(ID, resource))
+        if stopped.active:  # a stop has failed, and fencing is disabled
+            self.run("crm_resource", "--refresh", "--resource", ID, check=False)
+        self.wait(
+            Text("the resource to be removed and all nodes to be online"),
+            lambda now: not now.has_history and members <= now.view.healthy,
+            timeout=seconds,
+            tolerated=ACTIONS,
+        )
+
+    def remove_attributes(self) -> None:
+        """Delete the attributes that are named after the resource, such as its promotion scores."""
+        ours = [attribute for attribute in self.observe().attributes if ID in attribute.name]
+        for attribute in ours:
+            if attribute.transient:
+                self.run("attrd_updater", "--delete", "--name", attribute.name, "--node", attribute.node)
+        if not all(attribute.transient for attribute in ours):
+            xpath = f"/cib/configuration/*[self::nodes or self::crm_config]//nvpair[contains(@name, '{ID}')]"
+            self.run("cibadmin", "--delete-all", "--force", "--xpath", xpath)
+        if ours:
+            self.wait(
+                Text("the resource's attributes to be removed"),
+                lambda now: not any(ID in attribute.name for attribute in now.attributes),
+                timeout=STEP_SECONDS,
+                tolerated=ACTIONS,
+            )
+
+    def _add(self, resources: Iterable[ET.Element], constraints: Iterable[ET.Element]) -> None:
+        configuration = ET.Element("configuration")
+        ET.SubElement(configuration, "resources").extend(resources)
+        ET.SubElement(configuration, "constraints").extend(constraints)
+        xml = ET.tostring(configuration, encoding="unicode")
+        self.run("cibadmin", "--modify", "--scope", "configuration", "--xml-pipe", stdin=xml)

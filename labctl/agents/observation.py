@@ -1,0 +1,179 @@
+"""The state of the test resource, from crm_mon and the CIB.
+
+The CIB's operation history is described in the chapter "Status" of Pacemaker Explained.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Final
+from xml.etree import ElementTree as ET
+
+from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
+from labctl.agents.resource import CLONE_ID, ID, Configuration, is_ours
+from labctl.engine.base import Engine
+from labctl.errors import LabError
+from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
+from labctl.probe.facts.cluster import FailedAction
+from labctl.probe.facts.elements import PROMOTED, parse
+
+QUERY_SECONDS: Final = 15.0
+PENDING: Final = -1  # the call id of an unfinished action
+SEPARATOR: Final = "<!-- CIB -->"
+QUERY: Final = f"crm_mon --output-as=xml --inactive && echo '{SEPARATOR}' && cibadmin --query"
+
+
+@dataclass(frozen=True, order=True)
+class Attribute:
+    """A node attribute, or with node "" a cluster property. transient: it ends with the node's membership."""
+
+    name: str
+    node: str
+    transient: bool
+
+
+@dataclass(frozen=True)
+class Observation:
+    """source: the lab node that answered."""
+
+    source: str
+    view: ClusterView
+    cib: ET.Element
+
+    @property
+    def configured(self) -> str | None:
+        """The id of the test's clone or primitive, if it exists."""
+        ids = {item.get("id") for item in self.cib.findall("configuration/resources/*")}
+        return next((name for name in (CLONE_ID, ID) if name in ids), None)
+
+    @property
+    def has_history(self) -> bool:
+        return bool(self._operations())
+
+    @property
+    def is_monitored(self) -> bool:
+        """Pacemaker deletes a cancelled monitor from the history, but keeps one that a stop has ended."""
+        for instance in self.active:
+            history = self._operations(instance.nodes[0], instance.id)
+            current = [each for each in history if "_last_failure_" not in each.get("id", "")]
+            if current and _is_recurring(max(current, key=_call)):
+                return True
+        return False
+
+    def was_probed(self, node: str) -> bool:
+        return any(_call(each) != PENDING for each in self._operations(node))
+
+    @property
+    def active(self) -> list[Resource]:
+        return [each for each in self.view.resources if is_ours(each.id) and each.nodes]
+
+    @property
+    def nodes(self) -> list[str]:
+        """The node of each active instance."""
+        return [node for each in self.active for node in each.nodes]
+
+    @property
+    def promoted(self) -> list[str]:
+        return [node for each in self.active if is_promoted(each) for node in each.nodes]
+
+    @property
+    def failures(self) -> list[FailedAction]:
+        """crm_mon also lists degraded results, which are no failures."""
+        ours = (each for each in self.view.failures if is_ours(each.resource))
+        return [each for each in ours if "degraded" not in each.status.lower()]
+
+    @property
+    def has_fail_count(self) -> bool:
+        return any(is_ours(each.resource) for each in self.view.counts)
+
+    @property
+    def attributes(self) -> dict[Attribute, str]:
+        sections = [("", False, item) for item in self.cib.findall("configuration/crm_config")]
+        for path, transient in (("configuration/nodes/node", False), ("status/node_state", True)):
+            sections += [(item.get("uname", ""), transient, item) for item in self.cib.findall(path)]
+        return {
+            Attribute(pair.get("name", ""), node, transient): value
+            for node, transient, section in sections
+            for pair in section.iter("nvpair")
+            if (value := pair.get("value"))
+        }
+
+    @property
+    def promotable_nodes(self) -> set[str]:
+        """The nodes whose promotion score is not negative (lib/pacemaker/pcmk_sched_promotable.c)."""
+        return {
+            attribute.node
+            for attribute, value in self.attributes.items()
+            if is_ours(attribute.name.removeprefix("master-")) and not value.startswith("-")
+        }
+
+    def is_running(self, configuration: Configuration, available: Iterable[str]) -> bool:
+        """Whether all instances that fit on these nodes run there, each confirmed by a recurring monitor."""
+        allowed = set(available)
+        return (
+            len(self.nodes) == configuration.instances(len(allowed))
+            and allowed.issuperset(self.nodes)
+            and all(map(self._is_confirmed, self.active))
+        )
+
+    def is_promoted(self, configuration: Configuration, *, except_on: str = "") -> bool:
+        """Whether as many instances are promoted as the options allow."""
+        if configuration.mode != "promotable":
+            return True
+        instances = Counter(node for node in self.nodes if node != except_on)
+        possible = sum(min(count, configuration.count("promoted-node-max")) for count in instances.values())
+        wanted = min(possible, configuration.count("promoted-max"))
+        return len(self.promoted) == wanted and except_on not in self.promoted
+
+    def _operations(self, node: str = "", instance: str = "") -> list[ET.Element]:
+        """The history on one node or all. An anonymous clone's has no instance number."""
+        return [
+            operation
+            for state in self.cib.findall("status/node_state")
+            if node in ("", state.get("uname"))
+            for history in state.iter("lrm_resource")
+            if is_ours(name := history.get("id", "")) and (not instance or name in (instance, ID))
+            for operation in history
+        ]
+
+    def _is_confirmed(self, instance: Resource) -> bool:
+        if instance.failed or len(instance.nodes) != 1:
+            return False
+        operations = self._operations(instance.nodes[0], instance.id)
+        if not operations or any(_call(each) == PENDING and not _is_recurring(each) for each in operations):
+            return False
+        last = max(operations, key=_call)
+        expected = RUNS_PROMOTED if is_promoted(instance) else RUNS_UNPROMOTED
+        return _is_recurring(last) and int(last.get("rc-code", "-1")) in expected
+
+
+def _call(operation: ET.Element) -> int:
+    return int(operation.get("call-id", PENDING))
+
+
+def _is_recurring(operation: ET.Element) -> bool:
+    return operation.get("interval", "0") != "0"
+
+
+def is_promoted(instance: Resource) -> bool:
+    """Also while crm_mon shows a pending monitor, as Pacemaker 2.1.5 does after a degraded result."""
+    return instance.role in PROMOTED and instance.pending in ("", "Monitoring")
+
+
+def observe(engine: Engine, names: Iterable[str]) -> Observation | None:
+    """Ask these lab nodes in turn, until one with quorum answers."""
+    for name in names:
+        with contextlib.suppress(LabError):
+            answer = engine.node(name).run(["sh", "-c", QUERY], timeout=QUERY_SECONDS)
+            if found := parse_observation(name, answer.stdout):
+                return found
+    return None
+
+
+def parse_observation(source: str, text: str) -> Observation | None:
+    status, _, configuration = text.partition(SEPARATOR)
+    view, cib = parse_crm_mon(status.strip()), parse(configuration.strip())
+    return Observation(source, view, cib) if view and view.quorate and cib is not None else None

@@ -45,7 +45,7 @@ def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection
     crashed: nodes on which monitor is known to report a failed instance.  attributes: those before the test.
     """
     agent = cluster.agent
-    cluster.remove()
+    stopped = cluster.stop()
     notes: list[str] = []
     problems: list[tuple[Host, str]] = []
     for host in filter(agent.started.__contains__, cluster.hosts):
@@ -56,6 +56,7 @@ def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection
             notes.append(Text("the instance on {node} still needs a repair", node=host.name))
         elif problem := _still_active(agent, host):
             problems.append((host, problem))
+    cluster.delete(stopped)
     _remove_traces(cluster)
     known = {attribute.name for attribute in attributes}
     added = {attribute.name for attribute in cluster.observe().attributes} - known

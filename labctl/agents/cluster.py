@@ -121,12 +121,23 @@ class Cluster:
         node = self.agent.engine.node(self.source or self.observe().source)
         node.run(argv, timeout=COMMAND_SECONDS, stdin=stdin, check=check)
 
+    def declare(self) -> None:
+        """Put the resource into the CIB for direct calls, where Pacemaker neither probes nor starts it.
+
+        Some agents, such as PAF 2.3, read their options from there. An earlier resource must not be active.
+        """
+        if earlier := self.observe().configured:
+            self.run(*removal_command(ID, earlier))
+        self._configure(allowed=[])
+
     def create(self) -> None:
-        """Add the resource in the agent's current configuration, together with its constraints."""
+        """Let Pacemaker run the resource in the agent's current configuration."""
+        self.agent.started.update(self.hosts)
+        self._configure(allowed=[host.uname for host in self.hosts])
+
+    def _configure(self, allowed: list[str]) -> None:
         agent = self.agent
         resource = resource_xml(agent.configuration, agent.name, agent.request.parameters, agent.metadata)
-        allowed = [host.uname for host in self.hosts]
-        agent.started.update(self.hosts)
         self._add([resource], placement_xml(agent.configuration.id, agent.site.nodes, allowed))
 
     def set_meta(self, name: str, value: str, resource: str = "") -> None:
@@ -147,30 +158,40 @@ class Cluster:
             tolerated=ACTIONS,
         )
 
-    def remove(self) -> None:
-        """Stop the resource, and delete it with its constraints and history.
-
-        It is stopped first because Pacemaker stops a deleted clone without its options and notifications.
-        """
-        if not (resource := self.observe().configured):
-            return
-        members = {host.uname for host in self.hosts}
-        seconds = self.transition_seconds + FENCING_SECONDS
-        self.set_meta("maintenance", "false", resource)
-        self.set_meta("target-role", "Stopped", resource)
-        stopped = self.wait(
-            Text("the cluster to stop the resource"),
-            lambda now: all(each.blocked for each in now.active) and members <= now.view.healthy,
-            timeout=seconds,
-            tolerated=ACTIONS,
+    def stop(self) -> Observation:
+        """Stop the resource if it exists, whatever has failed, and wait for nodes that this fences."""
+        now = self.observe()
+        if not now.configured:
+            return now
+        self.set_meta("target-role", "Stopped", now.configured)
+        self.set_meta("maintenance", "false", now.configured)
+        return self._await_members(
+            Text("the cluster to stop the resource"), lambda now: all(each.blocked for each in now.active)
         )
-        self.run(*removal_command(ID, resource))
+
+    def delete(self, stopped: Observation) -> None:
+        """Delete the resource with its constraints and history. stopped: the result of stop().
+
+        Pacemaker would stop a deleted clone without its options and notifications.
+        """
+        if not stopped.configured:
+            return
+        self.run(*removal_command(ID, stopped.configured))
         if stopped.active:  # a stop has failed, and fencing is disabled
             self.run("crm_resource", "--refresh", "--resource", ID, check=False)
-        self.wait(
-            Text("the resource to be removed and all nodes to be online"),
-            lambda now: not now.has_history and members <= now.view.healthy,
-            timeout=seconds,
+        self._await_members(
+            Text("the resource to be removed and all nodes to be online"), lambda now: not now.has_history
+        )
+
+    def remove(self) -> None:
+        self.delete(self.stop())
+
+    def _await_members(self, what: str, condition: Callable[[Observation], bool]) -> Observation:
+        members = {host.uname for host in self.hosts}
+        return self.wait(
+            what,
+            lambda now: condition(now) and members <= now.view.healthy,
+            timeout=self.transition_seconds + FENCING_SECONDS,
             tolerated=ACTIONS,
         )
 

@@ -41,6 +41,8 @@ DEFAULT_META: Final = {
     "migration-threshold": "INFINITY",
     "failure-timeout": "0",
 }
+ALLOWED: Final = {"score": "0", "resource-discovery": "always"}
+IGNORED: Final = {"score": "-INFINITY", "resource-discovery": "never"}
 NOT_IN_XML: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
@@ -213,21 +215,21 @@ def _add_set(parent: ET.Element, tag: str, values: Mapping[str, str]) -> None:
 
 
 def placement_xml(resource: str, nodes: Iterable[str], allowed: Iterable[str]) -> list[ET.Element]:
-    """Constraints that allow these nodes, even in an opt-in cluster. The others lack the agent's file."""
+    """Constraints that allow these nodes, even in an opt-in cluster. The others are not even probed."""
     chosen = set(allowed)
     return [
-        ET.Element("rsc_location", id=f"{ID}-on-{number}", rsc=resource, node=node, score="0")
-        if node in chosen
-        else ban_xml(resource, node, name=f"{ID}-on-{number}", probe=False)
+        ET.Element(
+            "rsc_location",
+            {"id": f"{ID}-on-{number}", "rsc": resource, "node": node}
+            | (ALLOWED if node in chosen else IGNORED),
+        )
         for number, node in enumerate(nodes)
     ]
 
 
-def ban_xml(
-    resource: str, node: str, *, name: str = BAN_ID, promoted: bool = False, probe: bool = True
-) -> ET.Element:
+def ban_xml(resource: str, node: str, *, promoted: bool = False, probe: bool = True) -> ET.Element:
     """A constraint that keeps the resource, or only its promoted role, off a node."""
-    element = ET.Element("rsc_location", id=name, rsc=resource, node=node, score="-INFINITY")
+    element = ET.Element("rsc_location", id=BAN_ID, rsc=resource, node=node, score="-INFINITY")
     if promoted:
         element.set("role", "Promoted")
     if not probe:

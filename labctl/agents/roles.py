@@ -8,7 +8,7 @@ from labctl.agents.agent import output
 from labctl.agents.environment import Host
 from labctl.agents.metadata import NOT_CONFIGURED
 from labctl.agents.observation import Observation, is_promoted
-from labctl.agents.standalone import describe_refusal, refuse, repeat_failed
+from labctl.agents.standalone import refuse, repeat_failed
 from labctl.agents.steps import Outcome, Skipped, Steps
 from labctl.errors import ActionFailed
 from labctl.probe.facts import Resource
@@ -71,7 +71,7 @@ class Roles:
             raise Skipped(Text("the metadata does not declare promote and demote"))
         if agent.configuration.mode != "primitive" or agent.request.mode:
             raise Skipped(Text("the resource is not a promotable clone"))
-        primitive = self.steps.leave_primitive("promotable")
+        self.steps.leave_primitive("promotable")
         # Some agents, such as pgsql without replication, refuse only the promotion itself. Ask on one node,
         # before the service starts on all.
         host = cluster.hosts[0]
@@ -81,9 +81,7 @@ class Roles:
         agent.stop(host)
         cluster.remove_attributes()
         if result.rc == NOT_CONFIGURED:
-            agent.configuration = primitive
-            self.steps.start()
-            raise Skipped(describe_refusal("promotable", refuse(result, action)))
+            self.steps.return_to_primitive(refuse(result, action))
         self.steps.start()
 
     def _repeat(self, action: str, instance: Resource) -> Host:

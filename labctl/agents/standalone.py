@@ -1,4 +1,4 @@
-"""Tests an OCF resource agent on one node, without Pacemaker: file, metadata, actions and ocf-tester.
+"""Tests an OCF resource agent on one node, by direct calls: file, metadata, actions and ocf-tester.
 
 Each step returns its success message, or raises ActionFailed. The requirements are those of
 https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
@@ -14,6 +14,7 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from labctl.agents.agent import GRACE, RUNNER, TOOLS, Agent, output, require, wrong_exit_code
+from labctl.agents.cluster import Cluster
 from labctl.agents.environment import PROBE, Host
 from labctl.agents.metadata import (
     NOT_RUNNING,
@@ -127,6 +128,7 @@ def try_actions(agent: Agent, host: Host) -> str:
     refusals: dict[Mode, Refused] = {}
     for configuration in agent.request.candidates(agent.metadata, len(agent.site.hosts)):
         agent.configuration = configuration
+        Cluster(agent).declare()
         try:
             _start(agent, host)
         except Refused as refusal:

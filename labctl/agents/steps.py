@@ -10,7 +10,7 @@ import contextlib
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, NoReturn
 
 from labctl.agents import notifications
 from labctl.agents.agent import Agent, output
@@ -19,7 +19,7 @@ from labctl.agents.environment import PROBE, Host
 from labctl.agents.metadata import NOT_RUNNING, RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.notifications import Notification
 from labctl.agents.observation import Observation, is_promoted
-from labctl.agents.resource import Configuration, Mode
+from labctl.agents.resource import Mode
 from labctl.agents.standalone import Refused, describe_refusal, mode_name, validate
 from labctl.bubble.switch import switch
 from labctl.errors import ActionFailed, TimedOut
@@ -143,18 +143,25 @@ class Steps:
         self.move()
         return None, Text("as a clone, the resource runs on all nodes, and an instance can leave and return")
 
-    def leave_primitive(self, mode: Mode) -> Configuration:
-        """Remove the primitive and return its configuration. Raises Skipped if the agent refuses the mode."""
-        agent, primitive = self.agent, self.agent.configuration
-        active = self.cluster.settle().nodes
-        agent.configuration = agent.request.configuration(mode, agent.metadata, len(agent.site.hosts))
-        try:
-            validate(agent, next(host for host in agent.site.hosts if host.uname not in active))
-        except Refused as refusal:
-            agent.configuration = primitive
-            raise Skipped(describe_refusal(mode, refusal)) from refusal
+    def leave_primitive(self, mode: Mode) -> None:
+        """Remove the primitive and declare a clone. Raises Skipped if the agent refuses the mode."""
         self.cluster.remove()
-        return primitive
+        self._declare(mode)
+        try:
+            validate(self.agent, self.cluster.hosts[0])
+        except Refused as refusal:
+            self.return_to_primitive(refusal)
+
+    def return_to_primitive(self, refusal: Refused) -> NoReturn:
+        reason = describe_refusal(self.agent.configuration.mode, refusal)
+        self._declare("primitive")
+        self.start()
+        raise Skipped(reason)
+
+    def _declare(self, mode: Mode) -> None:
+        agent = self.agent
+        agent.configuration = agent.request.configuration(mode, agent.metadata, len(agent.site.hosts))
+        self.cluster.declare()
 
     def notify(self) -> Outcome:
         if not self.agent.configuration.notifies:

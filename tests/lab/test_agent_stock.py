@@ -8,7 +8,7 @@ from tests.rig.agents import NODES, run_test, small_lab
 from tests.rig.driver import FQDN
 
 PRIMITIVE_SKIPS = ["clone", "promote", "demote", "recover", "notify"]
-DATA_DIRECTORY = 'install -d -m 700 -o postgres -g postgres "$1"'
+DATA_DIRECTORY = 'rm -rf "$1"; install -d -m 700 -o postgres -g postgres "$1"'
 POSTGRES_BIN = "dirname $(ls /usr/lib/postgresql/*/bin/pg_ctl /usr/bin/pg_ctl 2>/dev/null | head -n 1)"
 
 

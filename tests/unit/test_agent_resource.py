@@ -76,7 +76,7 @@ def test_the_xml_keeps_values_and_uses_the_agents_timeouts():
 def test_nodes_without_the_agent_are_not_even_probed():
     constraints = placement_xml("it", ["a", "remote"], ["a"])
     assert [(each.get("score"), each.get("resource-discovery")) for each in constraints] == [
-        ("0", None),
+        ("0", "always"),
         ("-INFINITY", "never"),
     ]
 

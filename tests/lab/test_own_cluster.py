@@ -202,9 +202,12 @@ def test_a_removed_node_stays_out_and_may_become_a_remote_node(shop):
     follow(await_roots(shop, ("fencing.devices", "node3"))[0]["hint"])
     assert shop("validate").rc == 0
     assert shop.json("status")["nodes"][2]["member_kind"] == "remote"
+    # Without its connection, the node is not fenced when its daemon stops.
+    sh(shop, f"pcs resource disable Carol; {SETTLE}")
     sh(shop, "systemctl stop pacemaker_remote", "node3")
-    follow(await_roots(shop, ("daemons", "node3"))[0]["hint"])
-    assert shop.up_json()["unrepaired"] == []
+    follow(roots(shop)[0]["hint"])
+    follow(await_roots(shop, ("nodes.online", None))[0]["hint"])
+    await_roots(shop)
     wait(shop, "node", "Carol")
 
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from labctl.bubble import daemon
-from labctl.cluster import state
 from labctl.cluster.cib import cluster_properties, fence_monitor
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import chrony_conf
@@ -122,8 +121,13 @@ def _corosync(context: Context, _: Lab) -> None:
 def _is_edited(context: Context, before: Lab) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
     ours = {_conf(context, lab) for lab in (before, context.lab)}
-    found = (state.membership(context.engine.node(node.name)).conf for node in context.lab.nodes)
-    return any(conf.encode() not in ours for conf in found)
+    nodes = [context.engine.node(node.name) for node in context.lab.nodes]
+    return any(_is_removed(node) or node.get(COROSYNC) not in ours for node in nodes)
+
+
+def _is_removed(node: Node) -> bool:
+    """`pcs cluster node remove` deletes the node's corosync.conf."""
+    return not node.run(["sh", "-c", f"test -e {COROSYNC}"], timeout=SECONDS, check=False).ok
 
 
 def _conf(context: Context, lab: Lab) -> bytes:

@@ -44,6 +44,10 @@ class Text(str):
     def __reduce__(self) -> tuple[Any, ...]:  # copies and pickles keep the template
         return _made, (self.template, self.values)
 
+    def with_values(self, **values: Any) -> Text:
+        """The same template, with these values replaced."""
+        return _made(self.template, {**self.values, **values})
+
     def translated(self, language: Language) -> str:
         template = language.translate(self.template)
         if not self.values:

@@ -119,4 +119,4 @@ def _with_nodes(texts: Sequence[str]) -> str:
     if not isinstance(first, Text) or "nodes" not in first.values:
         return first
     nodes = listed([one.values["nodes"] for one in texts if isinstance(one, Text)], 8)
-    return Text(first.template, **{**first.values, "nodes": nodes})
+    return first.with_values(nodes=nodes)

@@ -76,6 +76,10 @@ class Check(Result):
     caused_by: Cause | None = optional(
         description="Only if this failure follows from another: the root cause."
     )
+    expected: Message | None = optional(
+        description="Only if a check of an exercise failed: the required state."
+    )
+    found: list[Message] | None = optional(description="With `expected`: the differences from it.")
 
     @classmethod
     def of(cls, result: CheckResult) -> Self:
@@ -88,6 +92,8 @@ class Check(Result):
             message=result.message,
             hint=result.hint,
             cluster=result.cluster or None,
+            expected=result.expected if result.found else None,
+            found=list(result.found) or None,
         )
 
     def explains(self, other: Check) -> bool:

@@ -49,6 +49,7 @@ class CheckResult:
     look: a command that shows more, for when the hint has been tried.
     restorable: False if it concerns what a user made, which `up` cannot write again from the lab file.
     cause: the failed check that explains all of its problems (labctl.checks.causes).
+    expected, found: of an exercise's check, its point and, if it failed, its problems.
     """
 
     id: str
@@ -62,6 +63,8 @@ class CheckResult:
     restorable: bool = True
     problems: tuple[Problem, ...] = ()
     cause: CheckResult | None = None
+    expected: str = ""
+    found: tuple[str, ...] = ()
 
     @property
     def failed(self) -> bool:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from labctl.cluster.pcs import await_pcsd
-from labctl.course import progress, shell_history
+from labctl.course import journal, progress, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
@@ -77,6 +77,7 @@ def start(
             _delete_outdated(env, snapshot)
             env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
     shell_history.start_recording(env)
+    journal.mark_start(env, exercise)
 
     def activate(now: CourseProgress) -> CourseProgress:
         started = now.with_record(exercise.id, **progress.started(now.of(exercise.id)))

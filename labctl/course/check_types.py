@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import Annotated, Final, Literal
+from typing import Annotated, Final, Literal, get_args
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
@@ -156,7 +156,8 @@ class SchedulerCheck(BaseCheck):
     `moved` (a resource runs on each eligible node in turn), `forget` (options are unset).
     Expectations: `where` (a node, another resource, `somewhere` or `nowhere`), `may` and `never` (eligible
     nodes), `prefers` (the node with the highest score), `scores`, `watched` (has a recurring monitor),
-    `steps` (actions in order, such as "web stop").
+    `every` (has one of so many seconds), `restarts` (is started again after a failure), `steps` (actions in
+    order, such as "web stop").
     A resource is named by its id, its agent type, or the value of a parameter such as an address.
     found: shown instead of the default failure message.
     """
@@ -172,6 +173,8 @@ class SchedulerCheck(BaseCheck):
     never: Mapping[str, On] = Field(default_factory=dict)
     prefers: Mapping[str, str] = Field(default_factory=dict)
     watched: Names = ()
+    every: Mapping[str, Annotated[int, Field(strict=True, ge=1)]] = Field(default_factory=dict)
+    restarts: Names = ()
     scores: Mapping[str, Mapping[str, int | Literal["INFINITY", "-INFINITY"]]] = Field(default_factory=dict)
     steps: tuple[str, ...] = ()
     found: Bilingual | None = None
@@ -179,12 +182,9 @@ class SchedulerCheck(BaseCheck):
     @model_validator(mode="after")
     def _something(self) -> SchedulerCheck:
         wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
-        if not any(wanted):
-            raise ValueError(
-                Text(
-                    "requires at least one of these keys: where, may, never, prefers, watched, scores, steps"
-                )
-            )
+        if not any((*wanted, self.every, self.restarts)):
+            keys = "where, may, never, prefers, watched, every, restarts, scores, steps"
+            raise ValueError(Text("requires at least one of these keys: {keys}", keys=keys))
         return self
 
 
@@ -193,7 +193,7 @@ class CommandCheck(BaseCheck):
 
     equals: the whole output, stripped.  contains, lacks: a substring.
     matches: a regular expression to search for; a dot also matches a newline.
-    found: shown instead of the output, which may be long.
+    found: shown instead of the output, which may be long, unless the command ends with `problem`.
     """
 
     type: Literal["command"]
@@ -205,6 +205,55 @@ class CommandCheck(BaseCheck):
     matches: Pattern | None = None
     found: Bilingual | None = None
     timeout: Seconds = 10
+
+
+ResourceEvent = Literal["started", "stopped", "promoted", "demoted", "failed"]
+NodeEvent = Literal["fenced", "left", "joined", "quorum-lost"]
+
+
+class EventPattern(Frozen):
+    """Selects events from the journals.
+
+    node: any of these.  running: this resource was active on that node at that moment.
+    program, matches: of a `logged` event, the journal's identifier and a regular expression for the message.
+    """
+
+    event: Literal[ResourceEvent, NodeEvent, "logged"]
+    resource: NonEmpty | None = None
+    node: Names = ()
+    running: NonEmpty | None = None
+    program: Annotated[str, Field(pattern=r"^[\w-]+$", examples=["systemd"])] | None = None
+    matches: Pattern | None = None
+
+    @model_validator(mode="after")
+    def _keys_fit_the_event(self) -> EventPattern:
+        logged = self.event == "logged"
+        if logged and not (self.program and self.matches):
+            raise ValueError(Text("the event `logged` requires the keys `program` and `matches`"))
+        allowed = {"resource": self.event in get_args(ResourceEvent), "program": logged, "matches": logged}
+        for key, fits in allowed.items():
+            if getattr(self, key) is not None and not fits:
+                raise ValueError(Text("the event `{event}` has no key `{key}`", event=self.event, key=key))
+        return self
+
+
+class EventsCheck(BaseCheck):
+    """Since the exercise's start, the journals show the events of `happened`, in this order.
+
+    never: these do not occur, counted from the latest occurrence of `happened` if that is given.
+    found: shown instead of the default failure message.
+    """
+
+    type: Literal["events"]
+    happened: tuple[EventPattern, ...] = ()
+    never: tuple[EventPattern, ...] = ()
+    found: Bilingual | None = None
+
+    @model_validator(mode="after")
+    def _something(self) -> EventsCheck:
+        if not self.happened and not self.never:
+            raise ValueError(Text("requires at least one of these keys: {keys}", keys="happened, never"))
+        return self
 
 
 class LoginCheck(BaseCheck):
@@ -284,5 +333,14 @@ FactCheck = (
     | QuorumCheck
     | LinksCheck
 )
-QueryCheck = CibCheck | SchedulerCheck | CommandCheck | LoginCheck | PasswordCheck | PortCheck | RestoredCheck
+QueryCheck = (
+    CibCheck
+    | SchedulerCheck
+    | CommandCheck
+    | EventsCheck
+    | LoginCheck
+    | PasswordCheck
+    | PortCheck
+    | RestoredCheck
+)
 Check = Annotated[FactCheck | QueryCheck | Proof, Field(discriminator="type")]

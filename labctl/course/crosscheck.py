@@ -14,10 +14,11 @@ from labctl.course.check_types import (
     CibCheck,
     ClusterCheck,
     CommandCheck,
+    EventPattern,
+    EventsCheck,
     LinksCheck,
     PasswordCheck,
     Proof,
-    SchedulerCheck,
     UnitCheck,
 )
 from labctl.course.exercise import ALL, HOST, Exercise, Step
@@ -148,9 +149,18 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
             value = getattr(check, key, None) or ()
             names = (value,) if isinstance(value, str) else value
             wrong += [(("checks", number, key), name) for name in names if name not in exercise.nodes]
+    for where, pattern in _event_patterns(exercise):
+        wrong += [((*where, "node"), name) for name in pattern.node if name not in exercise.nodes]
     for where, name in wrong:
         near = did_you_mean(name, known)
         yield where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
+
+
+def _event_patterns(exercise: Exercise) -> Iterator[tuple[KeyPath, EventPattern]]:
+    for number, check in enumerate(exercise.checks):
+        for key in ("happened", "never") if isinstance(check, EventsCheck) else ():
+            for place, pattern in enumerate(getattr(check, key)):
+                yield ("checks", number, key, place), pattern
 
 
 def _steps(exercise: Exercise) -> Iterator[Problem]:
@@ -195,6 +205,9 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
             yield ("checks", number, "user"), check.user
             yield ("checks", number, "password"), check.password
         yield ("checks", number, "look"), check.look
+    for where, pattern in _event_patterns(exercise):
+        for key in ("resource", "running", "matches"):
+            yield (*where, key), getattr(pattern, key) or ""
     for where, words in _texts(exercise):
         yield where, words.en
         if words.ko:
@@ -211,8 +224,8 @@ def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
         yield ("notes", number, "text"), note.text
     for number, check in enumerate(exercise.checks):
         yield ("checks", number, "point"), check.point
-        if isinstance(check, Proof | CibCheck | SchedulerCheck | CommandCheck) and check.found is not None:
-            yield ("checks", number, "found"), check.found
+        if found := getattr(check, "found", None):
+            yield ("checks", number, "found"), found
     if exercise.debrief is not None:
         for key in ("remember", "question", "answer"):
             yield ("debrief", key), getattr(exercise.debrief, key)

@@ -40,9 +40,15 @@ class Step(Frozen):
 
 
 class SolutionStep(Step):
-    """A step of the reference solution, with its explanation."""
+    """A step of the reference solution, with its explanation.
+
+    graded: false if the exercise can be passed without it.
+    examples: values in it that a task mentions, but does not require.
+    """
 
     why: Bilingual
+    graded: bool = True
+    examples: tuple[NonEmpty, ...] = ()
 
 
 class NearMiss(Frozen):

@@ -51,13 +51,8 @@ class Observation:
 
 @dataclass(frozen=True)
 class PointResult(CheckResult):
-    """The result of an exercise's check, with the parts of its message.
+    """The result of an exercise's check. task: the number of its task."""
 
-    expected: the check's `point`.  found: the problems, if it failed.  task: the number of its task.
-    """
-
-    expected: str = ""
-    found: tuple[str, ...] = ()
     task: int | None = None
 
 

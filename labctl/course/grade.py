@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from labctl.checks.result import Status
+from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -43,22 +44,27 @@ def grade(
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     observed, found = _until_stable(env, exercise, plain, say) if wait else _once(env, exercise, plain)
+
+    def again(wanted: Sequence[Check]) -> list[PointResult]:
+        return _until_stable(env, exercise, wanted, say)[1]
+
     results: list[PointResult] = []
     disturbed = False
-    for check in exercise.checks:
-        if not isinstance(check, Proof):
-            results += [one for one in found if one.id == check.id]
-        elif missing := _missing(results, (*check.requires, *check.checks)):
-            results.append(_blocked(check, missing))
-        elif not proofs:
-            results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
-        else:
-            if disturbed:
-                recovered(env, exercise, observed, check, say)
-            disturbed = True
-            results.append(
-                prove(env, exercise, check, lambda wanted: _until_stable(env, exercise, wanted, say)[1], say)
-            )
+    with contextlib.ExitStack() as during_proofs:
+        for check in exercise.checks:
+            if not isinstance(check, Proof):
+                results += [one for one in found if one.id == check.id]
+            elif missing := _missing(results, (*check.requires, *check.checks)):
+                results.append(_blocked(check, missing))
+            elif not proofs:
+                results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
+            else:
+                if disturbed:
+                    recovered(env, exercise, observed, check, say)
+                else:
+                    during_proofs.enter_context(journal.excluded(env, exercise))
+                disturbed = True
+                results.append(prove(env, exercise, check, again, say))
     return [_filled(env, one) for one in results]
 
 

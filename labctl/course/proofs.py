@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import time
 from collections.abc import Callable, Iterable, Sequence
 
@@ -13,18 +12,16 @@ from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import Observation, PointResult, result
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, pause
+from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
-from labctl.text import InlineTranslation, Joined, ProgressCallback, Text
+from labctl.text import Joined, ProgressCallback, Text
 from labctl.threads import ThreadPool
 from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
 MAX_SHOWN_COMMAND = 80
-# `problem ENGLISH [KOREAN]` fails a proof's command with a message for the learner.
-PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit 1; }\n'
-PROBLEM_OUTPUT = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def prove(
@@ -120,8 +117,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
 
 def reason(stderr: str) -> str:
     """The message that a command passed to `problem`, or else the end of its stderr."""
-    said = PROBLEM_OUTPUT.search(stderr)
-    return InlineTranslation(said[1], ko=said[2]) if said else stderr.strip()[-300:]
+    return reported(stderr) or stderr.strip()[-300:]
 
 
 def _short(command: str) -> str:

@@ -8,9 +8,11 @@ from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.checks.cluster import views
+from labctl.course import event_checks
 from labctl.course.check_types import (
     CibCheck,
     CommandCheck,
+    EventsCheck,
     LoginCheck,
     PasswordCheck,
     PortCheck,
@@ -21,8 +23,9 @@ from labctl.course.check_types import (
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import Observation, PointResult, result, silent
 from labctl.course.port_check import try_port
+from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
-from labctl.engine.base import TIMEOUT_CODES
+from labctl.engine.base import TIMEOUT_CODES, Node
 from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.run import Result
@@ -33,6 +36,8 @@ ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
 # pacemaker's CRM_EX_NOSUCH: nothing in the CIB fits the XPath (crm_error(8)).
 NO_SUCH = 105
+LAST_COMPARISON = re.compile(r"(?P<rest>.+\])\[@(?P<attribute>[\w-]+)='(?P<value>[^']*)'\]", re.DOTALL)
+IDENTIFYING = ("id", "name", "uname")  # another value means another element, not a wrong one
 MAX_OUTPUT = 300
 SSH = (
     "ssh", "-n", "-o", "BatchMode=yes", "-o", "PreferredAuthentications=publickey",
@@ -57,6 +62,9 @@ def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[Poin
         return [result(observed, check, None, _cib(env, observed, check))]
     if isinstance(check, SchedulerCheck):
         return [result(observed, check, None, _scheduler(env, observed, check))]
+    if isinstance(check, EventsCheck):
+        found = event_checks.problems(env, observed, check, _members(observed, check))
+        return [result(observed, check, None, found)]
     if isinstance(check, RestoredCheck):
         return [result(observed, check, None, _restored(env, observed, check))]
     if isinstance(check, CommandCheck):
@@ -82,9 +90,10 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
     short = command if "\n" not in command and len(command) <= 60 else ""
     what = Text("`{run}`", run=short) if short else Text("the check's command")
     right = _expected_output(env, check) if short else ""
+    script = PROBLEM + command if "problem " in command else command
     began = time.monotonic()
     try:
-        answer = env.node(node).run(["bash", "-c", command], timeout=check.timeout, check=False)
+        answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if cut_off(answer, time.monotonic() - began, check.timeout):
@@ -97,6 +106,8 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
                 seconds=seconds,
             )
         ]
+    if problem := reported(answer.stderr):
+        return [problem]
     if check.rc is not None and answer.rc != check.rc:
         return [_found(check, what, right, answer.stderr.strip() or answer.stdout, answer.rc)]
     if any(_differs(env, check, answer.stdout)):
@@ -250,12 +261,35 @@ def _cib(env: ExerciseEnv, observed: Observation, check: CibCheck) -> list[str]:
     found = _elements(answer.stdout) if answer.ok else []
     if len(found) == check.count or (check.count is None and found):
         return []
+    actual = [] if found else _actual_values(env.node(running[0]), xpath)
     if check.found is not None:
-        return [check.found.text]
+        return [check.found.text, *actual]
     if not found:
-        return [Text("the cluster configuration has no matching entry")]
+        return actual or [Text("the cluster configuration has no matching entry")]
     ids = ", ".join(one.get("id", one.tag) for one in found)
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
+
+
+def _actual_values(node: Node, xpath: str) -> list[str]:
+    """If the XPath ends in a comparison of an attribute: the values of the elements that match the rest."""
+    last = LAST_COMPARISON.fullmatch(xpath.strip())
+    if last is None or "|" in xpath or last["attribute"] in IDENTIFYING:
+        return []
+    try:
+        answer = node.run(["cibadmin", "--query", "--xpath", last["rest"]], timeout=ASK_SECONDS, check=False)
+    except LabError:
+        return []
+    attribute = last["attribute"]
+    return [
+        Text(
+            "{what} is {found}, not {right}",
+            what=one.get("name") if one.tag == "nvpair" and attribute == "value" else attribute,
+            found=value,
+            right=last["value"],
+        )
+        for one in (_elements(answer.stdout) if answer.ok else [])[:1]
+        if (value := one.get(attribute)) is not None
+    ]
 
 
 def _elements(xml: str) -> list[ET.Element]:

@@ -30,6 +30,13 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) 
     return ""
 
 
+def primitives_of(cib: ET.Element, name: str) -> frozenset[str]:
+    """The id of the primitive that resource_of() finds, or the ids of those in a group or clone."""
+    resource = resource_of(cib, name)
+    named = [one for one in cib.iterfind("configuration/resources//*") if one.get("id") == resource]
+    return frozenset(primitive.get("id", "") for one in named for primitive in one.iter("primitive"))
+
+
 def can_run(node: Node, cib: ET.Element, resource: str, there: str) -> bool:
     """Whether the resource would run on a node if it were banned from all others. Raises LabError."""
     alone = copy.deepcopy(cib)

@@ -83,7 +83,8 @@ class _Evaluation:
         check, cib = self._check, self._cib
         wanted = [*check.where, *check.may, *check.never, *check.prefers, *check.scores]
         missing = [name for name in wanted if not resource_of(cib, name)]
-        missing += [name for name in check.watched if not resource_of(cib, name, PRIMITIVES)]
+        primitives = [*check.watched, *check.every, *check.restarts]
+        missing += [name for name in primitives if not resource_of(cib, name, PRIMITIVES)]
         if missing:
             yield Text("the cluster has no resource {name}", name=", ".join(dict.fromkeys(missing)))
             return
@@ -91,6 +92,9 @@ class _Evaluation:
             forget(cib, re.compile("|".join(f"{re.escape(name)}$" for name in check.forget)))
         yield from self._allowed()
         yield from self._unwatched()
+        yield from self._not_restarted()
+        if not any((check.where, check.prefers, check.scores, check.steps, check.moved)):
+            return
         case: list[str] = []
         if check.down:
             case.append(Text("without {nodes}", nodes=", ".join(check.down)))
@@ -137,8 +141,8 @@ class _Evaluation:
                         )
 
     def _unwatched(self) -> Iterator[str]:
-        """Report resources without a recurring monitor."""
-        for name in self._check.watched:
+        """Report resources without a recurring monitor, or without one of the required interval."""
+        for name in dict.fromkeys([*self._check.watched, *self._check.every]):
             resource, cib = resource_of(self._cib, name, PRIMITIVES), copy.deepcopy(self._cib)
             never_ran(cib, resource)
             then = simulate(self._node, cib)
@@ -147,6 +151,28 @@ class _Evaluation:
             elif f"{resource} monitor" not in then.steps:
                 yield Text(
                     "{resource} has no monitor operation, so the cluster would not notice its failure",
+                    resource=resource,
+                )
+            elif name in self._check.every and self._check.every[name] not in then.monitors[resource]:
+                yield Text(
+                    "{resource} is monitored every {found} s, not every {right} s",
+                    resource=resource,
+                    found=", ".join(f"{seconds:g}" for seconds in sorted(then.monitors[resource])),
+                    right=self._check.every[name],
+                )
+
+    def _not_restarted(self) -> Iterator[str]:
+        """Report resources that a failed monitor does not make the cluster stop and start again."""
+        for name in self._check.restarts:
+            resource = resource_of(self._cib, name, PRIMITIVES)
+            if not (options := failure(self._cib, resource)):
+                yield Text("{resource} is not running with a monitor operation", resource=resource)
+                continue
+            steps = simulate(self._node, self._cib, options).steps
+            if not {f"{resource} stop", f"{resource} start"} <= set(steps):
+                yield Text(
+                    "the cluster would not restart {resource} after a failure; see the `on-fail` option of "
+                    "its monitor operation",
                     resource=resource,
                 )
 

@@ -23,7 +23,7 @@ COMMAND = re.compile(
 )
 FUNCTION = re.compile(r"(\w+) ?\(\)")
 OPTIONAL = re.compile(r"command -v ([\w.-]+)")
-# bash's keywords and builtins, and the function that labctl.course.proofs defines for proofs.
+# bash's keywords and builtins, and the function that labctl.course.problem defines for checks.
 NO_PROGRAMS = frozenset({
     "break", "case", "cd", "command", "continue", "declare", "do", "done", "echo", "else", "esac", "eval",
     "exec", "exit", "export", "false", "fi", "for", "kill", "local", "mapfile", "printf", "problem", "read",

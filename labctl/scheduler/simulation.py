@@ -6,7 +6,7 @@ Each action copies the CIB, so this suits small transitions; labctl.scheduler.de
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile.schema import Runner
@@ -31,12 +31,13 @@ class Simulation:
 
     where: the nodes of each resource, group and clone; for a promotable clone, those where it is promoted.
     steps: the actions in order, such as "web stop"; "web monitor" is a recurring monitor.
-    scores: by resource and node.
+    scores: by resource and node.  monitors: by resource, the recurring monitors' intervals in seconds.
     """
 
     where: Mapping[str, frozenset[str]]
     steps: tuple[str, ...]
     scores: Mapping[str, Mapping[str, str]]
+    monitors: Mapping[str, set[float]] = field(default_factory=dict)
 
 
 def live_cib(node: Runner) -> ET.Element:
@@ -63,11 +64,16 @@ def parsed(xml: str) -> Simulation:
     scores: dict[str, dict[str, str]] = {}
     for one in root.iterfind("allocations/node_weight"):
         scores.setdefault(_plain(one), {})[one.get("node", "")] = one.get("score", "")
-    done = root.iterfind("transition/rsc_action")
+    done = root.findall("transition/rsc_action")
+    monitors: dict[str, set[float]] = {}
+    for one in done:
+        if _action(one) == "monitor":
+            monitors.setdefault(_plain(one, "resource"), set()).add(int(one.get("interval", "0")) / 1000)
     return Simulation(
         {name: frozenset(nodes) for name, nodes in where.items()},
         tuple(f"{_plain(one, 'resource')} {_action(one)}" for one in done),
         scores,
+        monitors,
     )
 
 

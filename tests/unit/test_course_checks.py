@@ -25,7 +25,7 @@ from labctl.errors import ActionFailed
 from labctl.language import load
 from labctl.probe.facts import Fencing, NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
-from labctl.run import Result
+from labctl.run import Result, run
 from labctl.text import translate
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost, differences
@@ -592,3 +592,25 @@ def test_a_fingerprint_takes_pcsd_for_started_while_it_starts() -> None:
         assert differences(before, starting) == []
     assert differences(before, fingerprint(edited(with_unit("pcsd", "inactive"))))
     assert differences(before, fingerprint(edited(with_unit("corosync", "activating", "corosync.service"))))
+
+
+def test_a_failed_cib_check_names_the_actual_value() -> None:
+    def cibadmin(words: tuple[str, ...], _: str | None) -> Result:
+        exact = "@value" in words[-1]
+        return Result(
+            words, 105 if exact else 0, "" if exact else "<nvpair name='ip' value='192.0.2.7'/>", ""
+        )
+
+    engine = FakeEngine(on=ALL)
+    engine.script(["cibadmin"], cibadmin)
+    [result] = ask(env(engine), observed(), check("cib", xpath="//nvpair[@name='ip'][@value='192.0.2.1']"))
+    assert "192.0.2.7" in result.found[0]
+
+
+def test_a_command_reports_its_own_problem() -> None:
+    engine = FakeEngine(on=ALL)
+    engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
+    one = check("command", on="node1", run='problem "it is $((6 * 7))" "42입니다"', rc=None, found=TEXT)
+    [result] = ask(env(engine), observed(), one)
+    assert result.found == ("it is 42",)
+    assert translate(result.found[0], load("ko")) == "42입니다"

@@ -270,3 +270,22 @@ def test_an_incomplete_simulation_does_not_prove_that_nothing_runs(engine: FakeE
         ["crm_simulate"], Result((), 0, "<pacemaker-result><modifications/></pacemaker-result>", "")
     )
     assert asked(engine, where={"web": "nowhere"})
+
+
+def test_the_interval_of_a_monitor_is_judged(engine: FakeEngine) -> None:
+    started = answer({"web": "node1"}, steps=("web start", "web monitor"))
+    engine.script(
+        ["crm_simulate"], Result((), 0, started.replace("'monitor'", "'monitor' interval='25000'"), "")
+    )
+    assert asked(engine, every={"apache": 25}) == []
+    assert "25" in asked(engine, every={"apache": 10})[0]
+
+
+@pytest.mark.parametrize(
+    ("steps", "restarts"),
+    [(("vip stop", "vip start"), True), (("vip stop",), False), (("vip start",), False)],
+)
+def test_a_restart_is_a_stop_and_a_start(engine: FakeEngine, steps: tuple[str, ...], restarts: bool) -> None:
+    engine.script(["crm_simulate"], Result((), 0, answer({"vip": "node1"}, steps=steps), ""))
+    assert bool(asked(engine, restarts="vip")) is not restarts
+    assert asked(engine, restarts="web"), "it has no monitor that could fail"

@@ -1,0 +1,179 @@
+"""The events of an exercise, read from the nodes' journals.
+
+The journals are the evidence because no cluster command rewrites them, whereas refresh and cleanup erase the
+operation history and the fencing history. labctl adds two kinds of lines of its own: the start of an
+exercise, and the period in which proofs disturbed the lab.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+
+from labctl.course.check_types import EventsCheck
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import Exercise
+from labctl.errors import LabError
+from labctl.probe.facts.history import LINE, OF_NODES, RESULT, TOGETHER, Event, read
+from labctl.threads import ThreadPool
+
+SECONDS = 20.0
+TAG = "labctl"
+STARTED = re.compile(r"Exercise \S+ started")
+TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
+# The sync keeps the line if a virtual machine loses power right afterwards.
+WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
+CLUSTER_PROGRAMS = ("corosync", "pacemaker-controld", "pacemaker-schedulerd")
+CLUSTER_LINES = (
+    r"Result of | was terminated | will be fenced| is unclean: |Actions: "
+    r"|QUORUM. Members|primary component|starting up"
+)
+# $0 selects the lines; grep exits with 1 if there are none.
+READ = 'set -o pipefail; journalctl --no-pager -q -o short-unix "$@" | { grep -aE "$0" || [ $? = 1 ]; }'
+# The scheduler's summary of a transition (lib/pacemaker/pcmk_output.c, rsc_action_item()).
+LEAVES = re.compile(r"Actions: (?:Move|Stop|Recover) +([^\s:]+)\S* +\( *(?:[A-Z][a-z]+ )?(\S+)")
+ACTIVE = frozenset({"ok", "promoted", "master"})  # results of a probe
+
+
+@dataclass(frozen=True)
+class Record:
+    """An event and its circumstances.
+
+    event: its kind may also be "logged"; then `about` is the program and `reason` the message.
+    node: the lab's name of the node on which it happened, or which it is about.
+    running: the resources that were active on that node just before.
+    """
+
+    event: Event
+    node: str
+    running: frozenset[str] = frozenset()
+
+
+def mark_start(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Exclude everything that has happened so far from the exercise's events."""
+    if _needs_events(exercise):
+        _write(env, exercise, f"Exercise {exercise.id} started")
+
+
+@contextlib.contextmanager
+def excluded(env: ExerciseEnv, exercise: Exercise) -> Iterator[None]:
+    """Exclude the events of the block from later gradings, so that a proof does not count as the learner."""
+    began = _now(env, exercise) if _needs_events(exercise) else ""
+    try:
+        yield
+    finally:
+        if began:
+            _write(env, exercise, f"Tests of the exercise ran since {began}")
+
+
+def _needs_events(exercise: Exercise) -> bool:
+    return any(isinstance(check, EventsCheck) for check in exercise.checks)
+
+
+def _now(env: ExerciseEnv, exercise: Exercise) -> str:
+    """The time by the nodes' clock, which in virtual machines is not the host's; "" if none responds."""
+    for name in exercise.nodes:
+        with contextlib.suppress(LabError):
+            return env.node(name).run(["date", "+%s.%N"], timeout=SECONDS).stdout.strip()
+    return ""
+
+
+def _write(env: ExerciseEnv, exercise: Exercise, line: str) -> None:
+    def write(name: str) -> None:
+        with contextlib.suppress(LabError):  # one node's line is enough, and a node may be off
+            env.node(name).run(["sh", "-c", WRITE, line], timeout=SECONDS)
+
+    with ThreadPool(len(exercise.nodes)) as pool:
+        list(pool.map(write, exercise.nodes))
+
+
+def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:
+    """A node's cluster events, and all lines of these programs. Raises LabError."""
+    wanted = (TAG, *programs)
+    selected = "|".join([CLUSTER_LINES, *(rf" {name}\[" for name in wanted)])
+    identifiers = [f"--identifier={name}" for name in dict.fromkeys((*CLUSTER_PROGRAMS, *wanted))]
+    argv = ["bash", "-c", READ, selected, *identifiers]
+    return env.node(node).run(argv, timeout=SECONDS).stdout.splitlines()
+
+
+def records(
+    journals: Mapping[str, list[str]],
+    members: Mapping[str, Mapping[int, str]],
+    programs: Collection[str] = (),
+) -> list[Record]:
+    """The events since the exercise's start, oldest first, without those that proofs caused.
+
+    journals: lines by node.  members: for each node, the names of its cluster's nodes by corosync's id.
+    programs: those whose lines become "logged" events.
+    """
+    found = [
+        (event, node)
+        for node, lines in journals.items()
+        for event in (*read(lines, members.get(node, {})), *_other_events(node, lines, {TAG, *programs}))
+    ]
+    found.sort(key=lambda pair: pair[0].at)
+    marks = [event for event, _ in found if (event.kind, event.about) == ("logged", TAG)]
+    start = max((mark.at for mark in marks if STARTED.fullmatch(mark.reason)), default=0.0)
+    tests = [(float(since[1]), mark.at) for mark in marks if (since := TESTED.fullmatch(mark.reason))]
+    return [
+        record
+        for record in _with_running(_once(found))
+        if record.event.at > start and not any(begin <= record.event.at <= end for begin, end in tests)
+    ]
+
+
+def _other_events(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[Event]:
+    """The lines of these programs, and what probes and the scheduler report about where resources are."""
+    for line in filter(None, map(LINE.match, lines)):
+        at, words = float(line["at"]), line["words"]
+        if line["program"] in programs:
+            yield Event(at, "logged", line["program"], node, reason=line[0].partition("]: ")[2].strip())
+        if (result := RESULT.match(words)) and result[1] == "probe":
+            yield Event(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
+        elif leaves := LEAVES.match(words):
+            yield Event(at, "leaves", leaves[1], leaves[2])
+
+
+def _once(reports: Iterable[tuple[Event, str]]) -> Iterator[Record]:
+    """Merge the reports that several nodes make of one fencing or membership change."""
+    last: dict[tuple[str, str], tuple[float, set[str]]] = {}
+    for event, reporter in reports:
+        if event.kind not in OF_NODES:
+            yield Record(event, _short(event.node))
+            continue
+        if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
+            yield Record(replace(event, about=reporter), reporter)
+            continue
+        at, reporters = last.get((event.kind, event.about), (0.0, set()))
+        if event.at - at > TOGETHER or reporter in reporters:
+            last[event.kind, event.about] = (event.at, {reporter})
+            yield Record(event, _short(event.about))
+        else:
+            reporters.add(reporter)
+
+
+def _with_running(found: Iterable[Record]) -> Iterator[Record]:
+    """Follow the resources from node to node, and drop the events that serve only that."""
+    running: dict[str, set[str]] = {}
+    unclean: set[str] = set()
+    for record in found:
+        kind, resource = record.event.kind, record.event.about
+        here = running.setdefault(record.node, set())
+        if kind not in ("active", "inactive", "leaves", "to-fence"):
+            yield replace(record, running=frozenset(here))
+        # A virtual machine that loses power also loses its last lines, so the scheduler's view counts, too.
+        if kind in ("started", "active") or (kind == "leaves" and record.node in unclean):
+            here.add(resource)
+        elif kind in ("stopped", "inactive"):
+            here.discard(resource)
+        elif kind == "to-fence":
+            unclean.add(record.node)
+        elif kind == "fenced":
+            unclean.discard(record.node)
+            here.clear()
+
+
+def _short(hostname: str) -> str:
+    return hostname.partition(".")[0]

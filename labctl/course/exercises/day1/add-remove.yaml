@@ -21,8 +21,8 @@ tasks:
     ko: >-
       node1, node2, node3에서 {cluster.name} 클러스터가 실행 중입니다. 먼저 node4를 전체 이름으로 추가하고
       node4에서도 클러스터를 시작하세요. hacluster 암호는 {password.hacluster}이고, pcsd는 이미 실행 중입니다.
-  - en: When all four nodes are online, remove node3 from the cluster and check the list of members.
-    ko: 네 노드가 모두 online이 되면 클러스터에서 node3을 제거하고 구성원 목록을 확인하세요.
+  - en: When all four nodes are online, remove node3 from the cluster.
+    ko: 네 노드가 모두 online이 되면 클러스터에서 node3을 제거하세요.
   - en: Add node3 again. At the end, all four nodes are online, and the cluster starts on each of them at boot.
     ko: node3을 다시 추가하세요. 마지막에는 네 노드가 모두 online이고, 부팅할 때 클러스터가 시작되어야 합니다.
 hints:
@@ -30,10 +30,11 @@ hints:
     ko: 노드를 추가하기 전에 pcs가 그 노드를 알아야 합니다. node1에서 `pcs host auth` 명령을 실행하세요.
   - en: >-
       On node1: `pcs cluster node add {node4.hostname} --start --enable`. To remove a node: `pcs cluster node
-      remove {node3.hostname}`.
+      remove {node3.hostname}`. `pcs cluster status` lists the members.
     ko: >-
       node1에서 `pcs cluster node add {node4.hostname} --start --enable` 명령으로 추가하고,
-      `pcs cluster node remove {node3.hostname}` 명령으로 제거합니다.
+      `pcs cluster node remove {node3.hostname}` 명령으로 제거합니다. 구성원 목록은 `pcs cluster status` 명령으로
+      볼 수 있습니다.
   - en: Removing a node deletes the cluster's configuration on it. A node that is only stopped is still a member.
     ko: 노드를 제거하면 그 노드의 클러스터 설정이 지워집니다. 멈추기만(stop) 한 노드는 여전히 구성원입니다.
 notes:
@@ -110,10 +111,10 @@ checks:
     # Pacemaker 2.1.5 may then take one for the other, and elect a DC without end.
     final: true
     run: |
-      conf=/etc/corosync/corosync.conf
-      ! grep -q 'name: '{node1.hostname} $conf || grep -q 'name: '{node3.hostname} $conf ||
-        grep -q 'name: '{node4.hostname} $conf || exit 1
-      ! grep -A 1 'name: '{node4.hostname} $conf | grep -q 'nodeid: 3'
+      {include:scripts/nodelist.sh}
+      nodes=$(nodelist)
+      ! grep -q {node1.hostname} <<<"$nodes" || grep -q -e {node3.hostname} -e {node4.hostname} <<<"$nodes" || exit 1
+      ! grep -qx {node4.hostname}' 3' <<<"$nodes"
     found:
       en: >-
         node3 was removed before node4 was added, so the steps can no longer be checked. Start again with `labctl
@@ -129,7 +130,7 @@ checks:
     type: command
     task: 1
     on: node1
-    run: &journal journalctl --no-pager -o cat -u corosync
+    run: journalctl --no-pager -o cat -u corosync
     matches: 'Members\[4\]: 1 2 3 4$'
     found:
       en: the cluster has not had four members yet
@@ -143,8 +144,11 @@ checks:
     type: command
     task: 2
     on: node1
-    run: *journal
-    matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Config reload'
+    # pcs appends a new node to the list, so node3 precedes node4 only if it was never removed.
+    run: |
+      {include:scripts/nodelist.sh}
+      ! nodelist | sed '/^'{node4.hostname}' /q' | grep -q {node3.hostname} && journalctl --no-pager -o cat -u corosync
+    matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$'
     found:
       en: node3 has not been removed from the four members yet; a node that is only stopped stays a member
       ko: 네 구성원에서 아직 node3을 제거하지 않았습니다. 멈추기만 한 노드는 여전히 구성원입니다
@@ -157,8 +161,10 @@ checks:
     type: command
     task: 3
     on: node1
-    run: *journal
-    matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Config reload.*Members\[4\]: 1 2 3 4$'
+    run: |
+      {include:scripts/nodelist.sh}
+      nodelist | grep -q {node3.hostname} && journalctl --no-pager -o cat -u corosync
+    matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Members\[4\]: 1 2 3 4$'
     found:
       en: node3 has not been added again yet
       ko: 아직 node3을 다시 추가하지 않았습니다
@@ -235,6 +241,7 @@ near_miss:
           pcs host auth -u hacluster -p {password.hacluster} {node4.hostname}
           pcs cluster node add {node4.hostname} --start --enable --wait={pace.start}
           pcs cluster stop {node3.hostname}
+          pcs cluster reload corosync
           pcs cluster start {node3.hostname} --wait={pace.start}
         timeout: 300
     fails: left

@@ -22,8 +22,8 @@ tasks:
     ko: >-
       모든 노드의 기본 zone에서 high-availability 서비스를 허용하세요. 지금 적용되고 영구 설정에도 있어야 합니다.
       인터페이스는 그 zone에 그대로 두세요.
-  - en: Port 8404, which the cluster does not use, stays closed.
-    ko: 클러스터가 쓰지 않는 8404 포트는 닫힌 채로 두세요.
+  - en: TCP port 8404, which the cluster does not use, stays closed.
+    ko: 클러스터가 쓰지 않는 TCP 8404 포트는 닫힌 채로 두세요.
 hints:
   - en: >-
       `firewall-cmd --get-services` lists the predefined services. `firewall-cmd --info-service=high-availability`
@@ -96,6 +96,22 @@ checks:
       en: The permanent configuration allows high-availability
       ko: 영구 설정이 high-availability를 허용합니다
     look: "labctl exec {node} -- firewall-cmd --permanent --list-all"
+  - id: zone
+    type: command
+    task: 2
+    run: |
+      firewall-cmd --get-active-zones |
+        awk -v own="$(firewall-cmd --get-default-zone)" '/^[^ ]/ { zone = $1 } /interfaces:/ && zone != own'
+    equals: ""
+    timeout: 30
+    requires: [daemon]
+    found:
+      en: an interface is in another zone, where the rules of the default zone do not apply
+      ko: 다른 zone에 속한 인터페이스가 있습니다. 거기에는 기본 zone의 규칙이 적용되지 않습니다
+    point:
+      en: All interfaces are in the default zone
+      ko: 모든 인터페이스가 기본 zone에 있습니다
+    look: &zones "labctl exec {node} -- firewall-cmd --get-active-zones"
   - id: pcsd
     type: port
     task: 2
@@ -105,7 +121,7 @@ checks:
     point:
       en: pcsd's port can be reached from another node
       ko: 다른 노드에서 pcsd 포트에 접속됩니다
-    look: &ports "labctl exec {node} -- firewall-cmd --get-active-zones"
+    look: *zones
   - id: corosync
     type: port
     task: 2
@@ -116,7 +132,7 @@ checks:
     point:
       en: corosync's port can be reached from another node
       ko: 다른 노드에서 corosync 포트에 접속됩니다
-    look: *ports
+    look: *zones
   - id: others
     type: port
     task: 3
@@ -134,7 +150,7 @@ checks:
     on: [node1, node2, node3, node4]
     run: firewall-cmd --reload
     undo: firewall-cmd --add-service=high-availability
-    checks: [now, pcsd, corosync, others]
+    checks: [now, zone, pcsd, corosync, others]
     requires: [permanent]
     point:
       en: The rules still apply after a reload of the firewall
@@ -170,6 +186,15 @@ near_miss:
         run: firewall-cmd --add-port=8404/tcp
     fails: others
     says: TCP port 8404 is reachable from node1
+  - why:
+      en: On node2 the storage interface is in the zone trusted, which allows everything.
+      ko: node2의 storage 인터페이스를 모든 접속을 허용하는 trusted zone에 넣었습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: firewall-cmd --zone=trusted --change-interface={interface.storage}
+    fails: zone
+    says: an interface is in another zone
 debrief:
   remember:
     en: >-

@@ -106,7 +106,8 @@ checks:
   - id: lasting
     type: command
     task: 1
-    run: test "$(cat /etc/hostname)" = "$(hostname)"
+    # hostname(5): comments and empty lines are ignored.
+    run: test "$(awk 'NF && $1 !~ /^#/ { print $1; exit }' /etc/hostname)" = "$(hostname)"
     requires: [hostname]
     found:
       en: /etc/hostname has another name, which the node takes at the next boot
@@ -118,7 +119,7 @@ checks:
   - id: other
     type: command
     task: 2
-    run: grep -E '^[[:space:]]*[^#[:space:]]*:[^#]*[[:space:]](node[1-4]|storage|cli)([.[:space:]]|$)' /etc/hosts
+    run: grep -iE '^\s*[^#[:space:]]*:[^#]*\s(node[1-4](\.example\.com)?|storage|cli)(\s|#|$)' /etc/hosts
     rc: null
     equals: ""
     requires: [table]
@@ -144,6 +145,7 @@ also_right:
           printf '%s\t%s\n' {node4.internal} 'storage cli' >>/etc/hosts
           mine=$(ip -4 -o address show {interface.internal} | awk '{ sub("/.*", "", $4); print $4; exit }')
           hostnamectl set-hostname "$(awk -v mine=$mine '$1 == mine { print $2; exit }' /etc/hosts)"
+          printf '%s\n' '# set by hand' "$(hostname)" >/etc/hostname
 near_miss:
   - why:
       en: The table also has an IPv6 address for a node.

@@ -105,15 +105,15 @@ checks:
     type: command
     task: 1
     on: node4
-    run: getent passwd rouser
-    matches: '/(nologin|false)$'
+    run: getent passwd rouser && id --groups --name rouser
+    matches: '/(nologin|false)$.*(^| )haclient( |$)'
     found:
-      en: node4 has no user rouser, or rouser has a login shell
-      ko: node4에 rouser가 없거나 로그인 셸이 있습니다
+      en: node4 has no user rouser, or rouser has a login shell or is not in the group haclient
+      ko: node4에 rouser가 없거나, 로그인 셸이 있거나, haclient 그룹에 속하지 않습니다
     point:
-      en: rouser has no login shell
-      ko: rouser에게 로그인 셸이 없습니다
-    look: labctl exec node4 -- getent passwd rouser
+      en: rouser has no login shell and is in the group haclient
+      ko: rouser는 로그인 셸이 없고 haclient 그룹에 속합니다
+    look: labctl exec node4 -- sh -c 'getent passwd rouser; id rouser'
   - id: password
     type: password
     task: 3
@@ -128,26 +128,40 @@ checks:
     type: cib
     task: 2
     on: node4
-    xpath: //acls/*[@id='rouser' or @id='haclient']/role[@id='read-only']
+    xpath: >-
+      //acls[acl_role[@id='read-only']/acl_permission[@kind='read']]
+      /*[@id='rouser' or @name='rouser' or @id='haclient' or @name='haclient']/role[@id='read-only']
     found:
-      en: neither rouser nor its group haclient has this role
-      ko: rouser에게도, rouser가 속한 haclient 그룹에도 이 역할이 없습니다
+      en: neither rouser nor its group haclient has this role, or the role has no read permission
+      ko: rouser에게도, rouser가 속한 haclient 그룹에도 이 역할이 없거나, 역할에 읽기 권한이 없습니다
     point:
       en: rouser has the role read-only
       ko: rouser에게 read-only 역할이 있습니다
+    look: labctl exec node4 -- pcs acl
+  - id: enabled
+    type: command
+    task: 2
+    on: node4
+    run: crm_attribute --name enable-acl --query --quiet --default false
+    matches: '(?i)^(true|on|yes|y|1)$'
+    found:
+      en: ACLs are disabled, so every member of haclient can change everything
+      ko: ACL이 꺼져 있어서 haclient 그룹의 누구나 모든 것을 바꿀 수 있습니다
+    point:
+      en: ACLs are enabled
+      ko: ACL이 켜져 있습니다
     look: labctl exec node4 -- pcs acl
   - id: write
     type: again
     task: 3
     on: node4
     run: |
-      # Pacemaker itself marks what a user may write: cibadmin(8), --show-access.
-      writable() { cibadmin --query --user $1 --show-access=namespace 2>/dev/null | sed -n 's/.*<pcmk-access-writable:\([a-z_]*\).*/\1/p'; }
+      {include:scripts/acl-writable.sh}
       for user in rouser cluster-monitor; do
         if runuser -u $user -- crm_attribute --name labctl-proof --update 1 2>/dev/null; then
           problem "$user could change the configuration" "$user 사용자가 설정을 바꿀 수 있었습니다"
         fi
-        part=$(writable $user | head -n 1)
+        part=$(writable $user)
         test -z "$part" || problem "$user could change $part" "$user 사용자가 $part 부분을 바꿀 수 있었습니다"
       done
     undo: crm_attribute --name labctl-proof --delete
@@ -159,7 +173,7 @@ checks:
       en: Neither user can change anything
       ko: 두 사용자 모두 아무것도 바꿀 수 없습니다
     look: labctl exec node4 -- pcs acl
-at_start: [read, practice, shell, password, role]
+at_start: [read, practice, shell, password, role, enabled]
 also_right:
   - why:
       en: One role is given to the whole group haclient, which both users belong to.

@@ -112,6 +112,20 @@ checks:
       en: The cluster has the alert with this file as recipient
       ko: 클러스터에 이 파일을 recipient로 쓰는 알림이 있습니다
     look: labctl exec node1 -- pcs alert
+  - id: unfiltered
+    type: cib
+    task: 3
+    xpath: >-
+      //alerts/alert[@path='/var/lib/pacemaker/alert_file.sh'][recipient[@value='/var/log/pcmkn_alert_file.log']]
+      [not(select) or select[select_nodes and select_fencing and select_resources]]
+    requires: [alert]
+    found:
+      en: the select element of the alert leaves out a kind of event
+      ko: 알림의 select 요소에서 빠진 이벤트 종류가 있습니다
+    point:
+      en: The alert reports events of nodes, of fencing and of resources
+      ko: 알림이 노드, 펜싱, 리소스의 이벤트를 모두 알립니다
+    look: labctl exec node1 -- cibadmin --query --scope alerts
   - id: event
     type: again
     task: 3
@@ -176,6 +190,15 @@ near_miss:
       - {on: [node1, node2, node3], run: rm /var/log/pcmkn_alert_file.log}
     fails: log
     says: hacluster cannot write to /var/log/pcmkn_alert_file.log
+  - why:
+      en: The alert is limited to resources, so the loss of a node is not recorded.
+      ko: 알림을 리소스로 한정해서 노드를 잃어도 기록되지 않습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: cibadmin --modify --scope alerts --xml-text '<alert id="alert_file"><select><select_resources/></select></alert>'
+    fails: unfiltered
+    says: leaves out a kind of event
 debrief:
   remember:
     en: Any node may have to run the alert agent. So the script and its file must exist on every node.

@@ -20,10 +20,10 @@ tasks:
       /var/mail/root에 도착해야 합니다.
   - en: >-
       On all four nodes, install the sample agent alert_smtp.sh as /var/lib/pacemaker/alert_smtp.sh. hacluster can
-      run it, and only root can change it.
+      run it, and only root can write to it.
     ko: >-
       네 노드 모두에 예제 에이전트 alert_smtp.sh를 /var/lib/pacemaker/alert_smtp.sh로 설치하세요.
-      hacluster가 실행할 수 있고 root만 바꿀 수 있어야 합니다.
+      hacluster가 실행할 수 있고 root만 쓸 수 있어야 합니다.
   - en: Create an alert in the cluster that sends every event to root@localhost.
     ko: 모든 이벤트를 root@localhost로 보내는 클러스터 알림을 만드세요.
 hints:
@@ -84,13 +84,14 @@ checks:
     task: 2
     run: |
       runuser -u hacluster -- test -x /var/lib/pacemaker/alert_smtp.sh &&
-      ! runuser -u hacluster -- test -w /var/lib/pacemaker/alert_smtp.sh
+      ! runuser -u hacluster -- test -w /var/lib/pacemaker/alert_smtp.sh &&
+      stat -L -c '%U %G %A' /var/lib/pacemaker/alert_smtp.sh | grep -qE '^root (root .{8}|\S+ .{5}-..)-'
     found:
-      en: /var/lib/pacemaker/alert_smtp.sh is missing, hacluster cannot run it, or hacluster can change it
-      ko: /var/lib/pacemaker/alert_smtp.sh가 없거나, hacluster가 실행할 수 없거나, hacluster가 바꿀 수 있습니다
+      en: /var/lib/pacemaker/alert_smtp.sh is missing, hacluster cannot run it, or a user other than root owns it or can write to it
+      ko: /var/lib/pacemaker/alert_smtp.sh가 없거나, hacluster가 실행할 수 없거나, root가 아닌 사용자가 소유하거나 쓸 수 있습니다
     point:
-      en: hacluster can run the agent, but cannot change it
-      ko: hacluster가 에이전트를 실행할 수 있지만 바꿀 수는 없습니다
+      en: hacluster can run the agent, and only root can write to it
+      ko: hacluster가 에이전트를 실행할 수 있고, root만 쓸 수 있습니다
     look: labctl exec {node} -- ls -l /var/lib/pacemaker
   - id: alert
     type: cib
@@ -103,6 +104,20 @@ checks:
       en: The cluster has an alert with this agent and the recipient root@localhost
       ko: 클러스터에 이 에이전트를 쓰고 recipient가 root@localhost인 알림이 있습니다
     look: labctl exec node1 -- pcs alert
+  - id: unfiltered
+    type: cib
+    task: 3
+    xpath: >-
+      //alerts/alert[@path='/var/lib/pacemaker/alert_smtp.sh'][recipient[@value='root@localhost']]
+      [not(select) or select[select_nodes and select_fencing and select_resources]]
+    requires: [alert]
+    found:
+      en: the select element of the alert leaves out a kind of event
+      ko: 알림의 select 요소에서 빠진 이벤트 종류가 있습니다
+    point:
+      en: The alert reports events of nodes, of fencing and of resources
+      ko: 알림이 노드, 펜싱, 리소스의 이벤트를 모두 알립니다
+    look: labctl exec node1 -- cibadmin --query --scope alerts
   - id: mail
     type: again
     task: 3
@@ -167,6 +182,14 @@ near_miss:
       - {on: node4, run: pcs alert recipient update my-alert_mail value=root}
     fails: alert
     says: exactly this recipient
+  - why:
+      en: On node3 the agent is read-only, but belongs to hacluster, which can make it writable.
+      ko: node3의 에이전트가 읽기 전용이지만 hacluster 소유여서, hacluster가 쓰기 권한을 줄 수 있습니다.
+    after: solution
+    steps:
+      - {on: node3, run: chown hacluster /var/lib/pacemaker/alert_smtp.sh && chmod 555 /var/lib/pacemaker/alert_smtp.sh}
+    fails: agent
+    says: a user other than root owns it
 debrief:
   remember:
     en: Do not rely on an alert that you have never tested. Cause an event and check the mailbox.

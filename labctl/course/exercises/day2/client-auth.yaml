@@ -110,6 +110,9 @@ checks:
       if su -s /bin/bash - rouser -c "/usr/sbin/pcs property set labctl-proof=1 --force" </dev/null 2>/dev/null; then
         problem "rouser could change the configuration" "rouser가 설정을 바꿀 수 있었습니다"
       fi
+      {include:scripts/acl-writable.sh}
+      part=$(writable rouser)
+      test -z "$part" || problem "rouser could change $part" "rouser가 $part 부분을 바꿀 수 있었습니다"
     undo: crm_attribute --name labctl-proof --delete
     checks: [own]
     requires: [status]
@@ -130,6 +133,14 @@ also_right:
       - on: node4
         run: cd /home/rouser && runuser -u rouser -- env HOME=/home/rouser /usr/sbin/pcs client local-auth -u rouser -p {password.root}
 near_miss:
+  - why:
+      en: rouser was also given the right to change constraints.
+      ko: rouser에게 제약 조건을 바꿀 권한도 주었습니다.
+    after: solution
+    steps:
+      - {on: node4, run: pcs acl permission add read-only write xpath //constraints}
+    fails: write
+    says: rouser could change constraints
   - why:
       en: rouser signs in as hacluster. This works, but rouser can then do everything that hacluster can.
       ko: rouser가 hacluster로 로그인했습니다. 동작은 하지만 rouser가 hacluster의 모든 권한을 갖게 됩니다.

@@ -183,8 +183,7 @@ checks:
     task: 3
     on: node1
     requires: [backup]
-    script: scripts/config_compare_backup.py
-    equals: same
+    script: scripts/same_configuration.py /root/cluster.tar.bz2
     found:
       en: the live configuration differs from the backup
       ko: 현재 설정이 백업과 다릅니다

@@ -21,11 +21,11 @@ tasks:
       node1과 node2가 주 사이트이고, node3과 node4는 DRsite 클러스터입니다. DRsite를 복구 사이트로 지정하세요.
       모든 노드가 양쪽 사이트를 알고, 각 사이트의 pcs가 상대 사이트의 노드와 통신할 수 있어야 합니다.
   - en: >-
-      The primary site serves the address {vip.web} with the resource vip. Prepare the same on the recovery site, but
-      disabled: the address must never be on both sites.
+      The primary site serves the address {vip.web} with the resource vip. Prepare a resource for the same
+      address on the recovery site, but disabled: the address must never be on both sites.
     ko: >-
-      주 사이트는 리소스 vip로 주소 {vip.web}를 서비스합니다. 복구 사이트에도 똑같이 준비하되 비활성(disabled) 상태로
-      두세요. 이 주소가 양쪽에 동시에 있으면 안 됩니다.
+      주 사이트는 리소스 vip로 주소 {vip.web}를 서비스합니다. 복구 사이트에도 같은 주소의 리소스를 준비하되
+      비활성(disabled) 상태로 두세요. 이 주소가 양쪽에 동시에 있으면 안 됩니다.
   - en: >-
       The recovery site can take over. The check stops the primary site and enables what you prepared; the address must
       answer again.
@@ -104,19 +104,20 @@ checks:
   - id: sites
     type: command
     task: 1
-    on: [node1, node3]
     run: |
-      others='{node3.hostname} {node4.hostname}'
-      [ "$(uname -n)" = {node1.hostname} ] || others='{node1.hostname} {node2.hostname}'
+      case $(uname -n) in
+        {node1.hostname} | {node2.hostname}) others='{node3.hostname} {node4.hostname}' ;;
+        *) others='{node1.hostname} {node2.hostname}' ;;
+      esac
       pcs dr config && pcs pcsd status $others
     matches: 'Remote site:.*: Online.*: Online'
     found:
-      en: this site does not know the other, or pcs does not reach it
-      ko: 이 사이트가 다른 사이트를 모르거나, pcs가 그곳과 통신하지 못합니다
+      en: this node does not know the other site, or pcs does not reach it
+      ko: 이 노드가 다른 사이트를 모르거나, pcs가 그곳과 통신하지 못합니다
     timeout: 60
     point:
-      en: Each site knows both, and reaches the other
-      ko: 각 사이트가 양쪽을 모두 알고 서로 통신할 수 있습니다
+      en: Every node knows both sites and reaches the other one
+      ko: 모든 노드가 양쪽 사이트를 알고 상대 사이트와 통신할 수 있습니다
     look: labctl exec {node} -- pcs dr config
   - id: primary
     type: command

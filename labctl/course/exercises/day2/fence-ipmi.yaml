@@ -109,19 +109,15 @@ checks:
   - id: devices
     type: command
     task: 1
-    run: |
-      devices() { stonith_admin --list "$1" --output-as=xml | sed -n 's/.*<item name="device">\(.*\)<.item>.*/\1/p'; }
-      for pair in {node1.hostname}/{node1.bmc_port} {node2.hostname}/{node2.bmc_port} {node3.hostname}/{node3.bmc_port} {node4.hostname}/{node4.bmc_port}; do
-        node=${pair%/*}
-        test "$node" != "$(uname -n)" || continue
-        for device in $(devices "$node"); do
-          test "$(crm_resource --quiet --resource "$device" --get-parameter ipport)" = "${pair#*/}" && continue 2
-        done
-        exit 1
-      done
+    script: scripts/fence-ipmi-devices.sh
+    timeout: 30
     found:
-      en: another node has no fence device that uses its BMC. Does pcmk_host_list have the full name of the node?
-      ko: 자기 BMC를 쓰는 펜스 장치가 없는 노드가 있습니다. pcmk_host_list에 노드의 전체 이름이 있는지 확인하세요
+      en: >-
+        another node has no fence device that uses its BMC, or has one with another agent, another port or an
+        action other than reboot. Does pcmk_host_list have the full name of the node, and no other?
+      ko: >-
+        자기 BMC를 쓰는 펜스 장치가 없는 노드가 있거나, 에이전트나 포트가 다르거나 동작이 reboot가 아닌 장치가
+        있습니다. pcmk_host_list에 그 노드의 전체 이름만 있는지 확인하세요
     point:
       en: Each node has a fence device that uses its own BMC
       ko: 노드마다 자기 BMC를 쓰는 펜스 장치가 있습니다
@@ -232,6 +228,18 @@ near_miss:
         run: crm_resource --resource fence-node3 --set-parameter ipport --parameter-value {node2.bmc_port}
     fails: devices
     says: no fence device that uses its BMC
+  - why:
+      en: The device for node2 only switches the node off, so it never comes back.
+      ko: node2의 장치가 노드를 끄기만 해서 노드가 돌아오지 않습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          crm_resource --resource fence-node3 --set-parameter ipport --parameter-value {node3.bmc_port}
+          crm_resource --resource fence-node2 --set-parameter pcmk_reboot_action --parameter-value off
+        settle: true
+    fails: devices
+    says: an action other than reboot
 debrief:
   remember:
     en: >-

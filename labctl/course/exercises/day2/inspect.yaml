@@ -104,16 +104,30 @@ solution:
       en: The current state shows only that all members are there. Past events are in the journal.
       ko: 현재 상태에는 구성원이 모두 있다는 것만 보입니다. 지난 이벤트는 저널에 있습니다.
 checks:
+  - id: file
+    type: command
+    task: 1
+    on: node4
+    run: |
+      {include:scripts/inspect-answer.sh}
+      for name in node_id ring0 member3 token expected quorum dc left; do test -n "$(answer $name)" || exit 1; done
+    found:
+      en: /root/answers.txt on node4 is missing, or lacks the line name=value for a question
+      ko: node4에 /root/answers.txt가 없거나, 이름=값 줄이 없는 질문이 있습니다
+    point:
+      en: /root/answers.txt has an answer to each of the eight questions
+      ko: /root/answers.txt에 여덟 질문의 답이 모두 있습니다
+    look: labctl exec node4 -- cat /root/answers.txt
   - id: links
     type: command
     task: 2
     on: node4
     run: |
-      said() { sed -n "s/^ *$1 *= *//p" /root/answers.txt | tail -n 1 | tr -d ' \r'; }
+      {include:scripts/inspect-answer.sh}
       live=$(corosync-cfgtool -s)
       id=$(sed -n 's/^Local node ID \([0-9]*\),.*/\1/p' <<<"$live")
       ring0=$(sed -n 's/^[[:space:]]*addr[[:space:]]*= //p' <<<"$live" | head -n 1)
-      test -n "$id" && test "$(said node_id)" = "$id" && test "$(said ring0)" = "$ring0"
+      test -n "$id" && test "$(answer node_id)" = "$id" && test "$(answer ring0)" = "$ring0"
     found:
       en: node_id= or ring0= in /root/answers.txt differs from the output of corosync-cfgtool
       ko: /root/answers.txt의 node_id= 또는 ring0=이 corosync-cfgtool의 출력과 다릅니다
@@ -126,10 +140,10 @@ checks:
     task: 3
     on: node4
     run: |
-      said() { sed -n "s/^ *$1 *= *//p" /root/answers.txt | tail -n 1 | tr -d ' \r'; }
+      {include:scripts/inspect-answer.sh}
       ip=$(corosync-cmapctl -g runtime.members.3.ip | sed 's/.* r(0) ip(\([^)]*\)).*/\1/')
       token=$(corosync-cmapctl -g runtime.config.totem.token | sed 's/.* = //')
-      test -n "$token" && test "$(said member3)" = "$ip" && test "$(said token)" = "$token"
+      test -n "$token" && test "$(answer member3)" = "$ip" && test "$(answer token)" = "$token"
     found:
       en: member3= or token= in /root/answers.txt differs from the runtime values of corosync-cmapctl
       ko: /root/answers.txt의 member3= 또는 token=이 corosync-cmapctl의 runtime 값과 다릅니다
@@ -142,11 +156,11 @@ checks:
     task: 4
     on: node4
     run: |
-      said() { sed -n "s/^ *$1 *= *//p" /root/answers.txt | tail -n 1 | tr -d ' \r'; }
+      {include:scripts/inspect-answer.sh}
       live=$(corosync-quorumtool -s)
       expected=$(sed -n 's/^Expected votes: *//p' <<<"$live")
       quorum=$(sed -n 's/^Quorum: *\([0-9]*\).*/\1/p' <<<"$live")
-      test -n "$quorum" && test "$(said expected)" = "$expected" && test "$(said quorum)" = "$quorum"
+      test -n "$quorum" && test "$(answer expected)" = "$expected" && test "$(answer quorum)" = "$quorum"
     found:
       en: expected= or quorum= in /root/answers.txt differs from the output of corosync-quorumtool
       ko: /root/answers.txt의 expected= 또는 quorum=이 corosync-quorumtool의 출력과 다릅니다
@@ -159,9 +173,9 @@ checks:
     task: 5
     on: node4
     run: |
-      said() { sed -n "s/^ *$1 *= *//p" /root/answers.txt | tail -n 1 | tr -d ' \r'; }
+      {include:scripts/inspect-answer.sh}
       dc=$(crmadmin --dc_lookup | sed -n 's/.*: *//p')
-      test -n "$dc" && test "$(said dc)" = "$dc"
+      test -n "$dc" && test "$(answer dc)" = "$dc"
     found:
       en: dc= in /root/answers.txt is not the full name of the DC
       ko: /root/answers.txt의 dc=이 DC의 전체 이름과 다릅니다
@@ -174,9 +188,9 @@ checks:
     task: 6
     on: node4
     run: |
-      said() { sed -n "s/^ *$1 *= *//p" /root/answers.txt | tail -n 1 | tr -d ' \r'; }
+      {include:scripts/inspect-answer.sh}
       left=$(journalctl --no-pager -o cat -u corosync | sed -n 's/.*Sync left\[[0-9]*\]: //p' | tail -n 1)
-      test -n "$left" && test "$(said left)" = "$left"
+      test -n "$left" && test "$(answer left)" = "$left"
     found:
       en: left= in /root/answers.txt is not the last member to leave, according to corosync's journal on node4
       ko: /root/answers.txt의 left=이 node4의 corosync 저널에서 마지막으로 나간 구성원과 다릅니다
@@ -184,16 +198,16 @@ checks:
       en: The number of the last member to leave is right
       ko: 마지막으로 나간 구성원의 번호가 맞습니다
     look: labctl exec node4 -- journalctl -u corosync
-at_start: [links, memory, votes, dc, left]
+at_start: [file, links, memory, votes, dc, left]
 also_right:
   - why:
-      en: Answered by hand, with spaces and in another order; a wrong answer is corrected in a later line.
-      ko: 직접 적은 답에 공백이 있고, 순서가 다르며, 틀린 답을 다음 줄에서 고쳤습니다.
+      en: Answered by hand, with tabs and in another order; a wrong answer is corrected in a later line.
+      ko: 직접 적은 답에 탭이 있고, 순서가 다르며, 틀린 답을 다음 줄에서 고쳤습니다.
     after: solution
     steps:
       - on: node4
         run: |
-          { echo 'quorum = 4'; tac /root/answers.txt | sed 's/=/ = /'; } >/root/sorted
+          { echo 'quorum = 4'; tac /root/answers.txt | sed 's/^/\t/; s/=/\t= /'; } >/root/sorted
           mv /root/sorted /root/answers.txt
 near_miss:
   - why:

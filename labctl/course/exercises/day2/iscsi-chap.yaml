@@ -180,18 +180,21 @@ checks:
     type: command
     task: 1
     on: node4
-    run: |
-      cat /etc/target/saveconfig.json /etc/rtslib-fb-target/saveconfig.json 2>/dev/null |
-        grep -o '"chap_userid": *"username"' | wc -l
-    equals: "2"
+    script: scripts/saved_target.py {target.name}
+    matches: >-
+      ^acl {node1.initiator} luns=3 chap=username:password$.*^acl {node2.initiator} luns=3
+      chap=username:password$.*^attribute authentication=1$
     requires: [demanded]
     found:
-      en: the saved configuration lacks the password of an ACL, so after its next start the target would not require it
-      ko: 저장된 설정에 암호가 없는 ACL이 있습니다. 타깃이 다시 시작되면 암호를 요구하지 않습니다
+      en: >-
+        the saved configuration lacks the password of an ACL or authentication=1, so after its next start the
+        target would not require CHAP
+      ko: >-
+        저장된 설정에 ACL의 암호나 authentication=1이 없습니다. 타깃이 다시 시작되면 CHAP을 요구하지 않습니다
     point:
       en: The target still requires CHAP after its next start
       ko: 타깃이 다시 시작된 뒤에도 CHAP을 요구합니다
-    look: labctl exec node4 -- sh -c 'grep chap_userid /etc/*target/saveconfig.json'
+    look: labctl exec node4 -- sh -c 'grep -e chap_ -e authentication /etc/*target/saveconfig.json'
   - id: session
     type: command
     task: 2
@@ -234,6 +237,17 @@ near_miss:
         run: targetcli iscsi/{target.name}/tpg1 set attribute authentication=0 && targetcli saveconfig
     fails: demanded
     says: the attribute authentication is not 1
+  - why:
+      en: The attribute authentication was set only after the configuration was saved.
+      ko: 설정을 저장한 뒤에야 authentication 속성을 설정했습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: |
+          targetcli iscsi/{target.name}/tpg1 set attribute authentication=0 && targetcli saveconfig
+          targetcli iscsi/{target.name}/tpg1 set attribute authentication=1
+    fails: saved
+    says: authentication=1
   - why:
       en: On node2 the password is set only in iscsid.conf. The existing record does not contain it.
       ko: node2에서 암호를 iscsid.conf에만 설정했습니다. 이미 있던 레코드에는 암호가 없습니다.

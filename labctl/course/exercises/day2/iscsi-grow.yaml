@@ -90,7 +90,8 @@ checks:
     task: 1
     on: node4
     run: |
-      targetcli ls backstores/fileio 1 | grep -q 'o- sde ' && stat -c %s /var/lib/iscsi_disks/sde_disk.img
+      targetcli ls backstores/fileio 1 | grep -qE 'o- sde .*\[/+var/+lib/+iscsi_disks/+sde_disk.img ' &&
+        stat -c %s /var/lib/iscsi_disks/sde_disk.img
     rc: null
     equals: "2147483648"
     found:
@@ -104,10 +105,11 @@ checks:
     type: command
     task: 1
     on: node4
-    run: grep -qs -F /backstores/fileio/sde /etc/target/saveconfig.json /etc/rtslib-fb-target/saveconfig.json
+    script: scripts/saved_target.py {target.name}
+    matches: '^acl {node1.initiator} luns=4 .*^acl {node2.initiator} luns=4 .*^lun sde '
     found:
-      en: the saved configuration has no LUN for sde
-      ko: 저장된 설정에 sde의 LUN이 없습니다
+      en: the saved configuration has no LUN for sde, or does not offer it to both nodes
+      ko: 저장된 설정에 sde의 LUN이 없거나, 두 노드 모두에 제공되지 않습니다
     point:
       en: The LUN is in the saved configuration
       ko: 저장된 설정에 LUN이 있습니다

@@ -73,6 +73,8 @@ prepare:
     script: scripts/iscsi-initiator-prepare.sh
   - on: all
     run: echo "InitiatorName=iqn.1994-05.com.redhat:$(od -An -N6 -tx1 /dev/urandom | tr -d ' ')" >{path.initiatorname}
+  - on: all
+    run: systemctl disable {unit.iscsi_login}
 solution:
   - on: all
     run: |
@@ -96,17 +98,19 @@ solution:
       en: Opens the session. The disks appear with it.
       ko: 세션이 열리면 디스크가 나타납니다.
   - on: all
-    run: systemctl enable {unit.iscsi_login} 2>/dev/null; iscsiadm -m session --rescan
+    run: systemctl enable {unit.iscsi_login}
     why:
-      en: Enables the service that logs in at boot. The rescan checks again which disks the open session has.
-      ko: 부팅할 때 로그인하는 서비스를 enable합니다. rescan은 열린 세션에 어떤 디스크가 있는지 다시 확인합니다.
+      en: Enables the service that logs in at boot.
+      ko: 부팅할 때 로그인하는 서비스를 enable합니다.
 checks:
   - id: names
     type: command
     task: 1
     run: |
       name={node1.initiator}
-      grep -qx "InitiatorName=${name/node1/$(hostname -s)}" {path.initiatorname}
+      # iscsid takes the first line that is not a comment: open-iscsi, cfg_get_string_param().
+      given=$(sed -n 's/^[^#]*InitiatorName[^=]*=\s*\(\S\+\).*/\1/p' {path.initiatorname} | head -n 1)
+      test "${given,,}" = "${name/node1/$(hostname -s)}"
     found:
       en: the initiator name of this node is not the one given in the task
       ko: 이 노드의 이니시에이터 이름이 할 일에 적힌 것과 다릅니다
@@ -186,7 +190,7 @@ also_right:
     steps:
       - on: all
         run: |
-          sed -i "s/=.*/=iqn.2023-02.com.example:$(hostname -s).init/" {path.initiatorname}
+          sed -i "s/=.*/ = iqn.2023-02.com.example:$(hostname -s).init/" {path.initiatorname}
           sed -i '/^node.startup/d' /etc/iscsi/iscsid.conf
           echo 'node.startup = automatic' >>/etc/iscsi/iscsid.conf
           systemctl restart {unit.iscsi_initiator}

@@ -16,16 +16,14 @@ aim:
 tasks:
   - en: >-
       node1 and node2 should each have three disks from node4 ({node4.storage}), but the target rejects both
-      nodes. Find the cause for each of them.
+      nodes, each for another reason. Fix both causes, so that the nodes are logged in with their correct
+      initiator names, {node1.initiator} and {node2.initiator}.
     ko: >-
-      node1과 node2는 node4({node4.storage})의 디스크를 세 개씩 써야 하는데, 타깃이 두 노드를 모두 거부합니다.
-      노드마다 원인을 찾으세요.
-  - en: >-
-      Fix both causes. The correct initiator names are {node1.initiator} and {node2.initiator}. Both nodes are
-      logged in and can read and write their disks.
-    ko: >-
-      두 원인을 모두 고치세요. 올바른 이니시에이터 이름은 {node1.initiator}과 {node2.initiator}입니다. 두 노드가
-      로그인해 있고 디스크를 읽고 쓸 수 있어야 합니다.
+      node1과 node2는 node4({node4.storage})의 디스크를 세 개씩 써야 하는데, 타깃이 서로 다른 이유로 두 노드를
+      거부합니다. 두 원인을 모두 고쳐서, 두 노드가 올바른 이니시에이터 이름인 {node1.initiator}과
+      {node2.initiator}으로 로그인해 있게 하세요.
+  - en: Both nodes can read and write their three disks.
+    ko: 두 노드가 디스크 세 개를 모두 읽고 쓸 수 있어야 합니다.
   - en: >-
       The target still accepts only the initiators in its list (its ACLs), and the corrected list is still there
       after a restart of the target's service.
@@ -111,7 +109,7 @@ solution:
 checks:
   - id: session
     type: command
-    task: 2
+    task: 1
     on: [node1, node2]
     run: |
       case $(hostname -s) in node1) name={node1.initiator};; *) name={node2.initiator};; esac
@@ -133,15 +131,16 @@ checks:
       set -e -o pipefail
       disks=$(iscsiadm -m session -P 3 | sed -n 's/.*Attached scsi disk \([a-z]*\).*/\1/p')
       test $(echo "$disks" | wc -l) -eq 3
-      disk=/dev/$(echo "$disks" | head -n 1)
-      last=$(( $(blockdev --getsize64 $disk) / 4096 - 1 ))
-      dd if=$disk of=/run/last-block bs=4096 skip=$last count=1 iflag=direct status=none
-      dd if=/run/last-block of=$disk bs=4096 seek=$last count=1 oflag=direct conv=notrunc,fsync status=none
+      for disk in $disks; do
+        last=$(( $(blockdev --getsize64 /dev/$disk) / 4096 - 1 ))
+        dd if=/dev/$disk of=/run/last-block bs=4096 skip=$last count=1 iflag=direct status=none
+        dd if=/run/last-block of=/dev/$disk bs=4096 seek=$last count=1 oflag=direct conv=notrunc,fsync status=none
+      done
     timeout: 20
     requires: [session]
     found:
-      en: the node does not have three disks, or the first one cannot be read and written
-      ko: 디스크가 세 개가 아니거나 첫 번째 디스크를 읽고 쓸 수 없습니다
+      en: the node does not have three disks, or one of them cannot be read and written
+      ko: 디스크가 세 개가 아니거나 읽고 쓸 수 없는 디스크가 있습니다
     point:
       en: The node has three disks and can read and write them
       ko: 노드에 디스크 세 개가 있고 읽고 쓸 수 있습니다
@@ -163,14 +162,11 @@ checks:
     type: command
     task: 3
     on: node4
-    run: |
-      cat /etc/target/saveconfig.json /etc/rtslib-fb-target/saveconfig.json 2>/dev/null |
-        grep -o -e {node1.initiator}'"' -e {node2.initiator}'"' | sort -u | wc -l
-    rc: null
-    equals: "2"
+    script: scripts/saved_target.py {target.name}
+    matches: '^acl {node1.initiator} luns=3 .*^acl {node2.initiator} luns=3 .*^attribute generate_node_acls=0$'
     found:
-      en: the saved configuration lacks the right name of node1 or node2
-      ko: 저장된 설정에 node1이나 node2의 올바른 이름이 없습니다
+      en: the saved configuration lacks the right name of node1 or node2, or accepts every initiator
+      ko: 저장된 설정에 node1이나 node2의 올바른 이름이 없거나, 모든 이니시에이터를 받아들이게 되어 있습니다
     point:
       en: The corrected list is saved
       ko: 고친 목록이 저장되어 있습니다

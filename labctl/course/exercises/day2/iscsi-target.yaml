@@ -184,17 +184,27 @@ checks:
   - id: stranger
     type: command
     task: 2
-    on: node1
-    run: iscsi-ls -s -i iqn.2023-02.com.example:stranger iscsi://{node4.storage} 2>&1
+    on: node4
+    run: |
+      others=$(targetcli ls iscsi/{target.name}/tpg1/acls 1 | sed -n 's/.*o- \(iqn[^ ]*\).*/\1/p' |
+        grep -vxF -e {node1.initiator} -e {node2.initiator} -e {node3.initiator} -e {node4.initiator})
+      for name in iqn.2023-02.com.example:stranger $others; do
+        for _ in $(seq 8); do
+          seen=$(iscsi-ls -s -i $name iscsi://{node4.storage} 2>&1)
+          case $seen in *UNIT_ATTENTION*) ;; *) break;; esac
+        done
+        echo "$seen"
+      done
     rc: null
     lacks: DIRECT_ACCESS
+    timeout: 30
     requires: [disks]
     found:
-      en: an initiator without an ACL can also see the disks
-      ko: ACL이 없는 이니시에이터에도 디스크가 보입니다
+      en: an initiator without an ACL, or one with an extra ACL, can also see the disks
+      ko: ACL이 없는 이니시에이터나 ACL에 더 추가한 이니시에이터에도 디스크가 보입니다
     point:
-      en: An initiator without an ACL sees no disk
-      ko: ACL이 없는 이니시에이터에는 디스크가 보이지 않습니다
+      en: No other initiator sees a disk
+      ko: 다른 이니시에이터에는 디스크가 보이지 않습니다
     look: labctl exec node4 -- targetcli ls
   - id: boot
     type: command
@@ -215,9 +225,12 @@ checks:
     task: 3
     on: node4
     # A service that was never started has nothing to stop: what is in memory would outlive its restart.
-    run: targetcli saveconfig /run/before-restart.json >/dev/null && systemctl start {unit.target} && systemctl restart {unit.target}
-    undo: targetcli restoreconfig /run/before-restart.json clear_existing=true; rm -f /run/before-restart.json
-    checks: [disks, stranger]
+    run: |
+      # In a directory of its own, because targetcli 2.1.53 makes the directory private.
+      mkdir -p /run/labctl-proof && targetcli saveconfig /run/labctl-proof/target.json >/dev/null &&
+        systemctl start {unit.target} && systemctl restart {unit.target}
+    undo: targetcli restoreconfig /run/labctl-proof/target.json clear_existing=true; rm -rf /run/labctl-proof
+    checks: [disks, names, stranger]
     requires: [boot, names]
     found:
       en: the service of the target could not be restarted
@@ -247,12 +260,22 @@ near_miss:
     fails: restart
     says: not exactly three disks
   - why:
+      en: A fifth initiator has an ACL.
+      ko: 다섯 번째 이니시에이터에도 ACL을 만들었습니다.
+    after: solution
+    steps:
+      - {on: node4, run: "targetcli iscsi/{target.name}/tpg1/acls/ create iqn.2023-02.com.example:guest"}
+    fails: stranger
+    says: an extra ACL
+  - why:
       en: The target has no ACLs and accepts every initiator (demo mode).
       ko: ACL 대신 누구나 접속할 수 있게 했습니다(데모 모드).
     after: solution
     steps:
       - on: node4
-        run: targetcli iscsi/{target.name}/tpg1 set attribute generate_node_acls=1 demo_mode_write_protect=0
+        run: |
+          targetcli iscsi/{target.name}/tpg1/acls/ delete iqn.2023-02.com.example:guest || true
+          targetcli iscsi/{target.name}/tpg1 set attribute generate_node_acls=1 demo_mode_write_protect=0
     fails: stranger
     says: without an ACL
   - why:

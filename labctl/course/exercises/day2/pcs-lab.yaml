@@ -127,18 +127,18 @@ solution:
   - on: node1
     run: |
       pcs host auth -u hacluster -p {password.hacluster} {node1.hostname} {node3.hostname} {node4.hostname}
-      pcs cluster setup pcs-lab {node1.hostname} {node3.hostname} {node4.hostname} --start --enable --wait={pace.start}
+      pcs cluster setup pcs-lab {node1.hostname} {node3.hostname} {node4.hostname}
     unless: "grep -q 'cluster_name: pcs-lab' /etc/corosync/corosync.conf"
     why:
-      en: Copies the configuration to the three members, and starts the cluster now and at every boot.
-      ko: 설정이 세 구성원에 배포되고, 클러스터가 지금 시작되며 부팅할 때마다 시작됩니다.
+      en: Creates the configuration and copies it to the three members.
+      ko: 설정을 만들어 세 구성원에 배포합니다.
     timeout: 240
   - on: node1
     run: pcs cluster start --all --wait={pace.start} && pcs cluster enable --all
     unless: test "$(crm_node -p | wc -w)" = 3 && systemctl is-enabled -q pacemaker
     why:
-      en: Only needed if the cluster was set up before, but is not running.
-      ko: 이미 구성했지만 실행되지 않는 클러스터일 때만 필요합니다.
+      en: Starts the cluster now, and at every boot.
+      ko: 클러스터를 지금 시작하고, 부팅할 때마다 시작되게 합니다.
     timeout: 180
 checks:
   - id: cluster
@@ -166,7 +166,9 @@ checks:
     run: |
       cd /var/lib/iscsi_disks && stat -c '%n %s' file-block.raw nfs-block.raw gfs2-block.raw
       targetcli ls backstores/fileio 1 | grep -o -E 'o- (file|nfs|gfs2)-block\b' | sort
-      grep -h -s -o -E '/backstores/fileio/(file|nfs|gfs2)-block' /etc/target/saveconfig.json /etc/rtslib-fb-target/saveconfig.json | sort
+      python3 - {target.name} <<'END' | grep ^lun
+      {include:scripts/saved_target.py}
+      END
       for unit in target {unit.target}; do systemctl is-enabled $unit 2>/dev/null; done | grep -x enabled | head -n 1
     rc: null
     equals: |
@@ -176,15 +178,15 @@ checks:
       o- file-block
       o- gfs2-block
       o- nfs-block
-      /backstores/fileio/file-block
-      /backstores/fileio/gfs2-block
-      /backstores/fileio/nfs-block
+      lun file-block /var/lib/iscsi_disks/file-block.raw
+      lun gfs2-block /var/lib/iscsi_disks/gfs2-block.raw
+      lun nfs-block /var/lib/iscsi_disks/nfs-block.raw
       enabled
     found:
       en: >-
-        one of these is missing: a file, a backstore, a LUN in the saved configuration, or the start of the
-        target's service at boot
-      ko: "다음 중 빠진 것이 있습니다: 파일, 백스토어, 저장된 설정의 LUN, 부팅할 때 타깃 서비스의 시작"
+        one of these is missing: a file, a backstore, a LUN with its file in the saved configuration, or the
+        start of the target's service at boot
+      ko: "다음 중 빠진 것이 있습니다: 파일, 백스토어, 저장된 설정의 LUN과 그 파일, 부팅할 때 타깃 서비스의 시작"
     point:
       en: The target has the three disks, its configuration is saved, and it starts at boot
       ko: 타깃에 디스크 세 개가 있고, 설정이 저장되어 있으며, 부팅할 때 시작됩니다
@@ -214,6 +216,22 @@ checks:
       en: Only the members can log in to the target
       ko: 구성원만 타깃에 로그인할 수 있습니다
     look: labctl exec node4 -- targetcli ls iscsi
+  - id: saved
+    type: command
+    task: 3
+    on: node4
+    script: scripts/saved_target.py {target.name}
+    matches: >-
+      \Aacl {node1.initiator} luns=3 \S+\nacl {node3.initiator} luns=3 \S+\nacl {node4.initiator} luns=3
+      \S+\nattribute.*generate_node_acls=0$
+    requires: [guests]
+    found:
+      en: the saved configuration does not have exactly the ACLs of the three members, with all disks
+      ko: 저장된 설정의 ACL이 모든 디스크를 가진 세 구성원의 것과 정확히 일치하지 않습니다
+    point:
+      en: After the next start of the target, still only the members can log in
+      ko: 타깃이 다시 시작된 뒤에도 구성원만 로그인할 수 있습니다
+    look: labctl exec node4 -- sh -c 'grep node_wwn /etc/*target/saveconfig.json'
   - id: disks
     type: command
     task: 3
@@ -238,12 +256,12 @@ checks:
   - id: login
     type: command
     task: 3
-    run: iscsiadm -m node -T {target.name} -p {node4.storage}
+    run: systemctl --quiet is-enabled {unit.iscsi_login} && iscsiadm -m node -T {target.name} -p {node4.storage}
     rc: null
     contains: node.startup = automatic
     found:
-      en: this node does not log in at boot
-      ko: 부팅 시 이 노드는 로그인하지 않습니다
+      en: the record lacks node.startup = automatic, or the service {unit.iscsi_login} is disabled
+      ko: 레코드에 node.startup = automatic이 없거나 {unit.iscsi_login} 서비스가 disable되어 있습니다
     point:
       en: The member logs in at boot
       ko: 구성원이 부팅할 때 로그인합니다
@@ -282,6 +300,18 @@ near_miss:
       - {on: node4, run: "targetcli iscsi/{target.name}/tpg1/acls/ create {node2.initiator}"}
     fails: guests
     says: other initiators than the three members
+  - why:
+      en: The extra ACL was saved, and then deleted only from the running target.
+      ko: 불필요한 ACL을 저장한 뒤, 실행 중인 타깃에서만 지웠습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: |
+          targetcli iscsi/{target.name}/tpg1/acls/ create {node2.initiator} || true
+          targetcli saveconfig
+          targetcli iscsi/{target.name}/tpg1/acls/ delete {node2.initiator}
+    fails: saved
+    says: exactly the ACLs of the three members
 debrief:
   remember:
     en: >-

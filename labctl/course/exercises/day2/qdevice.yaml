@@ -19,13 +19,12 @@ tasks:
   - en: On the host qdevice, corosync-qnetd is running and starts at boot.
     ko: qdevice 호스트에서 corosync-qnetd가 실행 중이고 부팅할 때 시작되게 하세요.
   - en: >-
-      The cluster uses this host as its quorum device. Begin with the algorithm ffsplit, which gives the device
-      one vote, and look at the votes. When the nodes split into two and two, exactly one half keeps quorum.
+      The cluster uses this host as its quorum device. When the nodes split into two and two, exactly one half
+      keeps quorum.
     ko: >-
-      클러스터가 이 호스트를 쿼럼 장치로 쓰게 하세요. 먼저 장치에 한 표를 주는 ffsplit 알고리즘으로 설정하고
-      투표수를 확인하세요. 노드가 둘씩 나뉘면 정확히 한쪽만 쿼럼을 유지해야 합니다.
-  - en: Then change the algorithm, so that a single node also keeps quorum when the other three are down.
-    ko: 그다음 알고리즘을 바꿔서, 나머지 세 노드가 멈춰도 남은 한 노드가 쿼럼을 유지하게 하세요.
+      클러스터가 이 호스트를 쿼럼 장치로 쓰게 하세요. 노드가 둘씩 나뉘면 정확히 한쪽만 쿼럼을 유지해야 합니다.
+  - en: Choose the algorithm of the device so that a single node also keeps quorum when the other three are down.
+    ko: 나머지 세 노드가 멈춰도 남은 한 노드가 쿼럼을 유지하도록 장치의 알고리즘을 정하세요.
 hints:
   - en: >-
       `pcs qdevice` manages the daemon on the host qdevice. `pcs quorum device` manages the settings in the
@@ -33,11 +32,12 @@ hints:
     ko: qdevice 호스트의 데몬은 `pcs qdevice` 명령으로, 클러스터 쪽 설정은 `pcs quorum device` 명령으로 관리합니다.
   - en: >-
       On qdevice: `pcs qdevice setup model net --enable --start`. On a node: `pcs host auth qdevice`, then `pcs
-      quorum device add model net host=qdevice algorithm=ffsplit`.
+      quorum device add model net host=qdevice algorithm=ffsplit`. ffsplit gives the device one vote,
+      which is enough for a split into halves.
     ko: >-
       qdevice에서 `pcs qdevice setup model net --enable --start` 명령을 실행합니다. 그다음 노드
       하나에서 `pcs host auth qdevice` 명령과 `pcs quorum device add model net host=qdevice
-      algorithm=ffsplit` 명령을 실행합니다.
+      algorithm=ffsplit` 명령을 실행합니다. ffsplit은 장치에 한 표를 주며, 절반씩 나뉘는 경우에는 이것으로 충분합니다.
   - en: >-
       You can change the algorithm only while the cluster is stopped: `pcs cluster stop --all`, `pcs quorum device
       update model algorithm=lms`, `pcs cluster start --all`.

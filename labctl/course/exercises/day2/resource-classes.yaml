@@ -165,7 +165,7 @@ checks:
     task: 2
     on: node1
     run: crm_mon --output-as=xml --include=none,resources
-    matches: '<resource id="web" resource_agent="systemd:(apache2|httpd)(\.service)?" role="Started"'
+    matches: '<resource id="web" resource_agent="systemd:{value.web_server}(\.service)?" role="Started"'
     found:
       en: >-
         there is no resource web of the class systemd, or it is not started. If its start has failed, fix the
@@ -182,13 +182,13 @@ checks:
     task: 2
     on: node1
     run: crm_mon --output-as=xml --include=none,resources
-    matches: '<resource id="mail" resource_agent="service:postfix(@-)?(\.service)?" role="Started"'
+    matches: '<resource id="mail" resource_agent="service:{value.mail_server}(\.service)?" role="Started"'
     found:
       en: >-
-        there is no resource mail of the class service, or it is not started. If its start has failed, fix the
-        cause and run `pcs resource cleanup`
+        there is no resource mail of the class service with this unit, or it is not started. If its start has
+        failed, fix the cause and run `pcs resource cleanup`
       ko: >-
-        service 클래스의 mail 리소스가 없거나 시작되지 않았습니다. 시작에 실패했다면 원인을 고친 뒤 `pcs resource
+        이 유닛을 쓰는 service 클래스의 mail 리소스가 없거나 시작되지 않았습니다. 시작에 실패했다면 원인을 고친 뒤 `pcs resource
         cleanup` 명령을 실행하세요
     point:
       en: The resource mail is running, with the class service
@@ -218,7 +218,8 @@ checks:
   - id: tester
     type: again
     task: 3
-    on: node1
+    on: [node1, node2, node3, node4]
+    together: true
     run: ocf-tester -n proof -o file=/run/greeter-proof /usr/lib/ocf/resource.d/course/greeter >&2
     undo: rm -f /run/greeter-proof
     checks: [agent, greeter]
@@ -229,6 +230,22 @@ checks:
       en: The agent passes ocf-tester
       ko: 에이전트가 ocf-tester를 통과합니다
     look: labctl exec node1 -- ocf-tester -n test -o file=/run/test /usr/lib/ocf/resource.d/course/greeter
+  - id: parameter
+    type: again
+    task: 3
+    on: [node1, node2, node3, node4]
+    together: true
+    script: scripts/resource-classes-proof-file.sh
+    undo: rm -f /run/greeter-proof
+    checks: [greeter]
+    requires: [agent, once]
+    found:
+      en: the agent does not use the right file
+      ko: 에이전트가 올바른 파일을 쓰지 않습니다
+    point:
+      en: The agent writes the node's name to the file given by its parameter, or else to /run/greeter
+      ko: 에이전트가 매개변수로 지정한 파일에, 지정하지 않으면 /run/greeter에 노드 이름을 씁니다
+    look: labctl exec node1 -- cat /usr/lib/ocf/resource.d/course/greeter
 at_start: [disabled, agent, greeter, web, mail]
 also_right:
   - why:
@@ -255,6 +272,15 @@ also_right:
           pcs resource create mail service:{value.mail_server}
           pcs resource create web systemd:{value.web_server}.service --wait={pace.operation}
 near_miss:
+  - why:
+      en: On the nodes where greeter is not running, an older agent ignores the parameter file.
+      ko: greeter가 실행되지 않는 노드에는 file 매개변수를 무시하는 예전 에이전트가 있습니다.
+    after: solution
+    steps:
+      - on: all
+        run: test -e /run/greeter || sed -i 's,^file=.*,file=/run/greeter,' /usr/lib/ocf/resource.d/course/greeter
+    fails: parameter
+    says: /run/greeter-proof does not contain the name of the node
   - why:
       en: For a stopped resource, the monitor action of the agent returns 1 (error) instead of 7 (not running).
       ko: 에이전트의 monitor가 중지된 리소스에 대해 7(실행 중 아님)이 아니라 1(오류)을 반환합니다.

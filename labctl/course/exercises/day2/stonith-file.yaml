@@ -27,12 +27,8 @@ tasks:
       이 파일에 node4용 펜스 장치 fence-node4를 추가하고 펜싱을 켜세요. 장치는 node4에서 실행되지 않아야 합니다.
       에이전트는 fence_ipmilan, BMC 주소는 {bmc.address}, 포트는 {node4.bmc_port}, 사용자는 {bmc.user}, 암호는
       {bmc.password}이고 lanplus를 씁니다.
-  - en: >-
-      Check what the file would change in the cluster, then apply it. At the end, the file and the cluster have
-      the same configuration.
-    ko: >-
-      파일을 적용하면 클러스터가 어떻게 바뀌는지 확인한 다음 적용하세요. 마지막에는 파일과 클러스터의 설정이
-      같아야 합니다.
+  - en: Apply the file. At the end, the file and the cluster have the same configuration.
+    ko: 파일을 적용하세요. 마지막에는 파일과 클러스터의 설정이 같아야 합니다.
 hints:
   - en: >-
       Three steps: copy the configuration (`pcs cluster cib FILE`), change the copy (`pcs -f FILE …`), apply it
@@ -47,10 +43,10 @@ hints:
       `pcs -f /root/stonith_cfg` 뒤에는 stonith create, constraint location, property set 같은 평소의 명령을
       그대로 쓸 수 있습니다.
   - en: >-
-      `crm_verify -x /root/stonith_cfg -V` finds errors in the file. `crm_simulate -S -x /root/stonith_cfg` shows
-      what the cluster would do with it.
+      Test the file before you apply it. `crm_verify -x /root/stonith_cfg -V` finds errors in it, and
+      `crm_simulate -S -x /root/stonith_cfg` shows what the cluster would do with it.
     ko: >-
-      `crm_verify -x /root/stonith_cfg -V` 명령은 파일의 오류를 찾고, `crm_simulate -S -x
+      적용하기 전에 파일을 시험하세요. `crm_verify -x /root/stonith_cfg -V` 명령은 파일의 오류를 찾고, `crm_simulate -S -x
       /root/stonith_cfg` 명령은 적용했을 때 클러스터가 무엇을 할지 보여 줍니다.
 nodes: [node1]
 start: cluster
@@ -99,6 +95,20 @@ solution:
         없으면 복사한 뒤에 클러스터가 바뀐 경우 거부됩니다.
     timeout: 150
 checks:
+  - id: copy
+    type: command
+    task: 1
+    on: node1
+    run: |
+      CIB_file=/root/stonith_cfg cibadmin --query --xpath "/cib/configuration[count(nodes/node) >= 4]/resources\
+        [primitive[@id='fence-node1'] and primitive[@id='fence-node2'] and primitive[@id='fence-node3']]"
+    found:
+      en: /root/stonith_cfg is missing, is not a valid CIB, or lacks the nodes or the existing fence devices
+      ko: /root/stonith_cfg가 없거나, 올바른 CIB가 아니거나, 노드나 기존 펜스 장치가 빠져 있습니다
+    point:
+      en: /root/stonith_cfg contains the whole configuration of the cluster
+      ko: /root/stonith_cfg에 클러스터의 전체 설정이 있습니다
+    look: labctl exec node1 -- pcs -f /root/stonith_cfg stonith config
   - id: file
     type: command
     task: 2
@@ -106,6 +116,7 @@ checks:
     run: |
       export CIB_file=/root/stonith_cfg
       crm_verify -x $CIB_file &&
+      cibadmin --query --xpath "//primitive[@id='fence-node4'][@type='fence_ipmilan']" &&
       crm_resource --resource fence-node4 --get-parameter pcmk_host_list --quiet | grep -qw {node4.hostname} &&
       crm_resource --resource fence-node4 --get-parameter ipport --quiet | grep -qx {node4.bmc_port} &&
       crm_simulate -sL -x $CIB_file | grep -q 'fence-node4 allocation score on {node4.hostname}: -INFINITY' &&
@@ -113,9 +124,9 @@ checks:
     found:
       en: >-
         /root/stonith_cfg is missing or invalid, or one of these is missing in it: fence-node4 with the right
-        ipport and pcmk_host_list (full name), a constraint that keeps it away from node4, stonith-enabled=true
+        agent, ipport and pcmk_host_list (full name), a constraint that keeps it away from node4, stonith-enabled=true
       ko: >-
-        /root/stonith_cfg가 없거나 올바르지 않습니다. 또는 파일에 다음 중 하나가 없습니다: ipport와
+        /root/stonith_cfg가 없거나 올바르지 않습니다. 또는 파일에 다음 중 하나가 없습니다: 에이전트, ipport,
         pcmk_host_list(전체 이름)가 맞는 fence-node4, node4에서 실행되지 않게 하는 제약 조건,
         stonith-enabled=true
     point:
@@ -142,7 +153,7 @@ checks:
     type: command
     task: 3
     on: node1
-    script: scripts/stonith_file_compare_cib.py
+    script: scripts/same_configuration.py /root/stonith_cfg
     found:
       en: the configuration in /root/stonith_cfg differs from that of the cluster
       ko: /root/stonith_cfg의 설정과 클러스터의 설정이 다릅니다
@@ -150,7 +161,7 @@ checks:
       en: The file and the cluster have the same configuration
       ko: 파일과 클러스터의 설정이 같습니다
     look: labctl exec node1 -- bash -c 'cibadmin -Q >/tmp/live; crm_diff -o /tmp/live -n /root/stonith_cfg'
-at_start: [file, live, same]
+at_start: [copy, file, live, same]
 also_right:
   - why:
       en: >-

@@ -26,13 +26,6 @@ tasks:
     ko: >-
       토큰을 token이라는 이름의 쿠키로 보내 node1에서 /remote/status?version=2를 요청하세요. 응답(JSON)을
       node4의 /root/cluster.json에 저장하세요. 클러스터의 현재 노드와 리소스가 들어 있어야 합니다.
-  - en: >-
-      On your host, `labctl status` shows at which port of 127.0.0.1 the same pcsd answers. Open it with https://
-      in a browser and accept the self-signed certificate. If this lab has the web interface, sign in and look
-      around.
-    ko: >-
-      호스트에서 `labctl status` 명령을 실행하면 같은 pcsd가 127.0.0.1의 어느 포트에서 응답하는지 나옵니다. 브라우저에서
-      https://로 열고 자체 서명 인증서를 허용하세요. 이 랩에 웹 화면이 있으면 로그인해서 둘러보세요.
 hints:
   - en: The address is https://{node1.hostname}:2224/. `curl --insecure` accepts the self-signed certificate.
     ko: 주소는 https://{node1.hostname}:2224/ 입니다. `curl --insecure` 명령은 자체 서명 인증서를 허용합니다.
@@ -49,6 +42,13 @@ hints:
       `curl --cookie token="$(cat /root/pcsd.token)" … --output /root/cluster.json`
       명령을 씁니다. 먼저 `umask 077` 명령을 실행하면 새 파일을 자신만 읽을 수 있습니다.
 notes:
+  - text:
+      en: >-
+        `labctl status` shows at which port of 127.0.0.1 the same pcsd answers on the machine that runs the lab.
+        You can open it there with https:// in a browser, accept the self-signed certificate and sign in.
+      ko: >-
+        `labctl status` 명령을 실행하면 랩을 실행하는 컴퓨터에서 같은 pcsd가 127.0.0.1의 어느 포트로 응답하는지
+        나옵니다. 그 컴퓨터의 브라우저에서 https://로 열고 자체 서명 인증서를 허용하면 로그인할 수 있습니다.
   - text:
       en: >-
         Does the pcs package of this lab contain the web interface? {value.pcs_web_ui}. Without it, pcsd answers
@@ -84,7 +84,7 @@ checks:
     task: 1
     on: node4
     run: |
-      stat -c %a /root/pcsd.token | grep -qxE '[46]00' &&
+      stat -L -c '%U %a' /root/pcsd.token | grep -qx 'root [4-7]00' &&
       curl --silent --insecure --cookie token="$(cat /root/pcsd.token)" https://{node1.hostname}:2224/remote/check_auth
     contains: '"success":true'
     found:

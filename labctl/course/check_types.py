@@ -7,7 +7,7 @@ lab, e.g. by a reboot, and then repeats other checks.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Annotated, Final, Literal, get_args
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
@@ -154,6 +154,7 @@ class SchedulerCheck(BaseCheck):
 
     Conditions: `down` (nodes are lost), `stopped` (resources), `failed` (a resource fails where it runs),
     `moved` (a resource runs on each eligible node in turn), `forget` (options are unset).
+    With `down_count`, each choice of so many nodes of `down` is lost in turn.
     Expectations: `where` (a node, another resource, `somewhere` or `nowhere`), `may` and `never` (eligible
     nodes), `prefers` (the node with the highest score), `scores`, `watched` (has a recurring monitor),
     `every` (has one of so many seconds), `restarts` (is started again after a failure), `steps` (actions in
@@ -164,6 +165,7 @@ class SchedulerCheck(BaseCheck):
 
     type: Literal["scheduler"]
     down: Names = ()
+    down_count: Annotated[int, Field(strict=True, ge=1)] | None = None
     stopped: Names = ()
     failed: str | None = None
     moved: str | None = None
@@ -179,12 +181,27 @@ class SchedulerCheck(BaseCheck):
     steps: tuple[str, ...] = ()
     found: Bilingual | None = None
 
+    def renamed(self, rename: Callable[[str], str]) -> SchedulerCheck:
+        """The check with a function applied to the names of its resources."""
+        update: dict[str, object] = {
+            "where": {rename(name): rename(place) for name, place in self.where.items()},
+            "failed": self.failed and rename(self.failed),
+            "moved": self.moved and rename(self.moved),
+        }
+        for key in ("stopped", "watched", "restarts"):
+            update[key] = tuple(map(rename, getattr(self, key)))
+        for key in ("may", "never", "prefers", "scores", "every"):
+            update[key] = {rename(name): value for name, value in getattr(self, key).items()}
+        return self.model_copy(update=update)
+
     @model_validator(mode="after")
     def _something(self) -> SchedulerCheck:
         wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
         if not any((*wanted, self.every, self.restarts)):
             keys = "where, may, never, prefers, watched, every, restarts, scores, steps"
             raise ValueError(Text("requires at least one of these keys: {keys}", keys=keys))
+        if (self.down_count or 0) > len(self.down):
+            raise ValueError(Text("`down_count` is larger than the number of nodes in `down`"))
         return self
 
 
@@ -194,6 +211,7 @@ class CommandCheck(BaseCheck):
     equals: the whole output, stripped.  contains, lacks: a substring.
     matches: a regular expression to search for; a dot also matches a newline.
     found: shown instead of the output, which may be long, unless the command ends with `problem`.
+    any: one node on which it passes is enough.
     """
 
     type: Literal["command"]
@@ -204,6 +222,7 @@ class CommandCheck(BaseCheck):
     lacks: str | None = None
     matches: Pattern | None = None
     found: Bilingual | None = None
+    any: bool = False
     timeout: Seconds = 10
 
 
@@ -283,10 +302,14 @@ class PortCheck(BaseCheck):
 
 
 class RestoredCheck(BaseCheck):
-    """This snapshot exists, and is the last one restored since it was taken."""
+    """This snapshot exists, and is the last one restored since it was taken.
+
+    only_exists: it need not have been restored.
+    """
 
     type: Literal["restored"]
     snapshot: str
+    only_exists: bool = False
 
 
 class Proof(BaseCheck):

@@ -68,7 +68,8 @@ def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[Poin
     if isinstance(check, RestoredCheck):
         return [result(observed, check, None, _restored(env, observed, check))]
     if isinstance(check, CommandCheck):
-        return _each(observed, check, lambda name: _command(env, observed, check, name))
+        results = _each(observed, check, lambda name: _command(env, observed, check, name))
+        return [_any(observed, check, results)] if check.any else results
     if isinstance(check, PasswordCheck):
         return _each(observed, check, lambda name: _password(env, check, name))
     if why := silent(observed, check.source):
@@ -83,6 +84,14 @@ def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[st
     with ThreadPool(len(names)) as pool:
         problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
         return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
+
+
+def _any(observed: Observation, check: CommandCheck, results: list[PointResult]) -> PointResult:
+    """One result that fails only if the check has failed on every node."""
+    found = (
+        [problem for one in results for problem in one.found] if all(one.failed for one in results) else []
+    )
+    return result(observed, check, None, list(dict.fromkeys(found)))
 
 
 def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node: str) -> list[str]:
@@ -241,6 +250,7 @@ def _no_cluster(observed: Observation, check: QueryCheck) -> list[str]:
 
 def _scheduler(env: ExerciseEnv, observed: Observation, check: SchedulerCheck) -> list[str]:
     running = _members(observed, check)
+    check = check.renamed(lambda name: env.fill(name, shell=False))
     return problems(observed, check, env.node(running[0])) if running else _no_cluster(observed, check)
 
 
@@ -305,6 +315,8 @@ def _restored(env: ExerciseEnv, observed: Observation, check: RestoredCheck) -> 
     age = env.host.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]
+    if check.only_exists:
+        return []
     last, since = env.host.restored()
     if last != check.snapshot or since >= age:
         return [

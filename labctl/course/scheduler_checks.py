@@ -6,6 +6,7 @@ They grade a configuration by its effect, so a constraint may be written as a ru
 from __future__ import annotations
 
 import copy
+import itertools
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from xml.etree import ElementTree as ET
@@ -96,19 +97,20 @@ class _Evaluation:
         if not any((check.where, check.prefers, check.scores, check.steps, check.moved)):
             return
         case: list[str] = []
-        if check.down:
-            case.append(Text("without {nodes}", nodes=", ".join(check.down)))
         for resource in check.stopped:
             stop(cib, resource_of(cib, resource))
             case.append(Text("with {resource} stopped", resource=resource))
-        options = [f"--node-down={self._hosts[name]}" for name in check.down]
+        options: list[str] = []
         if check.failed is not None:
             options += failure(cib, resource_of(cib, check.failed, PRIMITIVES))
             case.append(Text("after a failure of {resource}", resource=check.failed))
-        if check.moved is None:
-            yield from _prefixed(case, self._differs(simulate(self._node, cib, options)))
-        else:
-            yield from self._everywhere(check.moved, case, options)
+        for down in itertools.combinations(check.down, check.down_count or len(check.down)):
+            lost = [Text("without {nodes}", nodes=", ".join(down))] if down else []
+            events = [*(f"--node-down={self._hosts[name]}" for name in down), *options]
+            if check.moved is None:
+                yield from _prefixed([*lost, *case], self._differs(simulate(self._node, cib, events)))
+            else:
+                yield from self._everywhere(check.moved, [*lost, *case], events)
 
     def _everywhere(self, moved: str, case: list[str], options: list[str]) -> Iterator[str]:
         """Simulate the resource on each eligible node in turn.

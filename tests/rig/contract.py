@@ -2,7 +2,8 @@
 
 From its start exactly the named checks fail; after the solution all pass, after a second one still, and after
 each other way that is right; each near miss fails with its words; after `finish` the lab equals its start.
-Proofs, which take their time, are done once, after the second run, and where a way or a miss is about them.
+Harmless commands follow the second run, and must not change the grade. Proofs, which take their time, are
+done once, after these, and where a way or a miss is about them.
 """
 
 from __future__ import annotations
@@ -30,6 +31,7 @@ from labctl.errors import FAILED, LabError
 from labctl.wait import wait_until
 from tests.fakes.course import differences
 from tests.rig.driver import ALL, PATIENCE, Driver
+from tests.rig.harmless import run_harmless_commands
 
 COURSE = catalog.load(variables=variable_names())
 # Each as a learner gets it: one with several cases is there once for each of them.
@@ -191,8 +193,9 @@ def judged(lab: Driver, exercise: Exercise, course: Path | None = None) -> None:
     lab("solve", *options, timeout=patience(lab))
     assert not wrong(graded(lab, "--quick", course=course))
     lab("solve", *options, timeout=patience(lab))
+    run_harmless_commands(place(lab), exercise)
     document = graded(lab, course=course)
-    assert document["done"], wrong(document)
+    assert document["done"], ("after a second solution and harmless commands", wrong(document))
     assert document["skipped"] == 0
     # Those that go on from the solution come before the near misses, which spoil it.
     for way in exercise.also_right:

@@ -614,3 +614,12 @@ def test_a_command_reports_its_own_problem() -> None:
     [result] = ask(env(engine), observed(), one)
     assert result.found == ("it is 42",)
     assert translate(result.found[0], load("ko")) == "42입니다"
+
+
+@pytest.mark.parametrize(("rc", "failed"), [(0, False), (1, True)])
+def test_one_node_is_enough_for_any(rc: int, failed: bool) -> None:
+    engine = FakeEngine(on=ALL)
+    engine.script(["bash"], answer("", 1))
+    engine.script(["bash"], answer("", rc), node="node3")
+    [result] = ask(env(engine), observed(), check("command", run="true", any=True))
+    assert (result.failed, result.node) == (failed, None)

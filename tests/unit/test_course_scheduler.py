@@ -289,3 +289,13 @@ def test_a_restart_is_a_stop_and_a_start(engine: FakeEngine, steps: tuple[str, .
     engine.script(["crm_simulate"], Result((), 0, answer({"vip": "node1"}, steps=steps), ""))
     assert bool(asked(engine, restarts="vip")) is not restarts
     assert asked(engine, restarts="web"), "it has no monitor that could fail"
+
+
+def test_each_choice_of_lost_nodes_is_simulated(engine: FakeEngine) -> None:
+    engine.script(["sh"], lambda words, _: Result(words, 0, " ".join(words), ""))
+    engine.script(
+        ["crm_simulate"],
+        lambda words, cib: Result(words, 0, answer({"web": "" if "node3" in cib else "node3"}), ""),
+    )
+    found = asked(engine, down=["node1", "node2", "node3"], down_count=2, where={"web": "somewhere"})
+    assert [one.partition(":")[0] for one in found[:2]] == ["without node1, node3", "without node2, node3"]

@@ -164,6 +164,20 @@ checks:
       en: The cluster has a resource for the address {vip.web_exercise}
       ko: 클러스터에 {vip.web_exercise} 주소의 리소스가 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: group
+    type: cib
+    task: 1
+    requires: [address]
+    xpath: >-
+      //group[@id!='ha_httpd'][primitive//nvpair[@name='ip'][@value='{vip.web_exercise}']]
+      [primitive[@type!='IPaddr2' and @type!='Filesystem']]
+    found:
+      en: no other group than ha_httpd has both this address and a server
+      ko: ha_httpd 외에 이 주소와 서버가 함께 들어 있는 그룹이 없습니다
+    point:
+      en: The second address and its web server are in a second group
+      ko: 두 번째 주소와 웹 서버가 두 번째 그룹에 있습니다
+    look: labctl exec node1 -- pcs resource config
   - id: second
     type: command
     task: 2
@@ -191,14 +205,39 @@ checks:
     run: |
       has=
       ip -o -4 address | grep -qwF {vip.web_exercise} && has="$has address"
-      findmnt -rno MAJ:MIN | grep -qx "$(mountpoint -x {disk.sdc})" && has="$has sdc"
+      for at in $(findmnt -rno MAJ:MIN,TARGET | sed -n "s/^$(mountpoint -x {disk.sdc}) //p" | head -n 1); do
+        has="$has sdc"
+        grep -rqF 'Hello ApACHE' "$at" || problem "the page is not on sdc ($at)" "페이지가 sdc($at)에 없습니다"
+      done
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|address sdc)$'
     requires: [second]
     point:
-      en: The address of the second site and the disk sdc are on the same node
-      ko: 두 번째 사이트의 주소와 sdc 디스크가 같은 노드에 있습니다
+      en: The address of the second site and the disk sdc with its page are on the same node
+      ko: 두 번째 사이트의 주소와 페이지가 있는 sdc 디스크가 같은 노드에 있습니다
     look: labctl exec node1 -- pcs status
+  - id: both
+    type: scheduler
+    task: 3
+    requires: [second]
+    down: [node1, node2, node3]
+    down_count: 1
+    where: {website: somewhere, "{vip.web_exercise}": somewhere}
+    point:
+      en: Both sites run, whichever node is lost
+      ko: 어느 노드를 잃어도 두 사이트가 모두 실행됩니다
+    look: labctl exec node1 -- pcs constraint config
+  - id: priority
+    type: scheduler
+    task: 4
+    requires: [second]
+    down: [node1, node2, node3]
+    down_count: 2
+    where: {website: somewhere}
+    point:
+      en: The first site runs, whichever node is the last one
+      ko: 어느 노드가 마지막으로 남아도 첫 번째 사이트가 실행됩니다
+    look: labctl exec node1 -- pcs constraint config
   - id: boot
     type: unit
     units: [web]
@@ -262,10 +301,25 @@ also_right:
         timeout: 240
 near_miss:
   - why:
+      en: The second group may run only on its current node, so it stops although two nodes are left.
+      ko: 두 번째 그룹이 지금의 노드에서만 실행될 수 있어서, 노드가 두 개 남아도 멈춥니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          at=$(crm_resource --resource apache_site --locate --quiet)
+          for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
+            [ $node = "$at" ] || crm_resource --resource ha_apache --ban --node $node
+          done
+        settle: true
+    fails: both
+    says: would run nowhere
+  - why:
       en: The configuration of the second server exists only on the node where it is running.
       ko: 두 번째 서버의 설정 파일이 지금 실행 중인 노드에만 있습니다.
     after: solution
     steps:
+      - {on: node1, run: crm_resource --resource ha_apache --clear, settle: true}
       - on: [node1, node2, node3]
         run: crm_resource --resource apache_site --locate --quiet | grep -qx "$(uname -n)" || rm /etc/apache-site.conf
     fails: everywhere

@@ -149,6 +149,18 @@ solution:
       en: Reads the page from the client.
       ko: 클라이언트에서 페이지를 읽습니다.
 checks:
+  - id: xfs
+    type: command
+    task: 1
+    on: node4
+    run: |
+      type=$(blkid --probe --output value --match-tag TYPE {disk.sdb})
+      [ "$type" ] || problem "sdb has no file system" "sdb에 파일 시스템이 없습니다"
+      [ "$type" = xfs ] || problem "the file system on sdb is $type" "sdb의 파일 시스템: $type"
+    point:
+      en: The disk sdb has an XFS file system
+      ko: sdb 디스크에 XFS 파일 시스템이 있습니다
+    look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: agent
     type: cib
     task: 2
@@ -156,6 +168,20 @@ checks:
     point:
       en: The web server is a resource with the agent ocf:heartbeat:apache
       ko: 웹 서버가 ocf:heartbeat:apache 에이전트의 리소스입니다
+    look: labctl exec node1 -- pcs resource config
+  - id: group
+    type: cib
+    task: 2
+    requires: [agent]
+    xpath: >-
+      //group[primitive[@type='Filesystem']][primitive//nvpair[@name='ip'][@value='{vip.web}']]
+      [primitive[@type='apache']]
+    found:
+      en: no group has all three resources
+      ko: 세 리소스가 모두 들어 있는 그룹이 없습니다
+    point:
+      en: The file system, the address and the server are in one group
+      ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
   - id: page
     type: command
@@ -198,6 +224,20 @@ checks:
     point:
       en: The cluster monitors the web server
       ko: 클러스터가 웹 서버를 감시합니다
+    look: labctl exec node1 -- pcs resource config
+  - id: status
+    type: cib
+    task: 3
+    requires: [page]
+    # Without the option, the agent finds the status page in the server's configuration.
+    xpath: //primitive[@type='apache']//nvpair[@name='statusurl'][not(contains(@value, '/server-status'))]
+    count: 0
+    found:
+      en: the option statusurl names another page
+      ko: statusurl 옵션이 다른 페이지를 가리킵니다
+    point:
+      en: The monitor operation requests the status page
+      ko: monitor 동작이 상태 페이지를 요청합니다
     look: labctl exec node1 -- pcs resource config
   - id: depends
     type: scheduler
@@ -263,7 +303,7 @@ checks:
       en: The page is available whichever node runs the service
       ko: 서비스가 어느 노드에서 실행되든 페이지가 나옵니다
     look: labctl exec node1 -- pcs status --full
-at_start: [agent]
+at_start: [xfs, agent]
 also_right:
   - why:
       en: >-
@@ -353,6 +393,14 @@ near_miss:
       - {on: node1, run: pcs property set stonith-enabled=false, settle: true}
     fails: fencing
     says: fencing is disabled
+  - why:
+      en: The server was taken out of the group. It may run on the right node, but only by chance.
+      ko: 서버를 그룹에서 뺐습니다. 맞는 노드에서 실행되더라도 우연일 뿐입니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource group remove ha_httpd website, settle: true}
+    fails: group
+    says: no group has all three resources
 debrief:
   remember:
     en: >-

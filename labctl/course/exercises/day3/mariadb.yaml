@@ -134,6 +134,18 @@ solution:
       en: The client connects through the service's address.
       ko: 클라이언트가 서비스 주소로 접속합니다.
 checks:
+  - id: xfs
+    type: command
+    task: 1
+    on: node4
+    run: |
+      type=$(blkid --probe --output value --match-tag TYPE {disk.sdb})
+      [ "$type" ] || problem "sdb has no file system" "sdb에 파일 시스템이 없습니다"
+      [ "$type" = xfs ] || problem "the file system on sdb is $type" "sdb의 파일 시스템: $type"
+    point:
+      en: The disk sdb has an XFS file system
+      ko: sdb 디스크에 XFS 파일 시스템이 있습니다
+    look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: address
     type: cib
     task: 1
@@ -141,6 +153,20 @@ checks:
     point:
       en: The cluster has a resource for the address {vip.mariadb}
       ko: 클러스터에 {vip.mariadb} 주소의 리소스가 있습니다
+    look: labctl exec node1 -- pcs resource config
+  - id: group
+    type: cib
+    task: 1
+    requires: [address]
+    xpath: >-
+      //group[primitive[@type='Filesystem']][primitive//nvpair[@name='ip'][@value='{vip.mariadb}']]
+      [primitive[@class='systemd' and starts-with(@type, 'mariadb')]]
+    found:
+      en: no group has all three resources
+      ko: 세 리소스가 모두 들어 있는 그룹이 없습니다
+    point:
+      en: The file system, the address and the server are in one group
+      ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
   - id: sql
     type: command
@@ -153,6 +179,16 @@ checks:
       en: From node4, the user course can read the table visits
       ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
     look: labctl exec node1 -- pcs status
+  - id: schema
+    type: command
+    task: 3
+    on: node4
+    requires: [sql]
+    script: scripts/mariadb-check-schema.sh
+    point:
+      en: visits has the columns id (auto-increment) and note, and course has all privileges from any machine
+      ko: visits에 id(자동 증가)와 note 열이 있고, course 사용자는 어느 서버에서든 모든 권한이 있습니다
+    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'DESCRIBE visits; SHOW GRANTS' course
   - id: together
     type: command
     task: 1
@@ -246,7 +282,7 @@ checks:
       en: The data is available whichever node runs the service
       ko: 서비스가 어느 노드에서 실행되든 데이터를 읽을 수 있습니다
     look: labctl exec node1 -- pcs status --full
-at_start: [address]
+at_start: [xfs, address]
 also_right:
   - why:
       en: >-
@@ -277,6 +313,16 @@ also_right:
             GRANT ALL ON course.* TO course@'%' IDENTIFIED BY 'course'"
         timeout: 300
 near_miss:
+  - why:
+      en: The user can read and write rows, but cannot do everything.
+      ko: 사용자가 행을 읽고 쓸 수는 있지만 모든 작업을 할 수는 없습니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: mariadb -e "REVOKE CREATE, DROP ON course.* FROM course@'%'"
+        unless: "! mountpoint --quiet {path.mariadb_data}"
+    fails: schema
+    says: does not have all privileges
   - why:
       en: The server has no monitor operation, so the cluster does not notice when it fails.
       ko: 서버에 monitor 동작이 없어서 실패해도 클러스터가 알아차리지 못합니다.

@@ -122,6 +122,18 @@ solution:
       en: The client creates its table through the service's address.
       ko: 클라이언트가 서비스 주소로 접속해 테이블을 만듭니다.
 checks:
+  - id: xfs
+    type: command
+    task: 1
+    on: node4
+    run: |
+      type=$(blkid --probe --output value --match-tag TYPE {disk.sdb})
+      [ "$type" ] || problem "sdb has no file system" "sdb에 파일 시스템이 없습니다"
+      [ "$type" = xfs ] || problem "the file system on sdb is $type" "sdb의 파일 시스템: $type"
+    point:
+      en: The disk sdb has an XFS file system
+      ko: sdb 디스크에 XFS 파일 시스템이 있습니다
+    look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: agent
     type: cib
     task: 1
@@ -129,6 +141,20 @@ checks:
     point:
       en: The server is a resource with the agent ocf:heartbeat:pgsql
       ko: 서버가 ocf:heartbeat:pgsql 에이전트의 리소스입니다
+    look: labctl exec node1 -- pcs resource config
+  - id: group
+    type: cib
+    task: 1
+    requires: [agent]
+    xpath: >-
+      //group[primitive[@type='Filesystem']][primitive//nvpair[@name='ip'][@value='{vip.mariadb}']]
+      [primitive[@type='pgsql']]
+    found:
+      en: no group has all three resources
+      ko: 세 리소스가 모두 들어 있는 그룹이 없습니다
+    point:
+      en: The file system, the address and the server are in one group
+      ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
   - id: sql
     type: command
@@ -142,6 +168,42 @@ checks:
       en: From node4, the user course can read the table visits
       ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
     look: labctl exec node1 -- pcs status
+  - id: schema
+    type: command
+    task: 3
+    on: node4
+    requires: [sql]
+    script: scripts/postgresql-check-schema.sh
+    point:
+      en: course owns the database, and visits has the columns id (auto-increment) and note
+      ko: course 사용자가 데이터베이스를 소유하고, visits에 id(자동 증가)와 note 열이 있습니다
+    look: labctl exec node4 -- psql postgresql://course:course@{vip.mariadb}/course -c '\l' -c '\d visits'
+  - id: login
+    type: command
+    task: 3
+    requires: [sql]
+    run: |
+      psql postgresql://course:course@{vip.mariadb}/course -c '' ||
+        problem "course cannot log in from this node" "이 노드에서 course 사용자가 로그인할 수 없습니다"
+      ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||
+        problem "the server also accepts a wrong password" "서버가 틀린 암호도 받아들입니다"
+    point:
+      en: course can log in from {subnet.internal}, but only with the password
+      ko: course 사용자가 {subnet.internal}에서 암호로만 로그인할 수 있습니다
+    look: labctl exec {node} -- psql postgresql://course:course@{vip.mariadb}/course -c '\conninfo'
+  - id: configuration
+    type: cib
+    task: 2
+    requires: [agent]
+    xpath: //primitive[@type='pgsql']//nvpair[@name='config'][not(starts-with(@value, '{path.postgresql_data}/'))]
+    count: 0
+    found:
+      en: the option config names a file outside {path.postgresql_data}
+      ko: config 옵션이 {path.postgresql_data} 밖의 파일을 가리킵니다
+    point:
+      en: The configuration of the server is on the shared disk
+      ko: 서버의 설정이 공유 디스크에 있습니다
+    look: labctl exec node1 -- pcs resource config
   - id: together
     type: command
     task: 2
@@ -225,7 +287,7 @@ checks:
       en: The data is available whichever node runs the service
       ko: 서비스가 어느 노드에서 실행되든 데이터를 읽을 수 있습니다
     look: labctl exec node1 -- pcs status --full
-at_start: [agent]
+at_start: [xfs, agent]
 also_right:
   - why:
       en: The user and the database are created on the running server, and the table has another type of key.
@@ -256,6 +318,19 @@ also_right:
           psql postgresql://course:course@{vip.mariadb}/course
           -c 'CREATE TABLE visits (id BIGINT GENERATED ALWAYS AS IDENTITY, note TEXT)'
 near_miss:
+  - why:
+      en: With the method trust, the server lets everybody in without a password.
+      ko: trust 방식에서는 서버가 누구든 암호 없이 받아들입니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          cd {path.postgresql_data}
+          sed -i '/^host course/s/scram-sha-256/trust/' pg_hba.conf
+          runuser -u {value.postgresql_user} -- {path.postgresql_bin}/pg_ctl reload -D .
+        unless: "! mountpoint --quiet {path.postgresql_data}"
+    fails: login
+    says: also accepts a wrong password
   - why:
       en: The server has no monitor operation, so the cluster does not notice when it fails.
       ko: 서버에 monitor 동작이 없어서 실패해도 클러스터가 알아차리지 못합니다.

@@ -127,7 +127,7 @@ checks:
     requires: [address]
     run: |
       # a server that has just started refuses at first, or lets callers wait
-      began=$(cibadmin --query --xpath "//lrm_resource[@id='tomcat']/lrm_rsc_op[@operation='start']" |
+      began=$(cibadmin --query --xpath "//lrm_resource[@id='tomcat']/lrm_rsc_op[@id='tomcat_last_0']" |
         sed -n 's/.* last-rc-change="\([0-9]*\)".*/\1/p' | sort -n | tail -n 1)
       until curl -sS --fail --max-time 30 http://{vip.web}:8080/course/ 2>&1; do
         case $? in 7|28) ;; *) break ;; esac
@@ -146,6 +146,18 @@ checks:
       en: The page shows the name of the node that answers
       ko: 페이지에 응답하는 노드의 이름이 있습니다
     look: labctl exec node4 -- curl -sS http://{vip.web}:8080/course/
+  - id: dynamic
+    type: command
+    task: 1
+    on: [node1, node2, node3]
+    requires: [page]
+    run: |
+      file=$(grep -rlF "$(uname -n)" {path.tomcat_webapps}/course/ | head -n 1)
+      [ -z "$file" ] || problem "the name is written in $file" "$file 파일에 이름이 직접 적혀 있습니다"
+    point:
+      en: The page determines the name of the node itself
+      ko: 페이지가 노드의 이름을 직접 알아냅니다
+    look: labctl exec {node} -- grep -r node {path.tomcat_webapps}/course
   - id: boot
     type: unit
     task: 2
@@ -155,20 +167,33 @@ checks:
       en: systemd does not start Tomcat at boot
       ko: 부팅할 때 systemd가 Tomcat을 시작하지 않습니다
     look: labctl exec {node} -- systemctl is-enabled {unit.tomcat}
+  - id: server
+    type: cib
+    task: 3
+    requires: [address]
+    xpath: //primitive[@id='tomcat'][starts-with(@type, 'tomcat')]
+    found:
+      en: the cluster has no resource named tomcat that runs Tomcat
+      ko: 클러스터에 Tomcat을 실행하는 tomcat 리소스가 없습니다
+    point:
+      en: The resource tomcat runs the server
+      ko: tomcat 리소스가 서버를 실행합니다
+    look: labctl exec node1 -- pcs resource config
   - id: watched
     type: scheduler
     task: 3
-    requires: [address]
+    requires: [server]
     watched: tomcat
+    restarts: tomcat
     point:
-      en: The cluster monitors the server
-      ko: 클러스터가 서버를 감시합니다
+      en: The cluster monitors the server, and restarts it after a failure
+      ko: 클러스터가 서버를 감시하고, 실패하면 다시 시작합니다
     look: labctl exec node1 -- pcs resource config
   - id: free
     type: scheduler
     task: 2
     requires: [address]
-    may: {IPaddr2: [node1, node2, node3]}
+    may: {"{vip.web}": [node1, node2, node3]}
     found:
       en: the address cannot run on each of node1, node2 and node3
       ko: 주소가 node1, node2, node3 중 실행될 수 없는 노드가 있습니다
@@ -213,6 +238,15 @@ also_right:
         settle: true
 near_miss:
   - why:
+      en: Each node has a page in which its name is written.
+      ko: 노드마다 자기 이름을 직접 적은 페이지를 두었습니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: uname -n >{path.tomcat_webapps}/course/index.html
+    fails: dynamic
+    says: the name is written in
+  - why:
       en: The application is installed only on the node where Tomcat is running.
       ko: 애플리케이션이 Tomcat이 실행 중인 노드에만 있습니다.
     after: solution
@@ -221,6 +255,14 @@ near_miss:
         run: crm_resource --resource tomcat --locate --quiet | grep -qx "$(uname -n)" || rm -r {path.tomcat_webapps}/course
     fails: everywhere
     says: does not answer with the full name of the node
+  - why:
+      en: With on-fail=block the cluster notices a failure, but leaves the server stopped.
+      ko: on-fail=block이면 클러스터가 장애를 알아차리기는 하지만 서버를 다시 시작하지 않습니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource update tomcat op monitor interval=10s on-fail=block, settle: true}
+    fails: watched
+    says: would not restart tomcat
   - why:
       en: The server has no monitor operation, so the cluster does not notice when it fails.
       ko: 서버에 monitor 동작이 없어서 실패해도 클러스터가 알아차리지 못합니다.

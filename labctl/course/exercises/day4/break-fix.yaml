@@ -178,7 +178,8 @@ checks:
     type: command
     task: 2
     # What was said to the running corosync is gone when it starts again.
-    run: awk '/^ *expected_votes:/ { told = $2 } /^ *nodeid:/ { nodes++ } END { exit (told > nodes) }' /etc/corosync/corosync.conf
+    run: |
+      awk -F : '/^[ \t]*expected_votes[ \t]*:/ { votes = $2 + 0 } /^[ \t]*nodeid[ \t]*:/ { nodes++ } END { exit (votes > nodes) }' /etc/corosync/corosync.conf
     found:
       en: /etc/corosync/corosync.conf expects more votes than there are nodes
       ko: /etc/corosync/corosync.conf의 예상 투표수가 노드 수보다 많습니다

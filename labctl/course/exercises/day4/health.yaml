@@ -120,6 +120,7 @@ solution:
         op monitor interval=10s --disabled
       pcs resource clone room meta allow-unhealthy-nodes=true
       pcs resource enable room
+      until crm_resource --resource web --locate --quiet | grep -v {node2.hostname}; do sleep 1; done
       crm_resource --wait --timeout={pace.operation}
       crm_mon --show-node-attributes -1 --include=none,nodes,resources,attributes
     unless: crm_resource --resource room-clone --query-xml
@@ -162,6 +163,22 @@ checks:
       en: This node has a health attribute
       ko: 이 노드에 상태 속성이 있습니다
     look: labctl exec {node} -- crm_mon --show-node-attributes -1
+  - id: interval
+    type: command
+    task: 1
+    requires: [measured]
+    # Other programs than SysInfo are timed by the proof.
+    run: |
+      id=$(cibadmin --query --xpath "//primitive[@type='SysInfo']" | sed -n 's/.*<primitive[^>]* id="\([^"]*\)".*/\1/p' | head -n 1)
+      [ "$id" ] || exit 0
+      every=$(cibadmin --query --xpath "//node_state[@uname='$(crm_node --name)']//lrm_resource[@id='$id']/*[@interval!='0']" |
+        sed -n 's/.* interval="\([0-9]*\)".*/\1/p' | sort -n | head -n 1)
+      [ "$every" ] || problem "$id is not running here, or has no monitor operation" "$id 리소스가 여기에서 실행 중이 아니거나 monitor 동작이 없습니다"
+      [ "$every" = 10000 ] || problem "$id checks it every $((every / 1000)) s" "$id 리소스가 $((every / 1000))초마다 확인합니다"
+    point:
+      en: This node checks the free space every 10 seconds
+      ko: 이 노드가 10초마다 남은 공간을 확인합니다
+    look: labctl exec {node} -- pcs resource config
   - id: obeyed
     type: command
     task: 2
@@ -180,6 +197,19 @@ checks:
       en: web would move away from a node with red health
       ko: 노드의 상태가 red가 되면 web이 다른 노드로 옮겨 갑니다
     look: labctl exec node1 -- pcs property
+  - id: away
+    type: events
+    task: 2
+    happened:
+      - {event: stopped, resource: web, node: node2}
+      - {event: started, resource: web, node: [node1, node3, node4]}
+    found:
+      en: web has not left node2 yet; if you have already freed /srv/spool there, fill it once more
+      ko: web이 아직 node2를 떠난 적이 없습니다. node2의 /srv/spool을 이미 비웠다면 다시 채우세요
+    point:
+      en: web has moved away from node2
+      ko: web이 node2에서 다른 노드로 옮겨 갔습니다
+    look: labctl why web
   - id: back
     type: command
     task: 3
@@ -213,32 +243,18 @@ checks:
   - id: emptied
     type: again
     task: 1
-    on: [node1, node2]
+    on: [node1, node2, node3, node4]
     together: true
-    timeout: 200
-    run: |
-      # Fill /srv/spool, then free it again.
-      node=$(crm_node --name)
-      colour() { crm_mon --output-as=xml --include=none,nodes | sed -n "s/.*name=\"$node\".* health=\"\([^\"]*\)\".*/\1/p"; }
-      becomes() {
-        until [ "$(colour)" = "$1" ]; do
-          [ $SECONDS -lt "$2" ] ||
-            problem "$node is $(colour) and not $1, $3" "$4 $node의 상태: $(colour), 올바른 상태: $1"
-          sleep 1
-        done
-      }
-      head -c 60M /dev/zero >/srv/spool/proof-of-labctl
-      becomes red {pace.operation} 'with /srv/spool full' '/srv/spool이 가득 찼는데'
-      rm /srv/spool/proof-of-labctl
-      becomes green 120 'though /srv/spool has room again' '/srv/spool에 다시 공간이 생겼는데'
+    timeout: 240
+    script: scripts/health-proof-emptied.sh
     undo: rm -f /srv/spool/proof-of-labctl
     checks: [back, hot]
-    requires: [measured, obeyed, back, hot]
+    requires: [measured, interval, obeyed, back, hot]
     point:
-      en: node1 and node2 become red when /srv/spool is full, and green again when it has free space
-      ko: /srv/spool이 가득 차면 node1과 node2가 red가 되고, 공간이 생기면 다시 green이 됩니다
+      en: Every node becomes red with less than 16 MB free in /srv/spool, and green again with more
+      ko: 모든 노드가 /srv/spool의 남은 공간이 16 MB보다 적으면 red가 되고, 더 많으면 다시 green이 됩니다
     look: labctl exec node1 -- crm_mon --show-node-attributes -1
-at_start: [measured, obeyed, back, hot]
+at_start: [measured, obeyed, away, back, hot]
 also_right:
   - why:
       en: >-
@@ -252,7 +268,7 @@ also_right:
         run: |
           cat >/usr/local/sbin/room <<'END'
           #!/bin/sh
-          while sleep 3; do
+          while sleep 10; do
             colour=green
             [ "$(df --output=avail --block-size=1M /srv/spool | tail -n 1)" -ge 16 ] || colour=red
             attrd_updater --name '#health-room' --update $colour
@@ -266,10 +282,27 @@ also_right:
           crm_attribute --node {node3.hostname} --name '#health-thermal' --update red
       - on: node2
         run: |
+          until crm_resource --resource web --locate --quiet | grep -v {node2.hostname}; do sleep 1; done
           rm /srv/spool/old.log
-          sleep 8
+          until crm_resource --resource web --locate --quiet | grep {node2.hostname}; do sleep 1; done
         settle: true
 near_miss:
+  - why:
+      en: The limit is the space that may be used, 48 MB, instead of the space that must be free.
+      ko: 남아 있어야 하는 공간이 아니라 쓸 수 있는 공간인 48 MB를 기준으로 적었습니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource update room min_disk_free=48M, settle: true}
+    fails: emptied
+    says: with 18 MB free
+  - why:
+      en: The space is checked every 25 seconds.
+      ko: 남은 공간을 25초마다 확인합니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource update room op monitor interval=25s, settle: true}
+    fails: interval
+    says: every 25 s
   - why:
       en: The health is measured, but no strategy is set, so the cluster ignores it.
       ko: 상태를 측정하지만 전략을 설정하지 않아서 클러스터가 무시합니다.

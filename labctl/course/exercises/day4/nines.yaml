@@ -155,6 +155,7 @@ solution:
       cat /root/class >>/root/downtime
       cat /root/downtime
     unless: grep -q class= /root/downtime
+    examples: ["52"]  # a class covers a factor of ten
     why:
       en: >-
         52 failovers of 6 seconds each take 5 minutes a year, the limit for 99.999 %. So one second more or less
@@ -164,62 +165,46 @@ solution:
         줄면 등급이 달라질 수 있습니다.
 checks:
   - id: outage
-    type: command
+    type: events
     task: 1
-    on: node4
-    run: |
-      awk -F '[][]' '/bytes from/ { if (last && $2 - last > 2) away++; last = $2 } END { exit !away }' /var/log/probe.log
+    happened:
+      - {event: fenced, running: vip}
+      - {event: started, resource: vip}
     found:
-      en: the address has been available all the time, so the node that runs vip has not been switched off yet
-      ko: 주소가 끊긴 적이 없습니다. vip가 실행 중인 노드의 전원을 아직 끄지 않았습니다
+      en: the node that runs vip has not been switched off and fenced yet
+      ko: vip가 실행 중인 노드가 아직 꺼지고 펜싱된 적이 없습니다
     point:
-      en: The client has noticed a failover
-      ko: 클라이언트의 로그에 페일오버로 인한 중단이 있습니다
+      en: vip has moved after a power failure of its node
+      ko: 노드의 전원이 꺼진 뒤 vip가 옮겨 갔습니다
     look: labctl exec node4 -- tail /var/log/probe.log
   - id: before
     type: command
     task: 1
     on: node4
     requires: [outage]
-    run: |
-      told=$(sed -n 's/^ *before *= *\([0-9.]*\).*/\1/p' /root/downtime | tail -n 1)
-      awk -F '[][]' -v told="${told:-0}" '
-        /bytes from/ { if (last && $2 - last > 1 && told - ($2 - last) < 1 && $2 - last - told < 1) found = 1; last = $2 }
-        END { exit !found }' /var/log/probe.log
-    found:
-      en: /root/downtime has no line before=…, or the log has no interruption of that length
-      ko: /root/downtime에 before=… 줄이 없거나, 로그에 그 길이의 중단이 없습니다
+    script: scripts/nines-check-time.sh before
     point:
-      en: The time of the first failover matches the client's log
-      ko: 첫 페일오버의 시간이 클라이언트의 로그와 일치합니다
+      en: The time of the failover with the default token timeout matches the client's log
+      ko: 기본 token 시간으로 측정한 페일오버의 시간이 클라이언트의 로그와 일치합니다
     look: labctl exec node4 -- cat /root/downtime
   - id: token
     type: command
     task: 2
     run: |
-      corosync-cmapctl runtime.config.totem. | awk '/totem.(token|consensus) / { sum += $NF } END { exit !(sum > 0 && sum <= 6000) }'
-    found:
-      en: corosync still needs more than 6 s to detect a lost node
-      ko: corosync가 잃은 노드를 감지하는 데 아직 6초가 넘게 걸립니다
+      corosync-cmapctl runtime.config.totem. | awk '/totem.(token|consensus) / { sum += $NF } END { exit !(sum > 0 && sum <= 6000) }' ||
+        problem "corosync still needs more than 6 s to detect a lost node" "corosync가 잃은 노드를 감지하는 데 아직 6초가 넘게 걸립니다"
+      token=$(corosync-cmapctl -g totem.token | sed -n 's/.* = //p')
+      [ "$token" = 1000 ] || problem "the token timeout is ${token:-3000} ms" "token 시간: ${token:-3000} ms"
     point:
-      en: corosync detects a lost node within 6 s
-      ko: corosync가 6초 안에 잃은 노드를 감지합니다
+      en: With a token timeout of 1000 ms, corosync detects a lost node within 6 s
+      ko: token 시간이 1000 ms이고, corosync가 6초 안에 잃은 노드를 감지합니다
     look: labctl exec {node} -- corosync-cmapctl runtime.config.totem.
   - id: after
     type: command
     task: 3
     on: node4
     requires: [before, token]
-    run: |
-      told=$(sed -n 's/^ *after *= *\([0-9.]*\).*/\1/p' /root/downtime | tail -n 1)
-      awk -F '[][]' -v told="${told:-0}" -v since="$(stat -c %Y /etc/corosync/corosync.conf)" '
-        /bytes from/ { if (last > since && $2 - last > 1 && told - ($2 - last) < 1 && $2 - last - told < 1) found = 1; last = $2 }
-        END { exit !found }' /var/log/probe.log
-    found:
-      en: >-
-        /root/downtime has no line after=…, or the log has no interruption of that length since corosync's
-        configuration was changed
-      ko: /root/downtime에 after=… 줄이 없거나, corosync 설정을 바꾼 뒤의 로그에 그 길이의 중단이 없습니다
+    script: scripts/nines-check-time.sh after
     point:
       en: The time of the failover with the new token timeout matches the log
       ko: 새 token 시간으로 측정한 페일오버의 시간이 로그와 일치합니다
@@ -235,7 +220,7 @@ checks:
         function best(year, round) {
           return year <= 31.5 * round ? 99.9999 : year <= 315.4 * round ? 99.999 : year <= 3153.6 * round ? 99.99 : year <= 31536 * round ? 99.9 : 99
         }
-        { gsub(/[ %]/, "") }
+        { gsub(/[ \t%]/, "") }
         $1 == "after" { year = 52 * $2 }
         $1 == "class" { told = $2 }
         END { exit !(told != "" && (told + 0 == best(year, 1) || told + 0 == best(year, 0.94))) }' /root/downtime
@@ -265,6 +250,15 @@ also_right:
         script: scripts/nines-alternative.sh
         timeout: 500
 near_miss:
+  - why:
+      en: The time with the new token timeout is given for both failovers.
+      ko: 새 token 시간으로 측정한 값을 두 페일오버에 모두 적었습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: sed -i "s/^before=.*/before=$(sed -n 's/^after=//p' /root/downtime)/" /root/downtime
+    fails: before
+    says: was measured with a reduced token timeout
   - why:
       en: The time until the node was back is given as the downtime.
       ko: 노드가 다시 돌아올 때까지의 시간을 중단 시간으로 적었습니다.

@@ -24,7 +24,7 @@ tasks:
       중단 없이 계속 실행되고, 두 노드가 모두 online이어야 합니다.
 hints:
   - en: "The delay is an option of the fence device: `pcs stonith describe fence_ipmilan` explains pcmk_delay_base. It protects the node that the device would switch off."
-    ko: "지연 시간은 펜싱 장치의 옵션입니다. `pcs stonith describe fence_ipmilan` 명령에서 pcmk_delay_base를 보세요. 그 장치가 끄려는 노드를 보호합니다."
+    ko: "지연 시간은 펜스 장치의 옵션입니다. `pcs stonith describe fence_ipmilan` 명령에서 pcmk_delay_base를 보세요. 그 장치가 끄려는 노드를 보호합니다."
   - en: "`pcs stonith update fence-node1 pcmk_delay_base=10s`: a node that wants to fence node1 waits for 10 seconds, and node1 fences it in this time."
     ko: "`pcs stonith update fence-node1 pcmk_delay_base=10s` 명령을 실행하면, node1을 펜싱하려는 노드가 10초를 기다리는 동안 node1이 그 노드를 먼저 끕니다."
   - en: "The property priority-fencing-delay protects the node whose resources have the higher priority in total. Make it at least twice the other delay: `pcs resource meta db priority=10`, then `pcs property set priority-fencing-delay=30s`."
@@ -63,6 +63,9 @@ prepare:
       ExecStart=/bin/bash -c 'while sleep 0.5; do echo "$$EPOCHREALTIME $$HOSTNAME" >/dev/udp/{node3.internal}/5140; done'
       END
       systemctl daemon-reload
+      # A virtual machine that is fenced would lose the lines that show the split.
+      printf '[Journal]\nSyncIntervalSec=1s\n' >/etc/systemd/journald.conf.d/sync.conf
+      systemctl restart systemd-journald
   - on: node1
     run: |
       pcs host auth -u hacluster -p {password.hacluster} {node1.hostname} {node2.hostname}
@@ -114,13 +117,7 @@ solution:
       nft delete table ip split
       until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2; do sleep 1; done
       crm_resource --wait --timeout={pace.operation}
-    unless: &seen |
-      # Without --verbose, Pacemaker 2.1.5 leaves out the latest fencing.
-      fenced=$(stonith_admin --history {node1.hostname} --verbose --output-as=xml |
-        sed -n '/status="success"/s/.* completed="\([^"]*\)".*/\1/p' | sort | tail -n 1)
-      began=$(cibadmin --query --xpath "//node_state[@uname='$(uname -n)']//lrm_resource[@id='db']/lrm_rsc_op[@operation='start']" |
-        sed -n '1s/.* last-rc-change="\([0-9]*\)".*/\1/p')
-      [ "$fenced" ] && [ "$began" ] && [ "$began" -lt "$(date --date "$fenced" +%s)" ]
+    unless: journalctl --no-pager -t pacemaker-controld | grep 'Peer '{node1.hostname}' was terminated'
     timeout: 300
     why:
       en: >-
@@ -132,6 +129,7 @@ solution:
 checks:
   - id: members
     type: cluster
+    task: 3
     members: [node1, node2]
     point:
       en: node1 and node2 are online in one cluster
@@ -179,13 +177,20 @@ checks:
       ko: db가 실행 중인 노드는 클러스터가 늦게 펜싱합니다
     look: labctl exec node1 -- sh -c 'pcs property; pcs resource config db'
   - id: seen
-    type: command
+    type: events
     task: 3
-    on: node2
-    run: *seen
+    on: [node1, node2]
+    happened:
+      - {event: left, node: node2}  # as node1 saw it, so node1 was cut off and not switched off
+      - event: logged
+        node: node2
+        program: pacemaker-controld
+        matches: Peer {node1.hostname} was terminated .* on behalf of pacemaker-controld
+        running: db
+      - {event: logged, node: node2, program: corosync, matches: 'Members\[2\]', running: db}
     found:
-      en: node1 has not been fenced yet, or db was interrupted
-      ko: 아직 node1이 펜싱되지 않았거나 db가 중단되었습니다
+      en: node1 has not been fenced after a split yet, or db was not running on node2 from then until node1 was back
+      ko: 연결이 끊겨서 node1이 펜싱된 적이 아직 없거나, 그때부터 node1이 돌아올 때까지 db가 node2에서 실행 중이 아니었습니다
     point:
       en: node2 has fenced node1, and db has kept running on node2 without interruption
       ko: node2가 node1을 펜싱했고, db는 node2에서 중단 없이 실행되었습니다
@@ -262,7 +267,7 @@ near_miss:
 debrief:
   remember:
     en: A delay belongs to the device, and protects the node that this device would switch off.
-    ko: 지연 시간은 펜싱 장치에 설정하며, 그 장치가 끄려는 노드를 보호합니다.
+    ko: 지연 시간은 펜스 장치에 설정하며, 그 장치가 끄려는 노드를 보호합니다.
   question:
     en: Both devices could simply wait for a random time of up to 10 seconds (pcmk_delay_max). What is the drawback?
     ko: 두 장치가 각각 최대 10초까지 무작위로 기다리게 할 수도 있습니다(pcmk_delay_max). 단점은 무엇일까요?

@@ -2,7 +2,7 @@ id: day4/two-node
 place: 20
 title:
   en: "Two nodes: which one continues alone?"
-  ko: "두 노드 클러스터: 어느 쪽이 혼자 계속하는가"
+  ko: "두 노드 클러스터: 어느 쪽이 혼자 계속 동작하는가"
 minutes: 25
 aim:
   en: >-
@@ -64,6 +64,9 @@ notes:
         몇 초 동안 끊습니다.
 nodes: [node1, node2, node3, node4]
 start: nodes
+prepare:
+  - on: all
+    run: systemctl start {unit.pcsd}  # the first task relies on it
 solution:
   - on: node1
     run: |
@@ -166,7 +169,7 @@ checks:
     timeout: 240
     script: scripts/two-node-proof.sh
     undo: |
-      nft delete table ip labctl_proof
+      nft delete table inet labctl_proof
       case $(uname -n) in {node1.hostname}) other={node2.hostname} ;; *) other={node4.hostname} ;; esac
       systemctl start corosync pacemaker &
       sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} "root@$other" systemctl start corosync pacemaker
@@ -186,11 +189,12 @@ at_start: [first, second]
 also_right:
   - why:
       en: >-
-        Both clusters are set up in the same way. Then the second one is stopped, and its file is edited as on the
-        slides, but without two_node.
+        Both clusters are set up in the same way, with a second link over the storage network. Then the file of
+        the second one is edited as on the slides, but without two_node.
       ko: >-
-        둘을 같은 방법으로 만든 뒤, 둘째 클러스터를 멈추고 설정 파일을 슬라이드처럼 직접 고쳤습니다. two_node만
-        뺐습니다.
+        둘 다 storage 네트워크에 두 번째 링크를 두어 같은 방법으로 만든 뒤, 둘째 클러스터의 설정 파일을 슬라이드처럼
+        직접 고쳤습니다. two_node만 뺐습니다.
+    proofs: true
     steps:
       - on: [node2, node4]
         timeout: 240
@@ -198,7 +202,10 @@ also_right:
           case $(uname -n) in {node2.hostname}) name=east other={node1.hostname} ;; *) name=west other={node3.hostname} ;; esac
           pcs host auth -u hacluster -p {password.hacluster} "$(uname -n)" $other
           # The lowest node id is that of the node which is named first.
-          pcs cluster setup $name $other "$(uname -n)"
+          case $name in
+            east) pcs cluster setup east $other addr={node1.internal} addr={node1.storage} "$(uname -n)" addr={node2.internal} addr={node2.storage} ;;
+            west) pcs cluster setup west $other addr={node3.internal} addr={node3.storage} "$(uname -n)" addr={node4.internal} addr={node4.storage} ;;
+          esac
           if [ $name = west ]; then
             sed -i 's/two_node: 1/auto_tie_breaker: 1\n    wait_for_all: 1\n    last_man_standing: 1/' /etc/corosync/corosync.conf
             pcs cluster sync

@@ -4,7 +4,10 @@ at=$(cibadmin --query --xpath "//primitive[@type='IPaddr2'][instance_attributes/
   sed -n '1s/.* id="\([^"]*\)".*/\1/p')
 last=$(crm_resource --resource "$at" --locate --quiet)
 [ -n "$last" ] || problem "no resource of the cluster holds {vip.web}" "{vip.web} 주소를 가진 클러스터 리소스가 없습니다"
-before=$(fails)
+last_call() {
+  cibadmin --query --xpath "//node_state[@uname='$last']//lrm_rsc_op[@id='website_last_0']" | grep -o ' call-id="[0-9]*"'
+}
+before=$(fails) call=$(last_call)
 for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
   [ "$node" = "$last" ] || crm_standby --node $node --lifetime reboot --update on
 done
@@ -14,3 +17,4 @@ if curl -s --max-time 1 http://{vip.web_exercise}/ | grep -q 'Hello Pacemaker Wo
 fi
 [ "$(fails)" -le "$before" ] ||
   problem "a resource failed on $last; pcs status shows it" "$last에서 리소스가 실패했습니다. pcs status에서 볼 수 있습니다"
+[ "$(last_call)" = "$call" ] || problem "the first site was interrupted on $last" "$last에서 첫 번째 사이트가 중단되었습니다"

@@ -41,6 +41,7 @@ near_miss:
       en: The number was corrected in the running cluster only. After its next start, nothing runs again.
       ko: 실행 중인 클러스터에서만 예상 투표수를 고쳤습니다. 다시 시작하면 또 아무것도 실행되지 않습니다.
     steps:
+      - {on: all, run: "sed -i -E 's/^ +/\\t/' /etc/corosync/corosync.conf"}
       - {on: node1, run: pcs quorum expected-votes 4, settle: true}
     fails: quorum-at-start
     says: expects more votes than there are nodes

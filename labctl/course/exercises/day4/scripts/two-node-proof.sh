@@ -1,6 +1,6 @@
 case $(uname -n) in
-  {node1.hostname}) other={node2.hostname} address={node2.internal} expected=yes ;;
-  *) other={node4.hostname} address={node4.internal} expected=no ;;
+  {node1.hostname}) other={node2.hostname} expected=yes ;;
+  *) other={node4.hostname} expected=no ;;
 esac
 there() { sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} "root@$other" "$@"; }
 quorate() { corosync-quorumtool -s | grep -q '^Quorate: *Yes'; }
@@ -19,11 +19,11 @@ sleep 3
 there systemctl start corosync
 within both ||
   problem "$(uname -n) and $other have no quorum together" "$(uname -n) 노드와 $other 노드가 함께 있는데 쿼럼이 없습니다"
-# Neither hears the other: the packets are dropped here, both ways.
+# Cuts every link, whatever its address and port. ssh keeps working, because it uses TCP.
 nft -f - <<END
-table ip labctl_proof {
-  chain in { type filter hook input priority -300; ip saddr $address udp dport 5405 drop; }
-  chain out { type filter hook output priority -300; ip daddr $address udp dport 5405 drop; }
+table inet labctl_proof {
+  chain in { type filter hook input priority -300; iifname != "lo" meta l4proto { udp, sctp } drop; }
+  chain out { type filter hook output priority -300; oifname != "lo" meta l4proto { udp, sctp } drop; }
 }
 END
 within alone ||

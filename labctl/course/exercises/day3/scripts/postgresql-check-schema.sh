@@ -1,0 +1,7 @@
+sql() { psql postgresql://course:course@{vip.mariadb}/course -At -c "$1"; }
+owner=$(sql 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()') || exit
+[ "$owner" = course ] || problem "the owner of the database is $owner" "데이터베이스의 소유자: $owner"
+columns=$(sql "SELECT column_name, is_identity = 'YES' OR column_default LIKE 'nextval(%'
+  FROM information_schema.columns WHERE table_name = 'visits'")
+grep -qx 'id|t' <<<"$columns" || problem "id is not auto-increment" "id 열이 자동 증가가 아닙니다"
+grep -q '^note|' <<<"$columns" || problem "visits has no column note" "visits에 note 열이 없습니다"

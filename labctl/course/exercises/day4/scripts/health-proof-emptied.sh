@@ -1,0 +1,18 @@
+# Leaves a little less than the limit free, and then a little more.
+node=$(crm_node --name) filler=/srv/spool/proof-of-labctl
+# Attributes are counted, because the health of node3 is red for another reason, too.
+reds() {
+  cibadmin --query --xpath "//*[@uname='$node']//nvpair[starts-with(@name, '#health')]" | grep -ciE ' value="(red|-[^"]*)"'
+}
+leave() { fallocate --length "$(($(df --output=avail --block-size=1M /srv/spool | tail -n 1) - $1))M" $filler; }
+# A check of its own covers the interval of SysInfo.
+if cibadmin --query --xpath "//primitive[@type='SysInfo']" &>/dev/null; then limit={pace.operation}; else limit=$((10 + {pace.grace})); fi
+within() { local end=$((SECONDS + limit)); until test "$(reds)" "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
+before=$(reds)
+leave 14 || exit
+within -gt "$before" ||
+  problem "$node is not red after $limit s with 14 MB free" "남은 공간이 14 MB인데 $limit초가 지나도 $node 노드가 red가 아닙니다"
+truncate --size=-4M $filler
+within -le "$before" ||
+  problem "$node is still red after $limit s with 18 MB free" "남은 공간이 18 MB인데 $limit초가 지나도 $node 노드가 red입니다"
+rm $filler

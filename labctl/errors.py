@@ -150,6 +150,29 @@ def is_full(error: BaseException) -> bool:
     return isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT)
 
 
+def from_os(error: OSError) -> LabError | None:
+    """The LabError for an operating system error that the user can fix."""
+    where = error.filename or "?"
+    if is_full(error):
+        return HostLacks(
+            Text("No space left on the disk ({path}).", path=where),
+            fix=Text("free some disk space, or set LABCTL_STATE to a directory on another disk"),
+            code="host.disk_full",
+        )
+    if error.errno == errno.EROFS:
+        return HostLacks(
+            Text("The file system is read-only ({path}).", path=where),
+            fix=Text("set LABCTL_STATE to a writable directory"),
+            code="host.read_only",
+        )
+    if error.errno in (errno.EACCES, errno.EPERM):
+        return NotPermitted(
+            Text("Permission denied ({path}).", path=where),
+            fix=Text("check the permissions, or run labctl with sudo"),
+        )
+    return None
+
+
 def nearest(word: str, known: Iterable[str]) -> str:
     """The most similar known word, or an empty string."""
     return next(iter(difflib.get_close_matches(word[:200], list(known), n=1, cutoff=0.6)), "")

@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import pwd
 import shlex
 import signal
 import subprocess
@@ -214,11 +215,14 @@ def shell_code(returncode: int) -> int:
     return returncode if returncode >= 0 else SIGNALLED - returncode
 
 
-def within(argv: Sequence[str | Path], terminal: int) -> Process:
+def within(argv: Sequence[str | Path], terminal: int, *, env: Mapping[str, str] | None = None) -> Process:
     """Start a command in a session of its own, whose terminal is this one."""
     args = ("setsid", "--ctty", *_strings(argv))  # setsid(1): it becomes the command
+    environment = _environment(env, clean=False)
     try:
-        return subprocess.Popen(args, stdin=terminal, stdout=terminal, stderr=terminal, text=True)
+        return subprocess.Popen(
+            args, stdin=terminal, stdout=terminal, stderr=terminal, env=environment, text=True
+        )
     except FileNotFoundError:
         raise _no_program(args[0]) from None
 
@@ -280,6 +284,34 @@ def spawn(
             )
         except FileNotFoundError:
             raise _no_program(args[0]) from None
+
+
+def launch(
+    argv: Sequence[str], *, account: pwd.struct_passwd | None, env: Mapping[str, str], seconds: float
+) -> bool:
+    """Start a desktop program that may outlive labctl. Returns False if it fails within `seconds`.
+
+    account: the user to run it as.  env: its whole environment.
+    """
+    try:
+        process = subprocess.Popen(
+            argv,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+            env=env,
+            cwd="/",
+            user=account.pw_uid if account else None,
+            group=account.pw_gid if account else None,
+            extra_groups=os.getgrouplist(account.pw_name, account.pw_gid) if account else None,
+        )
+    except OSError:
+        return False
+    reaper = threading.Thread(target=process.wait, daemon=True)
+    reaper.start()
+    reaper.join(seconds)
+    return not process.returncode
 
 
 def kill_group(process: subprocess.Popen[str]) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import dataclass
 from statistics import median_high
 from typing import Self
 
@@ -13,6 +14,7 @@ from labctl.api.result import Message, Result
 from labctl.drills.rounds import Round
 from labctl.drills.verdict import DrillOutcome, verdict
 from labctl.drills.watchlist import resource_of
+from labctl.events import Event
 
 
 class Statistic(Result):
@@ -118,6 +120,13 @@ class DrillFault(Result):
             silent=measured.unresponsive,
             trouble=measured.error,
         )
+
+
+@dataclass(frozen=True)
+class FaultMeasured(Event):
+    """A fault of a running drill is over; the message is a summary."""
+
+    fault: DrillFault
 
 
 class DrillResult(CheckReport):

@@ -12,7 +12,7 @@ from itertools import islice, takewhile
 from pathlib import Path
 from typing import Literal, TypedDict, Unpack
 
-from labctl.api.drill_result import DrillResult
+from labctl.api.drill_result import DrillFault, DrillResult, FaultMeasured
 from labctl.api.handle import LabHandle, operation
 from labctl.checks.report import write_junit
 from labctl.drills import plan, preflight
@@ -76,7 +76,10 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         resolved = lab.resolved()
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
         members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
-        drill = Drill(members, lab.paths, bubble, context.say, resource or "", probe)
+        drill = Drill(
+            members, lab.paths, bubble, context.say, resource or "", probe,
+            on_round=lambda measured, summary: context.emit(FaultMeasured(summary, DrillFault.of(measured))),
+        )  # fmt: skip
         outcome = drill.run(lambda actions: _steps(name, actions, seed or 0, options))
     if junit:
         write_junit(verdict(outcome), Path(junit), f"labctl drill {name}")

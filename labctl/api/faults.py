@@ -88,6 +88,8 @@ class FaultKind(Result):
     about: Message
     example: str
     lacks: Message | None = Field(description="Why the running lab does not support it; otherwise null.")
+    options: list[str] = internal([])  # "nodes", and the keys of FaultOptions except duration
+    lasts: bool = internal(True)
 
 
 class FaultList(Result):
@@ -130,6 +132,8 @@ def list_faults(lab: LabHandle) -> FaultList:
             about=kind.description,
             example=f"labctl fault inject {kind.example}",
             lacks=unsupported[kind.name].reason if kind.name in unsupported else None,
+            options=sorted(kind.options),
+            lasts=kind.lasts,
         )
         for kind in ALL
     ]

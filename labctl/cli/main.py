@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import errno
 import gc
 import os
 import shlex
@@ -43,6 +42,7 @@ from labctl.cli import (
     up,
     validate,
     wait,
+    web,
     why,
 )
 from labctl.cli.help import Group
@@ -53,12 +53,10 @@ from labctl.errors import (
     INTERRUPTED,
     OK,
     USAGE,
-    HostLacks,
     LabError,
-    NotPermitted,
     UsageError,
     exit_code,
-    is_full,
+    from_os,
 )
 from labctl.text import Text
 
@@ -79,7 +77,7 @@ app = typer.Typer(
 for commands in (
     up, down, ls, twin, status, validate, why, wait, execute, cp, engines, forward,
     power, fault, drill, ssh_config, logs, agent, build, completion, doctor, image, snapshot,
-    course, schema,
+    course, web, schema,
 ):  # fmt: skip
     commands.register(app)
 
@@ -151,7 +149,7 @@ def run(arguments: list[str]) -> int:
     except LabError as error:
         return _report(error, arguments)
     except OSError as error:
-        known = _from_os(error)
+        known = from_os(error)
         if known is None:
             return _bug(error)
         console.error(known)
@@ -167,29 +165,6 @@ def _report(error: LabError, arguments: list[str]) -> int:
         error.fix = shlex.join(["sudo", "labctl", *arguments])
     console.error(error)
     return exit_code(error)
-
-
-def _from_os(error: OSError) -> LabError | None:
-    """The LabError for an operating system error that the user can fix."""
-    where = error.filename or "?"
-    if is_full(error):
-        return HostLacks(
-            Text("No space left on the disk ({path}).", path=where),
-            fix=Text("free some disk space, or set LABCTL_STATE to a directory on another disk"),
-            code="host.disk_full",
-        )
-    if error.errno == errno.EROFS:
-        return HostLacks(
-            Text("The file system is read-only ({path}).", path=where),
-            fix=Text("set LABCTL_STATE to a writable directory"),
-            code="host.read_only",
-        )
-    if error.errno in (errno.EACCES, errno.EPERM):
-        return NotPermitted(
-            Text("Permission denied ({path}).", path=where),
-            fix=Text("check the permissions, or run labctl with sudo"),
-        )
-    return None
 
 
 def _bug(error: Exception) -> int:

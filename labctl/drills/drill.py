@@ -40,6 +40,7 @@ class Drill:
     say: ProgressCallback
     resource_name: str = ""
     probe: Sequence[str] = ()
+    on_round: Callable[[Round, str], object] | None = None  # receives each result with its summary
 
     def run(self, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
         """Inject each fault, wait until the cluster is healthy again, and finally clean up.
@@ -82,6 +83,8 @@ class Drill:
                     measured = Round(step, time.time(), error=error.message)
                 outcome = replace(outcome, rounds=(*outcome.rounds, measured))
                 self.say(_summary(measured))
+                if self.on_round:
+                    self.on_round(measured, _summary(measured))
                 if measured.healthy_after is None or measured.unresponsive:
                     break  # further faults would hit a cluster that is already broken
         except Interrupted:  # a cancelled operation has no result; run() cleans up

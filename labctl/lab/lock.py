@@ -9,11 +9,21 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import NamedTuple
 
 from labctl import files
 from labctl.errors import Busy, TimedOut
+from labctl.host import processes
 from labctl.paths import lock_file
 from labctl.text import ProgressCallback, Text
+
+
+class Holder(NamedTuple):
+    """what: the command.  since: seconds since the epoch."""
+
+    pid: int
+    what: str
+    since: int
 
 
 @contextmanager
@@ -47,21 +57,33 @@ def held(
         stack.callback(path.unlink, missing_ok=True)
         with contextlib.suppress(OSError):  # a full disk: the lock holds without its holder's name
             os.truncate(file, 0)
-            holder = {"pid": os.getpid(), "what": what, "since": int(time.time())}
-            os.pwrite(file, json.dumps(holder).encode(), 0)
+            os.pwrite(file, json.dumps(Holder(os.getpid(), what, int(time.time()))._asdict()).encode(), 0)
         yield
 
 
-def _holder(path: Path) -> str:
+def holder(lab: str) -> Holder | None:
+    """Who holds the lab's lock. This does not try the lock, which would make another caller fail."""
+    found = _recorded(lock_file(lab))
+    return None if found is None or processes.has_exited(found.pid) else found
+
+
+def _recorded(path: Path) -> Holder | None:
     try:
-        holder = json.loads(path.read_text())
-        minutes, seconds = divmod(max(0, int(time.time()) - int(holder["since"])), 60)
-        return Text(
-            "`{command}` (process {pid}, running for {minutes}:{seconds:02d} min)",
-            command=holder["what"],
-            pid=holder["pid"],
-            minutes=minutes,
-            seconds=seconds,
-        )
+        raw = json.loads(path.read_text())
+        return Holder(int(raw["pid"]), str(raw["what"]), int(raw["since"]))
     except (OSError, ValueError, KeyError, TypeError):
+        return None
+
+
+def _holder(path: Path) -> str:
+    found = _recorded(path)
+    if found is None:
         return Text("another labctl process")
+    minutes, seconds = divmod(max(0, int(time.time()) - found.since), 60)
+    return Text(
+        "`{command}` (process {pid}, running for {minutes}:{seconds:02d} min)",
+        command=found.what,
+        pid=found.pid,
+        minutes=minutes,
+        seconds=seconds,
+    )

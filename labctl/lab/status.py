@@ -125,11 +125,12 @@ def _membership(node: NodeSpec, found: Sequence[Roster], gone: Container[str]) -
         state = "offline" if was_removed else None
     else:
         known = next((one for one in roster.view.nodes if one.name == entry.name), None)
-        state = "offline" if known is None or node.name in gone else _state(known)
+        state = "offline" if known is None or node.name in gone else member_state(known)
     return {"cluster": state, "member_name": entry and entry.name, "member_kind": entry and entry.kind}
 
 
-def _state(node: ClusterNode) -> str:
+def member_state(node: ClusterNode) -> str:
+    """The most severe of a cluster node's states."""
     states = {
         "unclean": node.unclean,
         "offline": not node.online,

@@ -102,6 +102,12 @@ class Transport:
         ssh = [*self.bubble.enter("--net"), "ssh", *ssh_options(self.paths)]
         return [*ssh, root_at(self.lab, node), *arguments]
 
+    def session(self, node: NodeSpec, argv: Sequence[str], *, terminal: bool) -> list[str]:
+        """Runs a long command in a VM over its own connection: sshd limits the sessions of a shared one."""
+        ssh = [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.paths)]
+        options = ["-o", "BatchMode=yes", "-o", "ServerAliveInterval=15", "-e", "none"]
+        return [*ssh, *options, "-tt" if terminal else "-T", root_at(self.lab, node), shlex.join(argv)]
+
     def copy(self, source: Location, target: Location) -> list[str]:
         """Copies a file or a directory tree."""
         if self.lab.has_machines:

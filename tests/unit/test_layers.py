@@ -96,9 +96,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
          "agents", "cibfile", "twin", *GROUND),
     ),
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
+    "web": (("labctl.web",), ("api", "text", "errors", "context", "paths", "files")),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
-        ("api", "console", "text", "errors", "context", "run", "wait", "paths", "packaged", "files"),
+        ("api", "web", "console", "text", "errors", "context", "run", "wait", "paths", "packaged", "files"),
     ),
 }  # fmt: skip
 
@@ -112,6 +113,7 @@ ONLY_IN = {
         "labctl.guest.scripts.log_in",
         "labctl.guest.scripts.probe",
         "labctl.guest.scripts.run_agent",
+        "labctl.guest.scripts.watch",
     ),
     "rich": ("labctl.console", "labctl.streams"),
 }

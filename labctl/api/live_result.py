@@ -1,0 +1,183 @@
+"""What `live.watch` yields. Nodes have the lab's short names; times are seconds since the epoch."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from labctl.api.faults import FaultInfo
+from labctl.api.result import Message, Result
+from labctl.api.status import FailedAction
+from labctl.checks.failovers import PhaseKind
+from labctl.lab.status import LabState
+
+Power = Literal["on", "off", "frozen", "missing"]
+
+
+class LockHolder(Result):
+    """The command that is changing the lab."""
+
+    command: str
+    since: float
+
+
+class LiveNode(Result):
+    name: str
+    hostname: str
+    mode: str
+    role: str
+    power: Power
+    responding: bool
+    addresses: dict[str, str] = Field(description="By network, as the lab file assigns them.")
+    cluster: str | None
+    member_name: str | None
+    member_kind: str | None
+    corosync: bool
+    pacemaker: bool
+
+
+class LiveNetwork(Result):
+    name: str
+    subnet: str
+    interfaces: dict[str, Literal["up", "down", "unknown"]] = Field(
+        description="By node. An interface is up if it has a carrier and an IPv4 address."
+    )
+
+
+class Link(Result):
+    """A corosync link."""
+
+    number: int
+    network: str | None
+    down: list[tuple[str, str]] = Field(description="Pairs of a node and a peer that it cannot reach.")
+
+
+class Votes(Result):
+    total: int
+    expected: int
+    needed: int
+    device: bool = Field(description="Whether a quorum device is configured.")
+
+
+class LiveResource(Result):
+    """A primitive, or one instance of a clone."""
+
+    id: str
+    agent: str
+    role: str
+    nodes: list[str]
+    group: str | None
+    clone: str | None
+    pending: str
+    managed: bool
+    failed: bool
+    disabled: bool
+    blocked: bool
+    fence_device: bool
+
+
+class FenceAction(Result):
+    target: str
+    action: str
+    status: str
+    by: str
+    at: float
+
+
+class Side(Result):
+    """The view of one partition, which may be wrong about the nodes outside it."""
+
+    observers: list[str]
+    quorate: bool
+    votes: Votes | None
+    dc: str | None
+    fencing_enabled: bool
+    maintenance: bool
+    nodes: dict[str, str]
+    resources: list[LiveResource]
+    failures: list[FailedAction]
+    fencing: list[FenceAction]
+    tickets: list[str]
+
+
+class LiveCluster(Result):
+    name: str
+    configured: bool
+    nodes: list[str]
+    links: list[Link]
+    sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
+
+
+class LiveDisk(Result):
+    name: str
+    size: int = Field(description="Bytes.")
+    nodes: list[str]
+    mounts: dict[str, list[str]]
+
+
+class LiveStorage(Result):
+    driver: str
+    target: Power
+    portal: str
+    disks: list[LiveDisk]
+
+
+class LiveFault(FaultInfo):
+    """`until` takes the place of `seconds_left`, which is always null."""
+
+    until: float | None = None
+
+
+class LiveState(Result):
+    lab: str
+    phase: Literal["absent", "stopped", "running"]
+    busy: LockHolder | None
+    health: LabState
+    family: str
+    problem: Message | None = Field(description="Why the lab cannot be observed.")
+    snapshots: list[str]
+    nodes: list[LiveNode]
+    networks: list[LiveNetwork]
+    clusters: list[LiveCluster]
+    storage: LiveStorage | None
+    faults: list[LiveFault]
+
+
+class TimelineEvent(Result):
+    at: float
+    kind: str
+    about: str
+    node: str | None
+    message: Message
+
+
+class Phase(Result):
+    """Times are seconds after the failover's start. `end` is null while the phase lasts."""
+
+    kind: PhaseKind
+    start: float
+    end: float | None
+    message: Message
+
+
+class Failover(Result):
+    start: float
+    cause: Message
+    done: bool
+    seconds: float = Field(description="Until the end of the last finished phase.")
+    phases: list[Phase]
+
+
+class Timeline(Result):
+    """Oldest first."""
+
+    events: list[TimelineEvent]
+    failovers: list[Failover]
+
+
+class Update(Result):
+    """Sent after a change, also one that it does not show, e.g. of the cluster's configuration."""
+
+    state: LiveState
+    timeline: Timeline

@@ -1,0 +1,221 @@
+"""Converts an observation of a lab to a LiveState."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from ipaddress import ip_address
+from typing import Literal
+
+from labctl.api import live_result as results
+from labctl.api.status import FailedAction
+from labctl.checks.partitions import Partition
+from labctl.checks.roster import Roster
+from labctl.description.model import Lab, NodeSpec
+from labctl.engine.base import State
+from labctl.faults.record import ActiveFault
+from labctl.lab.status import LabState, machine_state, member_state
+from labctl.lab.watch.feed import NodeReport
+from labctl.lab.watch.observer import Observation
+from labctl.probe.facts import Corosync, Resource
+from labctl.storage.base import NONE, PORT
+from labctl.storage.saveconfig import stable_path
+
+MAX_FENCE_ACTIONS = 20
+
+
+def live_state(name: str, seen: Observation) -> results.LiveState:
+    lab = seen.known.lab if seen.known else None
+    clusters = [_cluster(roster, sides, seen, _name(roster, seen)) for roster, sides in seen.clusters]
+    nodes = [_node(node, seen) for node in lab.nodes] if lab else []
+    return results.LiveState(
+        lab=name,
+        phase="running" if seen.running else "stopped" if seen.exists else "absent",
+        busy=seen.holder and results.LockHolder(command=seen.holder.what, since=seen.holder.since),
+        health=_health(seen, nodes, clusters),
+        family=lab.family if lab else "",
+        problem=seen.problem,
+        snapshots=list(seen.snapshots),
+        nodes=nodes,
+        networks=_networks(lab, seen) if lab else [],
+        clusters=clusters,
+        storage=_storage(lab, seen) if lab and lab.storage.driver != NONE else None,
+        faults=[_fault(one) for one in seen.faults],
+    )
+
+
+def _health(
+    seen: Observation, nodes: Sequence[results.LiveNode], clusters: Sequence[results.LiveCluster]
+) -> LabState:
+    """With the meanings of `status`."""
+    if not nodes:
+        return "absent"
+    if not seen.running or all(node.power in ("off", "missing") for node in nodes):
+        return "stopped"
+    if not all(node.responding for node in nodes):
+        return "degraded"
+    if not any(cluster.configured for cluster in clusters):
+        return "nodes"
+    for cluster in clusters:
+        if len(cluster.sides) != 1 or not (cluster.sides[0].quorate and cluster.sides[0].dc):
+            return "degraded"
+        states = {cluster.sides[0].nodes.get(name, "offline") for name in cluster.nodes}
+        if not states <= {"online", "standby", "maintenance"}:
+            return "degraded"
+    return "up"
+
+
+def _name(roster: Roster, seen: Observation) -> str:
+    """The cluster's own name. Its first machine tells it from another cluster of that name."""
+    twins = [other for other, _ in seen.clusters if other.name == roster.name]
+    return roster.name if len(twins) == 1 else f"{roster.name} ({roster.lab.nodes[0].name})"
+
+
+def _power(node: NodeSpec, seen: Observation) -> State:
+    return machine_state(seen.machines, node.name) if seen.running else State.OFF
+
+
+def _node(node: NodeSpec, seen: Observation) -> results.LiveNode:
+    roster = next((one for one, _ in seen.clusters if one.entry(node.name)), None)
+    entry, report = roster and roster.entry(node.name), seen.reports.get(node.name)
+    return results.LiveNode(
+        name=node.name,
+        hostname=node.hostname,
+        mode=node.mode,
+        role=node.role,
+        power=_power(node, seen).value,
+        responding=report is not None,
+        addresses={nic.network: str(nic.address) for nic in node.interfaces},
+        cluster=_name(roster, seen) if roster else None,
+        member_name=entry.name if entry else None,
+        member_kind=entry.kind if entry else None,
+        corosync=bool(report and report.membership.corosync),
+        pacemaker=bool(report and report.membership.view),
+    )
+
+
+def _networks(lab: Lab, seen: Observation) -> list[results.LiveNetwork]:
+    def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
+        if report := seen.reports.get(node.name):
+            return "up" if report.interfaces.get(interface) else "down"
+        return "unknown" if _power(node, seen) in (State.ON, State.FROZEN) else "down"
+
+    return [
+        results.LiveNetwork(
+            name=network.name,
+            subnet=str(network.subnet),
+            interfaces={
+                node.name: state(node, nic.name)
+                for node in lab.nodes
+                for nic in node.interfaces
+                if nic.network == network.name
+            },
+        )
+        for network in lab.networks
+    ]
+
+
+def _cluster(roster: Roster, sides: Sequence[Partition], seen: Observation, name: str) -> results.LiveCluster:
+    return results.LiveCluster(
+        name=name,
+        configured=roster.found,
+        nodes=list(roster.machines),
+        links=_links(roster, seen.reports),
+        sides=[_side(roster, side, seen.reports[side.reference]) for side in sides],
+    )
+
+
+def _links(roster: Roster, reports: Mapping[str, NodeReport]) -> list[results.Link]:
+    machines = {one.id: one.machine or one.name for one in roster.members}
+    networks: dict[int, str | None] = {}
+    down: dict[int, list[tuple[str, str]]] = {}
+    for name in roster.machines:
+        own = reports[name].membership if name in reports else None
+        for link in own.corosync.links if own and own.corosync else ():
+            address = own.hosts.get(link.address.lower(), link.address) if own else ""
+            networks[link.number] = networks.get(link.number) or _network_of(roster.lab, address)
+            lost = [peer for peer, state in link.peers.items() if state == "disconnected"]
+            down.setdefault(link.number, []).extend((name, machines.get(peer, str(peer))) for peer in lost)
+    return [results.Link(number=one, network=networks[one], down=down[one]) for one in sorted(networks)]
+
+
+def _network_of(lab: Lab, address: str) -> str | None:
+    try:
+        return next((one.name for one in lab.networks if ip_address(address) in one.subnet), None)
+    except ValueError:
+        return None
+
+
+def _side(roster: Roster, side: Partition, report: NodeReport) -> results.Side:
+    def machine(name: str) -> str:
+        return roster.machine_of(name) or name
+
+    def resource(one: Resource) -> results.LiveResource:
+        return results.LiveResource(
+            **{key: getattr(one, key) for key in ("id", "agent", "role", "pending")},
+            **{key: getattr(one, key) for key in ("managed", "failed", "disabled", "blocked")},
+            nodes=[machine(name) for name in one.nodes],
+            group=next((name for name in one.parents if name in report.groups), None),
+            clone=next((name for name in one.parents if name not in report.groups), None),
+            fence_device=one.fences,
+        )
+
+    view, corosync = side.view, report.membership.corosync
+    fencings = sorted(view.fencings, key=lambda one: (one.status == "pending", one.at))[-MAX_FENCE_ACTIONS:]
+    return results.Side(
+        observers=list(side.machines),
+        # Without a DC, crm_mon reports no quorum, whatever corosync says.
+        quorate=corosync.quorate if corosync and corosync.quorate is not None else view.quorate,
+        votes=_votes(corosync) if corosync else None,
+        dc=machine(view.dc) or None,
+        fencing_enabled=bool(view.stonith),
+        maintenance=view.maintenance,
+        nodes={machine(node.name): member_state(node) for node in view.nodes},
+        resources=[resource(one) for one in view.resources],
+        failures=[
+            FailedAction(
+                resource=one.resource, task=one.task, node=machine(one.node), reason=one.reason or one.status
+            )
+            for one in view.failures
+        ],
+        fencing=[
+            results.FenceAction(
+                target=machine(one.target),
+                action=one.action,
+                status=one.status,
+                by=machine(one.by),
+                at=one.at,
+            )
+            for one in fencings
+        ],
+        tickets=sorted(view.tickets),
+    )
+
+
+def _votes(corosync: Corosync) -> results.Votes:
+    return results.Votes(
+        total=corosync.total_votes,
+        expected=corosync.expected_votes,
+        needed=corosync.needed,
+        device=bool(corosync.device),
+    )
+
+
+def _storage(lab: Lab, seen: Observation) -> results.LiveStorage:
+    disks = []
+    for disk in lab.storage.disks:
+        path = stable_path(lab, disk.name)
+        found = {name: report.disks[path] for name, report in seen.reports.items() if path in report.disks}
+        nodes = [node.name for node in lab.nodes if node.name in found]
+        mounts = {name: found[name] for name in nodes if found[name]}
+        disks.append(results.LiveDisk(name=disk.name, size=disk.size << 20, nodes=nodes, mounts=mounts))
+    return results.LiveStorage(
+        driver=lab.storage.driver,
+        target=seen.target.value if seen.running else "off",
+        portal=f"{lab.storage.address}:{PORT}",
+        disks=disks,
+    )
+
+
+def _fault(active: ActiveFault) -> results.LiveFault:
+    until = active.fault.seconds and active.since + active.fault.seconds
+    return results.LiveFault.of(active).model_copy(update={"seconds_left": None, "until": until})

@@ -1,0 +1,80 @@
+"""Terminals for front ends that have none of their own."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from labctl import run
+from labctl.api.handle import LabHandle, operation
+from labctl.api.node import transport_of
+from labctl.context import Cancellation
+from labctl.engine.base import State
+from labctl.errors import ActionFailed, LabError
+from labctl.lab.channel import Channel, HostTerminal, open_channel
+from labctl.lab.transport import SSH_FAILED, marked
+from labctl.text import Text
+
+__all__ = ["Channel", "NodeShell", "open_program", "open_shell"]
+
+# The node shut down (SIGHUP, SIGKILL, SIGTERM), or ssh lost it.
+CUT_OFF = (None, -1, 129, 137, 143, SSH_FAILED)
+
+
+class NodeShell:
+    """A root login shell in a node; a Channel. It is ended by close(), or when this process ends."""
+
+    def __init__(self, lab: LabHandle, node: str, size: tuple[int, int]) -> None:
+        self.context = replace(lab.context, cancel=Cancellation())  # close() must work after a cancellation
+        transport = transport_of(lab)
+        self._lab, self._node = LabHandle(lab.name, self.context), transport.lab.node(node)
+        self._boot = self._current_boot()
+        if self._boot is None:
+            raise ActionFailed(
+                Text("{node} is not running.", node=self._node.name),
+                fix=f"labctl up{lab.flag}",
+                code="node.not_running",
+            )
+        command, kill = marked(["bash", "-l"])
+        self._channel = open_channel(transport, self._node, command, size)
+        self._exit = contextlib.ExitStack()
+        self._cleanup = run.CleanupHandle()
+        if self._node.mode == "container":  # sshd hangs up by itself; podman does not
+            killer = run.cleanup_on_exit(transport.command(self._node, kill, stdin=False))
+            self._cleanup = self._exit.enter_context(killer)
+
+    def fileno(self) -> int:
+        return self._channel.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:
+        self._channel.resize(columns, rows)
+
+    @operation
+    def close(self) -> int | None:
+        """The exit code if the user ended the shell; None if it was cut off or still ran."""
+        with self._exit:
+            code = self._channel.close()
+            self._cleanup.requested = code is None
+        return None if code in CUT_OFF or self._current_boot() != self._boot else code
+
+    def _current_boot(self) -> str | None:
+        with contextlib.suppress(LabError), self._lab.engine() as engine:
+            machine = engine.observe().get(self._node.name)
+            if machine and machine.state is State.ON:
+                return machine.started
+        return None
+
+
+@operation
+def open_shell(lab: LabHandle, node: str, size: tuple[int, int]) -> NodeShell:
+    """size: columns and rows. Raises UsageError for an unknown node, ActionFailed if it is not running."""
+    return NodeShell(lab, node, size)
+
+
+@operation
+def open_program(
+    _lab: LabHandle, argv: Sequence[str], size: tuple[int, int], environment: Mapping[str, str]
+) -> Channel:
+    """Run a program of the host on a terminal, with the lab's state directory."""
+    return HostTerminal(argv, size, environment)

@@ -1,0 +1,192 @@
+"""The web page's terminal for labctl's own commands: `python -m labctl.cli.prompt LAB [OTHER_LAB]…`.
+
+It runs as root on the host, so it is no shell. A line is parsed by labctl's own parser, and runs only if its
+command and all its options are listed here. None of them names a file or a program of the host.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import readline
+import shlex
+import signal
+import sys
+from collections.abc import Collection, Iterator, Sequence
+from typing import Any
+
+import typer
+import typer.exceptions
+
+from labctl import console, run
+from labctl.cli.language import select_language
+from labctl.cli.main import app
+from labctl.cli.usage import explained
+from labctl.errors import OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
+from labctl.text import Text
+
+COMMON = "lab as_json wait lang"
+# The parameters that each command may be given, besides the common ones.
+ALLOWED = {
+    "up": "nodes scenario family storage mode until dry_run",
+    "down": "keep",
+    "status": "watch events",
+    "validate": "verbose",
+    "why": "name",
+    "logs": "node follow lines unit",
+    "wait resource": "name state on not_on timeout",
+    "wait node": "name state timeout",
+    "wait quorum": "timeout",
+    "wait idle": "timeout",
+    "exec": "node command",
+    "console": "node",
+    "power": "action node",
+    "fault list": "",
+    "fault inject": "kind nodes duration between one_way networks daemon disk amount",
+    "fault heal": "ids",
+    "drill failover": "resource",
+    "drill split-brain": "resource",
+    "drill cts": "resource faults seed first minutes",
+    "drill random": "resource seed minutes",
+    "snapshot create": "name note",
+    "snapshot list": "",
+    "snapshot restore": "name",
+    "snapshot delete": "name",
+    "guide": "day",
+    "exercise list": "",
+    "exercise start": "name reset",
+    "check": "watch every quick",
+    "hint": "",
+    "solve": "show",
+    "debrief": "name",
+    "finish": "",
+    "progress show": "",
+    "progress export": "",
+}
+COMMANDS = tuple(dict.fromkeys(name.split()[0] for name in ALLOWED))
+# A pager can start a shell.
+ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1", "LABCTL_INVOKED_AS": "labctl"}
+
+
+def commands_in(line: str) -> list[list[str]]:
+    """The arguments of each command of a line; `&&` separates them. Raises UsageError."""
+    try:
+        words = shlex.split(line)
+    except ValueError as error:
+        raise UsageError(
+            Text("Cannot parse the command {command!r}: {error}", command=line, error=error),
+            code="prompt.invalid_line",
+        ) from None
+    commands: list[list[str]] = [[]]
+    for word in words:
+        if word == "&&":
+            commands.append([])
+        elif word in ("|", "||", ";", "&", "<", ">", ">>"):
+            raise UsageError(
+                Text("This terminal is not a shell, and does not support {word}.", word=word),
+                fix=Text("use a node's terminal"),
+                code="prompt.not_a_shell",
+            )
+        elif commands[-1] or not (word in ("sudo", "lab", "labctl") or word.endswith(("/lab", "/labctl"))):
+            commands[-1].append(word)
+    # ssh's options and escapes reach the host; exec gives the same shell.
+    return [["exec" if first == "ssh" else first, *rest] for first, *rest in filter(None, commands)]
+
+
+def require_allowed(arguments: Sequence[str], labs: Collection[str]) -> None:
+    """Raises LabError, or typer's exceptions for a usage error and after printing help."""
+    if arguments[0] not in COMMANDS:
+        raise _refused(arguments[0], did_you_mean(arguments[0], COMMANDS))
+    name, context = _parsed(arguments)
+    if name not in ALLOWED:
+        raise _refused(name)
+    for parameter in context.command.params:
+        if context.get_parameter_source(parameter.name).name == "COMMANDLINE":
+            if parameter.name not in f"{COMMON} {ALLOWED[name]}".split():
+                raise _refused(f"{name} {parameter.opts[0]}")
+            if parameter.name == "lab" and context.params["lab"] not in labs:
+                raise _refused(f"--lab {context.params['lab']}")
+
+
+def _parsed(arguments: Sequence[str]) -> tuple[str, Any]:
+    """The full name of the command, and its context. No command is invoked."""
+    command: Any = typer.main.get_command(app)
+    context, names = command.make_context("labctl", list(arguments)), []
+    while hasattr(command, "commands") and (rest := [*context._protected_args, *context.args]):
+        name, command, rest = command.resolve_command(context, rest)
+        context = command.make_context(name, rest, parent=context)
+        names.append(name)
+    return " ".join(names), context
+
+
+def _refused(what: str, suggestion: str = "") -> NotPermitted:
+    return NotPermitted(
+        Text("{what!r} is not available in this terminal{nearest}.", what=what, nearest=suggestion),
+        details=Text("It runs labctl's commands for this lab, without access to the host's files."),
+        fix=Text("type `help` for the commands, or use a terminal on the host"),
+        code="prompt.not_allowed",
+    )
+
+
+def execute(arguments: list[str], labs: Collection[str]) -> int:
+    """Run one command; its exit code."""
+    if arguments[0] in ("help", "--help", "-h"):
+        _print_help()
+        return OK
+    if arguments[0] == "clear":
+        console.line("\x1b[H\x1b[2J\x1b[A")
+        return OK
+    try:
+        require_allowed(arguments, labs)
+    except typer.Exit as asked:
+        return asked.exit_code
+    except typer.exceptions.TyperException as error:
+        if message := error.format_message():
+            console.error(UsageError(explained(message), fix=f"labctl {arguments[0]} --help"))
+        return USAGE
+    return run.attach([sys.executable, "-P", "-m", "labctl", *arguments])
+
+
+def _print_help() -> None:
+    console.prose(Text("This terminal runs labctl's commands. Add --help to a command for its options."))
+    console.prose(", ".join(COMMANDS))
+
+
+def _completions(line: str, word: str) -> Iterator[str]:
+    before = [one for one in line.split() if one not in ("labctl", "./lab")]
+    for name in map(str.split, ALLOWED):
+        if name[: len(before)] == before and len(name) > len(before) and name[len(before)].startswith(word):
+            yield f"{name[len(before)]} "
+
+
+def _complete(word: str, index: int) -> str | None:
+    found = sorted(set(_completions(readline.get_line_buffer()[: readline.get_begidx()], word)))
+    return found[index] if index < len(found) else None
+
+
+def main(labs: Sequence[str]) -> None:
+    os.environ.update(ENVIRONMENT, LABCTL_LAB=labs[0])
+    select_language()
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    for key in (signal.SIGTSTP, signal.SIGQUIT):  # there is no job control
+        signal.signal(key, signal.SIG_IGN)
+    readline.set_completer(_complete)
+    readline.set_completer_delims(" ")
+    readline.parse_and_bind("tab: complete")
+    _print_help()
+    while True:
+        try:
+            for arguments in commands_in(input(f"{labs[0]}> ")):
+                if arguments[0] in ("exit", "quit"):
+                    return
+                if execute(arguments, labs) != OK:
+                    break
+        except LabError as error:
+            console.error(error)
+        except (KeyboardInterrupt, UnicodeError):
+            console.line("")
+
+
+if __name__ == "__main__":
+    with contextlib.suppress(EOFError):
+        main(sys.argv[1:])

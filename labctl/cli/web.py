@@ -1,0 +1,107 @@
+"""labctl web."""
+
+from __future__ import annotations
+
+import gc
+import json
+import os
+import signal
+import threading
+from contextlib import suppress
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.course_options import CourseOption, LangOption
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, LabOption, open_lab, showing_progress
+from labctl.errors import OK, Busy
+from labctl.paths import DEFAULT_LAB
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.web.instance import Address
+
+
+def register(app: typer.Typer) -> None:
+    examples = ["labctl web", "labctl web --lab demo --port 8080 --no-open"]
+    add(app, "web", web, result="labctl.web.protocol:Served", examples=examples)
+
+
+def web(
+    lab: LabOption = DEFAULT_LAB,
+    port: Annotated[
+        int | None,
+        typer.Option(
+            "--port",
+            metavar="PORT",
+            min=0,
+            max=65535,
+            help="Listen on this port of 127.0.0.1; 0 selects any free port.",
+            show_default="the first free port from 8790",
+        ),
+    ] = None,
+    browser: Annotated[bool, typer.Option("--open/--no-open", help="Open the page in your browser.")] = True,
+    as_json: JsonOption = False,
+    lang: LangOption = None,  # noqa: ARG001 - add() reads it
+    course: CourseOption = None,
+) -> int:
+    """Serve the lab's web page, with the cluster, terminals and the course, until Ctrl-C.
+
+    The lab is started if it is not running, and keeps running afterwards.
+    """
+    from labctl.web import server
+
+    handle, courses = open_lab(lab), [path.absolute() for path in course or ()]
+    with server.reserved(handle, port) as served:
+        if not served.is_ours:
+            console.note(Text("Another `labctl web` already serves lab {lab}.", lab=lab))
+            _announce(lab, served.address, as_json=as_json)
+            if browser:
+                _open(served.address)
+            return OK
+        if courses:
+            handle.course(courses).exercises()  # reports a wrong directory now
+        with showing_progress(Text("{command}, lab {lab}", command="labctl web", lab=lab)) as context:
+            files = server.libraries(context.say)
+            if not handle.running:
+                from labctl.api.up import up
+
+                with suppress(Busy):  # another command is starting or restoring it, which the page shows
+                    up(open_lab(lab, context))
+
+        def ready() -> None:
+            _announce(lab, served.address, as_json=as_json)
+            console.note(Text("Press Ctrl-C to stop the server. The lab keeps running."))
+            if browser:
+                threading.Thread(target=_open, args=(served.address,), daemon=True).start()
+
+        gc.collect()
+        gc.set_threshold(2000)  # main() has tuned the collector for short commands
+        signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
+        with suppress(KeyboardInterrupt):
+            program = os.environ.get("LABCTL_INVOKED_AS", "labctl")
+            served.run(files, courses=courses, program=program, on_ready=ready)
+    return OK
+
+
+def _announce(lab: str, address: Address, *, as_json: bool) -> None:
+    from labctl.web.protocol import Served
+
+    if as_json:  # one line, because a script reads it while the server keeps running
+        console.line(json.dumps(Served(lab=lab, url=address.url, port=address.port).document()))
+    else:
+        console.line(Text("The page of lab {lab}: {url}", lab=lab, url=address.url))
+
+
+def _open(address: Address) -> None:
+    from labctl.api.host_user import open_browser
+
+    if not open_browser(address.ticket_url()):
+        console.note(
+            Text(
+                "No browser was opened. To open the address on another computer, first run: {tunnel}",
+                tunnel=f"ssh -L {address.port}:127.0.0.1:{address.port} {os.uname().nodename}",
+            )
+        )

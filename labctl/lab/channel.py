@@ -1,0 +1,95 @@
+"""Two-way connections to long-running commands: in a container, in a VM, or on the host."""
+
+from __future__ import annotations
+
+import os
+import socket
+import termios
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol
+
+from labctl import run
+from labctl.engine.podman_exec import ContainerExec
+from labctl.lab.transport import Transport
+
+if TYPE_CHECKING:
+    from labctl.description.model import NodeSpec
+
+# Readline needs a UTF-8 locale to edit Korean input.
+TERMINAL_ENVIRONMENT = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}
+
+
+class Channel(Protocol):
+    """A command's input and output on one non-blocking file descriptor. A read error means its end."""
+
+    def fileno(self) -> int: ...
+
+    def resize(self, columns: int, rows: int) -> None: ...
+
+    def close(self) -> int | None:
+        """Disconnect. Returns the command's exit code, or None if that is not known."""
+        ...
+
+
+class HostTerminal:
+    """A host process on a pseudo-terminal."""
+
+    def __init__(
+        self, argv: Sequence[str], size: tuple[int, int], environment: Mapping[str, str] | None = None
+    ) -> None:
+        self._master, inside = os.openpty()
+        try:
+            self.resize(*size)
+            self._process = run.within(argv, inside, env={**TERMINAL_ENVIRONMENT, **(environment or {})})
+        except BaseException:
+            os.close(self._master)
+            raise
+        finally:
+            os.close(inside)
+        os.set_blocking(self._master, False)
+
+    def fileno(self) -> int:
+        return self._master
+
+    def resize(self, columns: int, rows: int) -> None:
+        termios.tcsetwinsize(self._master, (rows, columns))
+
+    def close(self) -> int | None:
+        os.close(self._master)
+        return run.hung_up(self._process)
+
+
+class HostPipe:
+    """A host process whose standard input and output are one socket."""
+
+    def __init__(self, argv: Sequence[str]) -> None:
+        self._socket, inside = socket.socketpair()
+        with inside:
+            duplex = ["sh", "-c", 'exec "$@" >&0', "sh", *argv]
+            self._process = run.spawn(duplex, log_file=Path(os.devnull), stdin=inside.fileno())
+        self._socket.setblocking(False)
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:
+        """It has no terminal."""
+
+    def close(self) -> int | None:
+        self._socket.close()
+        run.kill_group(self._process)
+        return run.hung_up(self._process)
+
+
+def open_channel(
+    transport: Transport, node: NodeSpec, argv: Sequence[str], size: tuple[int, int] | None = None
+) -> Channel:
+    """Start a command in a node; with a size (columns, rows), on a terminal. Raises LabError."""
+    if node.mode == "container":
+        paths, environment = transport.paths, TERMINAL_ENVIRONMENT if size else {}
+        return ContainerExec(paths.lab, paths.socket, node.name, argv, environment=environment, size=size)
+    if size is None:
+        return HostPipe(transport.session(node, argv, terminal=False))
+    locale = f"LANG={TERMINAL_ENVIRONMENT['LANG']}"
+    return HostTerminal(transport.session(node, ["env", locale, *argv], terminal=True), size)

@@ -1,0 +1,200 @@
+"""The connection to one node's watcher (labctl.guest.scripts.watch), and its parsed reports."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import select
+import threading
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from labctl.context import Cancellation, Interrupted, current
+from labctl.engine.base import Engine
+from labctl.engine.podman_exec import Frames
+from labctl.errors import LabError
+from labctl.guest import scripts
+from labctl.lab.channel import Channel, open_channel
+from labctl.lab.transport import SSH_FAILED, Transport
+from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
+from labctl.probe.facts.elements import parse
+from labctl.threads import ThreadPool
+
+if TYPE_CHECKING:
+    from labctl.description.model import NodeSpec
+
+HISTORY_SECONDS = 3600
+REFRESH_SECONDS_PER_NODE = 30  # tools also run without an event, at a rate that does not grow with the lab
+HEARTBEAT_SECONDS = 10.0
+AGENT_SECONDS, AGENT_PAUSE_SECONDS = 20.0, 3.0
+MAX_REPORT_BYTES = 16_000_000
+CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
+
+
+@dataclass(frozen=True)
+class NodeReport:
+    """What a node's watcher last reported.
+
+    groups: the ids of resource groups.  interfaces: the addresses of each interface that is up.
+    disks: the mount points of each disk, by its path in /dev/disk/by-id.
+    used: changes when a user works in the node.  status: crm_mon's output.
+    """
+
+    membership: Membership
+    groups: frozenset[str] = frozenset()
+    interfaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    disks: Mapping[str, list[str]] = field(default_factory=dict)
+    used: float = 0.0
+    status: str = ""
+
+
+def parse_report(raw: Mapping[str, Any]) -> NodeReport:
+    """Raises ValueError, KeyError or TypeError if it is not the watcher's document."""
+    root = parse(raw["crm_mon"])
+    interfaces = {
+        str(item["ifname"]): tuple(address["local"] for address in item["addr_info"])
+        for item in json.loads(raw["addresses"] or "[]")
+        if "LOWER_UP" in item.get("flags", ())
+    }
+    membership = Membership(
+        conf=raw["conf"],
+        hosts=parse_hosts(raw["hosts"]),
+        addresses=tuple(one for name, own in interfaces.items() if name != "lo" for one in own),
+        corosync=parse_corosync(raw["links"], raw["quorum"], raw["cmap"]),
+        view=None if root is None else parse_crm_mon(root),
+        connections=parse_connections(raw["cib"]),
+    )
+    groups = () if root is None else root.iter("group")
+    ids = frozenset(group.get("id", "").partition(":")[0] for group in groups)
+    return NodeReport(membership, ids, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
+
+
+class Feed:
+    """Reads one boot of one node in a thread. on_change is called from that thread.
+
+    report: None until the first one.  heard: monotonic time of the last sign of life.
+    ended: wall-clock time at which the connection was lost, else None.
+    """
+
+    def __init__(
+        self, transport: Transport, node: NodeSpec, engine: Engine, on_change: Callable[[], object]
+    ) -> None:
+        self.report: NodeReport | None = None
+        self.heard = time.monotonic()
+        self.ended: float | None = None
+        self._transport, self._node, self._engine, self._on_change = transport, node, engine, on_change
+        self._raw: dict[str, Any] = {}
+        self._journal: list[tuple[str, float]] = []
+        self._lock = threading.Lock()
+        self._leads = False
+        self._channel: Channel | None = None
+        self._thread = ThreadPool(1)
+        self._thread.submit(self._run)
+
+    def lead(self, leads: bool) -> None:
+        """Whether this node reports Pacemaker's status without delay."""
+        if leads != self._leads:
+            self._leads = leads
+            self._send_role()
+
+    def take_journal(self) -> list[tuple[str, float]]:
+        """The new journal lines, each with the seconds by which the node's clock was behind the host's."""
+        with self._lock:
+            lines, self._journal = self._journal, []
+        return lines
+
+    def close(self, *, wait: bool = False) -> None:
+        self._thread.cancel()
+        self._thread.shutdown(wait=wait)
+
+    def _run(self) -> None:
+        cancel = current().cancel
+        try:
+            with contextlib.suppress(Interrupted, LabError, OSError, ValueError, KeyError, TypeError):
+                if self._stream(cancel) == SSH_FAILED and self.report is None:
+                    self._poll(cancel)
+        finally:
+            self.ended = self.ended or time.time()
+            self._engine.close()  # this thread's connection
+            self._on_change()
+
+    def _command(self, *, once: bool) -> list[str]:
+        request = {
+            "pace": self._engine.pace,
+            "history": HISTORY_SECONDS,
+            "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),
+            "once": once,
+        }
+        # The source is a variable, so that `ps` in the node shows one short line.
+        start = "import os; exec(os.environ.pop('LABCTL_WATCH'))"
+        source = f"LABCTL_WATCH={scripts.source('watch.py')}"
+        return ["env", source, "python3", "-I", "-S", "-c", start, json.dumps(request)]
+
+    def _stream(self, cancel: Cancellation) -> int | None:
+        """Read until the connection ends; the exit code."""
+        channel = self._channel = open_channel(self._transport, self._node, self._command(once=False))
+        try:
+            self._read(channel, cancel)
+        finally:
+            if self.report is not None:
+                self.ended = time.time()
+                self._on_change()
+            with self._lock:
+                self._channel = None
+            code = channel.close()
+        return code
+
+    def _read(self, channel: Channel, cancel: Cancellation) -> None:
+        output: Callable[[bytes], bytes] = Frames() if self._node.mode == "container" else bytes
+        unfinished, greeted = b"", 0.0
+        poller = select.poll()
+        poller.register(channel, select.POLLIN)
+        while not cancel.cancelled and len(unfinished) < MAX_REPORT_BYTES:
+            if time.monotonic() > greeted + HEARTBEAT_SECONDS:
+                greeted = time.monotonic()
+                self._send_role()
+            if poller.poll(1000):
+                try:
+                    data = os.read(channel.fileno(), 1 << 16)
+                except ConnectionError:
+                    return
+                if not data:
+                    return
+                *lines, unfinished = (unfinished + output(data)).split(b"\n")
+                for line in lines:
+                    self._receive(line)
+
+    def _poll(self, cancel: Cancellation) -> None:
+        """Ask a VM that does not accept ssh through its guest agent, until it accepts ssh again."""
+        while True:
+            done = self._engine.node(self._node.name).run(self._command(once=True), timeout=AGENT_SECONDS)
+            self._receive(done.stdout.encode())
+            self.heard += AGENT_SECONDS * self._engine.pace  # it sends no heartbeat
+            if self._transport.reaches(self._node):
+                self._stream(cancel)
+                return
+            cancel.sleep(AGENT_PAUSE_SECONDS * self._engine.pace)
+
+    def _receive(self, line: bytes) -> None:
+        if not line.startswith(b"{"):  # from a shell's start-up file
+            return
+        changed = json.loads(line)
+        behind = time.time() - changed.pop("time")
+        self.heard = time.monotonic()
+        if not changed:
+            return
+        behind = behind if abs(behind) > CLOCK_TOLERANCE_SECONDS * self._engine.pace else 0.0
+        with self._lock:
+            self._journal += [(str(line), behind) for line in changed.pop("journal", ())]
+        if changed:
+            self._raw |= changed
+            self.report = parse_report(self._raw)
+        self._on_change()
+
+    def _send_role(self) -> None:
+        with self._lock, contextlib.suppress(OSError):  # the reader notices the end of the connection
+            if self._channel:
+                os.write(self._channel.fileno(), b"L" if self._leads else b"F")

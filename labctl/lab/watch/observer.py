@@ -1,0 +1,224 @@
+"""Keeps a current observation of a lab, through starts, restores and removal."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from labctl.bubble import start
+from labctl.checks.partitions import Partition, partitions
+from labctl.checks.roster import Roster, rosters_from
+from labctl.engine.base import Engine, Machine, State
+from labctl.errors import LabError
+from labctl.faults import record
+from labctl.faults.registry import KINDS
+from labctl.host import processes
+from labctl.lab import lock, resolved
+from labctl.lab.engine import engine_of
+from labctl.lab.resolved import ResolvedLab
+from labctl.lab.snapshots import snapshot
+from labctl.lab.transport import Transport
+from labctl.lab.watch.feed import Feed, NodeReport
+from labctl.lab.watch.journal import Journal
+from labctl.paths import LabPaths
+from labctl.probe.facts import Event
+from labctl.storage.base import TARGET
+
+MAX_EVENTS = 200
+# Listing the machines costs as much CPU time as ten idle seconds, so it is done when there is a reason.
+LIST_SECONDS, LIST_SECONDS_IDLE = 1.0, 15.0
+LIST_SECONDS_NODE_DOWN, RECENT_SECONDS = 3.0, 60.0
+# These are multiplied by the lab's pace.
+LATE_SECONDS, SILENT_SECONDS, GIVE_UP_SECONDS = 2.5, 8.0, 45.0
+RECONNECT_SECONDS = 1.0
+POWER_EVENTS = {State.OFF: "power-off", State.MISSING: "power-off", State.FROZEN: "frozen"}
+
+
+@dataclass(frozen=True)
+class Observation:
+    """A lab at one moment.
+
+    known: None if the lab has no record yet.  reports: of the nodes that respond.
+    clusters: each with its partitions.  events: from the journals and from the host, oldest first.
+    """
+
+    exists: bool = False
+    running: bool = False
+    holder: lock.Holder | None = None
+    known: ResolvedLab | None = None
+    problem: str | None = None
+    snapshots: tuple[str, ...] = ()
+    faults: tuple[record.ActiveFault, ...] = ()
+    machines: Mapping[str, Machine] = field(default_factory=dict)
+    target: State = State.MISSING
+    reports: Mapping[str, NodeReport] = field(default_factory=dict)
+    clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
+    events: tuple[Event, ...] = ()
+
+
+class Observer:
+    """Call observe() when `changed` is set, and about twice a second for the lab's files."""
+
+    def __init__(self, paths: LabPaths) -> None:
+        self.changed = threading.Event()
+        self._paths = paths
+        self._stamp: object = None
+        self._known: ResolvedLab | None = None
+        self._run: _Run | None = None
+
+    def observe(self) -> Observation:
+        self.changed.clear()
+        seen = Observation(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
+        try:
+            self._follow_lab()
+            seen = replace(
+                seen, known=self._known, running=bool(self._run), snapshots=tuple(snapshot.names(self._paths))
+            )
+            return self._run.observe(seen) if self._run else seen
+        except (LabError, OSError) as error:
+            # Whoever holds the lock may be replacing the lab's files and services.
+            problem = error.message if isinstance(error, LabError) else str(error)
+            return replace(seen, known=self._known, problem=None if seen.holder else problem)
+
+    def close(self, *, wait: bool = True) -> None:
+        if self._run:
+            self._run.close(wait=wait)
+            self._run = None
+
+    def _follow_lab(self) -> None:
+        stamp = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
+        if stamp != self._stamp:
+            self._known = None
+            self._known, self._stamp = resolved.load(self._paths), stamp
+        run, known = self._run, self._known
+        if run and not (known and run.is_current(known)):
+            self.close(wait=False)
+        if known and not self._run and self._paths.ready.exists() and (bubble := start.find(self._paths)):
+            self._run = _Run(Transport(self._paths, bubble, known.lab), known, self.changed)
+
+
+class _Run:
+    """One run of the lab, from the start of its bubble to its end."""
+
+    def __init__(self, transport: Transport, known: ResolvedLab, changed: threading.Event) -> None:
+        self._transport, self._known, self._changed = transport, known, changed
+        self._engine: Engine = engine_of(transport.paths, known)
+        self._feeds: dict[str, Feed] = {}
+        self._journal = Journal()
+        self._events: deque[Event] = deque(maxlen=MAX_EVENTS)
+        self._last: Observation | None = None
+        self._listed = 0.0
+        self._power_changed = time.monotonic()
+
+    def is_current(self, known: ResolvedLab) -> bool:
+        same = (known.lab, known.machines) == (self._known.lab, self._known.machines)
+        return same and not processes.has_exited(self._transport.bubble.init)
+
+    def close(self, *, wait: bool) -> None:
+        for feed in self._feeds.values():
+            feed.close()
+        for feed in self._feeds.values() if wait else ():
+            feed.close(wait=True)
+        self._engine.close()
+
+    def observe(self, seen: Observation) -> Observation:
+        last = self._last or seen
+        faults = record.active(self._transport.paths)
+        seen = replace(seen, faults=faults, machines=last.machines, target=last.target)
+        self._note_faults(last.faults, faults)
+        if self._should_list(last, seen):
+            self._listed = time.monotonic()
+            target = self._engine.appliances().get(TARGET)
+            seen = replace(
+                seen, machines=self._engine.observe(), target=target.state if target else State.MISSING
+            )
+            self._note_power(last.machines, seen.machines)
+            self._connect(last.machines, seen.machines)
+        reports = {
+            name: feed.report
+            for name, feed in self._feeds.items()
+            if feed.report and not feed.ended and not self._is_silent(feed, SILENT_SECONDS)
+            if seen.machines[name].state is State.ON
+        }
+        clusters = last.clusters if last.clusters and reports == last.reports else self._clusters(reports)
+        for name, feed in self._feeds.items():
+            self._journal.add(name, feed.take_journal())
+        events = (*self._journal.events([roster for roster, _ in clusters]), *self._events)
+        events = tuple(sorted(events, key=lambda event: event.at))
+        self._last = replace(seen, reports=reports, clusters=clusters, events=events)
+        return self._last
+
+    def _clusters(
+        self, reports: Mapping[str, NodeReport]
+    ) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
+        known = {name: report.membership for name, report in reports.items()}
+        found = tuple((one, partitions(one, known)) for one in rosters_from(self._known.lab, known))
+        leaders = {partition.reference for _, sides in found for partition in sides}
+        for name, feed in self._feeds.items():
+            feed.lead(name in leaders)
+        return found
+
+    def _is_silent(self, feed: Feed, seconds: float) -> bool:
+        return time.monotonic() > feed.heard + seconds * self._known.pace
+
+    def _should_list(self, last: Observation, seen: Observation) -> bool:
+        lost = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
+        if lost or (last.faults, last.holder) != (seen.faults, seen.holder):
+            return True
+        now = time.monotonic()
+        healthy = [
+            one for one in self._feeds.values() if not (one.ended or self._is_silent(one, LATE_SECONDS))
+        ]
+        pause = LIST_SECONDS
+        if not (seen.holder or self._known.machines):  # libvirt answers cheaply, and ssh misses a power-off
+            if len(healthy) == len(self._known.lab.nodes):
+                pause = LIST_SECONDS_IDLE
+            elif now > self._power_changed + RECENT_SECONDS:
+                pause = LIST_SECONDS_NODE_DOWN
+        return now >= self._listed + pause
+
+    def _connect(self, before: Mapping[str, Machine], machines: Mapping[str, Machine]) -> None:
+        """Give each node that is on a working feed. A frozen one keeps its feed."""
+        for node in self._known.lab.nodes:
+            machine, feed = machines.get(node.name), self._feeds.get(node.name)
+            is_on = machine is not None and machine.state is State.ON
+            if feed:
+                retry = feed.ended and time.time() > feed.ended + RECONNECT_SECONDS * self._known.pace
+                hangs = is_on and self._is_silent(feed, GIVE_UP_SECONDS)
+                if retry or hangs or not _same_boot(before.get(node.name), machine):
+                    self._journal.add(node.name, feed.take_journal())
+                    self._feeds.pop(node.name).close()
+            if is_on and node.name not in self._feeds:
+                self._feeds[node.name] = Feed(self._transport, node, self._engine, self._changed.set)
+
+    def _note_power(self, before: Mapping[str, Machine], machines: Mapping[str, Machine]) -> None:
+        for name, old in before.items():
+            new, feed = machines.get(name, Machine(name, State.MISSING)), self._feeds.get(name)
+            went = feed.ended if feed and feed.ended else time.time()
+            if old.state in (State.OFF, State.MISSING):
+                kinds = ["power-on"] if new.state is State.ON else []
+            elif new.state is State.ON and not _same_boot(old, new):
+                kinds = ["power-off", "power-on"]
+            else:
+                kinds = [] if new.state is old.state else [POWER_EVENTS.get(new.state, "thawed")]
+            for kind in kinds:
+                self._events.append(Event(went if kind == "power-off" else time.time(), kind, name, name))
+                self._power_changed = time.monotonic()
+
+    def _note_faults(
+        self, before: tuple[record.ActiveFault, ...], active: tuple[record.ActiveFault, ...]
+    ) -> None:
+        old, new = ({one.id: one for one in faults} for faults in (before, active))
+        for one in (new[name] for name in new.keys() - old.keys()):
+            self._events.append(Event(one.since, "fault", one.id, task=one.fault.words))
+        for one in (old[name] for name in old.keys() - new.keys()):
+            if one.fault.kind not in KINDS or KINDS[one.fault.kind].lasts:
+                self._events.append(Event(time.time(), "healed", one.id, task=one.fault.words))
+
+
+def _same_boot(old: Machine | None, new: Machine | None) -> bool:
+    powered = (State.ON, State.FROZEN)
+    return bool(old and new and old.state in powered and new.state in powered and old.started == new.started)

@@ -1,0 +1,257 @@
+"""The actions that the page can request, each with its API call and its equivalent command line."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+from pydantic import Field, TypeAdapter, model_validator
+
+from labctl.api.course.session import Course
+from labctl.api.lab import Lab
+from labctl.api.power import PowerAction
+from labctl.api.result import Result
+from labctl.web.protocol import Incoming
+
+# It cannot be taken for an option, in the command that is shown or in one that labctl runs.
+Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
+Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
+Words = Annotated[tuple[Word, ...], Field(max_length=64)]
+
+
+class Action(Incoming):
+    action: str
+
+    @property
+    def destructive(self) -> bool:
+        """Whether it interrupts the cluster or discards work, so that the page asks first."""
+        return False
+
+    def words(self) -> list[str]:
+        """The arguments of the equivalent command, without --lab."""
+        raise NotImplementedError
+
+    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:
+        raise NotImplementedError
+
+
+class LabAction(Action):
+    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:  # noqa: ARG002
+        return self.on_lab(lab)
+
+    def on_lab(self, lab: Lab) -> Result:
+        raise NotImplementedError
+
+
+class CourseAction(Action):
+    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:
+        return self.on_course(lab.course(courses))
+
+    def on_course(self, course: Course) -> Result:
+        raise NotImplementedError
+
+
+def _options(**values: object) -> list[str]:
+    """Command-line options for the values that are set."""
+    words = []
+    for name, value in values.items():
+        if value is not None and value is not False and value != "":
+            flag = f"--{name.strip('_').replace('_', '-')}"
+            words += [flag] if value is True else [flag, str(value)]
+    return words
+
+
+class Up(LabAction):
+    action: Literal["up"]
+
+    def words(self) -> list[str]:
+        return ["up"]
+
+    def on_lab(self, lab: Lab) -> Result:
+        from labctl.api.up import up
+
+        return up(lab)
+
+
+class Validate(LabAction):
+    action: Literal["validate"]
+
+    def words(self) -> list[str]:
+        return ["validate"]
+
+    def on_lab(self, lab: Lab) -> Result:
+        return lab.validate()
+
+
+class Power(LabAction):
+    action: Literal["power"]
+    node: Word
+    switch: PowerAction
+
+    @property
+    def destructive(self) -> bool:
+        return self.switch != "on"
+
+    def words(self) -> list[str]:
+        return ["power", self.switch, self.node]
+
+    def on_lab(self, lab: Lab) -> Result:
+        return lab.power(self.switch, self.node)
+
+
+class InjectFault(LabAction):
+    action: Literal["fault.inject"]
+    kind: Word
+    nodes: Words = ()
+    between: Word | None = None
+    one_way: bool = False
+    networks: Words = ()
+    daemon: Word | None = None
+    disk: Word | None = None
+    amount: Line | None = None  # a clock's may be negative
+    duration: Word | None = None
+
+    @property
+    def destructive(self) -> bool:
+        return True
+
+    def words(self) -> list[str]:
+        options = _options(**self.model_dump(include={"between", "one_way", "daemon", "disk", "amount"}))
+        networks = [word for name in self.networks for word in _options(network=name)]
+        return ["fault", "inject", self.kind, *self.nodes, *options, *networks, *_options(for_=self.duration)]
+
+    def on_lab(self, lab: Lab) -> Result:
+        given = self.model_dump(exclude={"action", "kind", "nodes"})
+        return lab.inject_fault(self.kind, *self.nodes, **{key: one for key, one in given.items() if one})
+
+
+class HealFaults(LabAction):
+    action: Literal["fault.heal"]
+    ids: Words = ()
+
+    def words(self) -> list[str]:
+        return ["fault", "heal", *self.ids]
+
+    def on_lab(self, lab: Lab) -> Result:
+        return lab.heal_faults(*self.ids)
+
+
+class CreateSnapshot(LabAction):
+    action: Literal["snapshot.create"]
+    name: Word | None = None
+    note: Line | None = None
+
+    def words(self) -> list[str]:
+        return ["snapshot", "create", *filter(None, [self.name]), *_options(note=self.note)]
+
+    def on_lab(self, lab: Lab) -> Result:
+        return lab.create_snapshot(self.name or None, note=self.note or "")
+
+
+class UseSnapshot(LabAction):
+    action: Literal["snapshot.restore", "snapshot.delete"]
+    name: Word
+
+    @property
+    def destructive(self) -> bool:
+        return True
+
+    def words(self) -> list[str]:
+        return [*self.action.split("."), self.name]
+
+    def on_lab(self, lab: Lab) -> Result:
+        if self.action == "snapshot.restore":
+            return lab.restore_snapshot(self.name)
+        return lab.delete_snapshot(self.name)
+
+
+class Drill(LabAction):
+    """There is no `probe`, which is a command on the host."""
+
+    action: Literal["drill"]
+    name: Literal["failover", "split-brain", "cts", "random"]
+    resource: Word | None = None
+    seed: Annotated[int, Field(ge=0)] | None = None
+    minutes: Annotated[float, Field(gt=0)] | None = None
+    faults: Annotated[int, Field(gt=0)] | None = None
+
+    @model_validator(mode="after")
+    def _has_only_its_options(self) -> Drill:
+        from labctl.api.drills import SEQUENCE_OPTIONS
+
+        if extra := self._given().keys() - SEQUENCE_OPTIONS[self.name] - {"resource"}:
+            raise ValueError(f"the drill {self.name} has no option {min(extra)}")
+        return self
+
+    @property
+    def destructive(self) -> bool:
+        return True
+
+    def words(self) -> list[str]:
+        return ["drill", self.name, *_options(**self._given())]
+
+    def on_lab(self, lab: Lab) -> Result:
+        return lab.drill(self.name, **self._given())
+
+    def _given(self) -> dict[str, Any]:
+        given = self.model_dump(exclude={"action", "name"})
+        return {key: value for key, value in given.items() if value not in (None, "")}
+
+
+class StartExercise(CourseAction):
+    """course.continue may create the second lab that the exercise needs."""
+
+    action: Literal["course.start", "course.continue"]
+    name: Word | None = None
+    reset: bool = False
+
+    @property
+    def destructive(self) -> bool:
+        return True
+
+    def words(self) -> list[str]:
+        return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
+
+    def on_course(self, course: Course) -> Result:
+        return course.start(self.name, reset=self.reset)
+
+
+class SolveExercise(CourseAction):
+    action: Literal["course.solve"]
+    execute: bool = Field(default=False, alias="run")
+
+    @property
+    def destructive(self) -> bool:
+        return self.execute
+
+    def words(self) -> list[str]:
+        return ["solve", *_options(show=not self.execute)]
+
+    def on_course(self, course: Course) -> Result:
+        return course.solve(run=self.execute)
+
+
+class OnExercise(CourseAction):
+    action: Literal["course.check", "course.hint", "course.finish"]
+
+    @property
+    def destructive(self) -> bool:
+        return self.action == "course.finish"
+
+    def words(self) -> list[str]:
+        return [self.action.removeprefix("course.")]
+
+    def on_course(self, course: Course) -> Result:
+        if self.action == "course.check":
+            return course.check()
+        return course.hint() if self.action == "course.hint" else course.finish()
+
+
+ACTION: TypeAdapter[Action] = TypeAdapter(
+    Annotated[
+        Up | Validate | Power | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | Drill
+        | StartExercise | SolveExercise | OnExercise,
+        Field(discriminator="action"),
+    ]
+)  # fmt: skip

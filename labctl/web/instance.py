@@ -1,0 +1,119 @@
+"""The record of a lab's server: its port and token, for a second call and for a restart."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import hmac
+import json
+import os
+import secrets
+import socket
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl import files
+from labctl.errors import HostLacks, TimedOut
+from labctl.paths import LabPaths
+from labctl.text import Text
+
+DIRECTORY = Path("/run/labctl-web")  # outside the lab, because the server outlives `down`
+FORMAT = 1
+ADDRESS = "127.0.0.1"
+DEFAULT_PORTS = range(8790, 8890)
+REUSE_SECONDS = 15 * 60  # after a server's end, the next one takes over its open pages
+TICKET_SECONDS = 120
+
+
+@dataclass(frozen=True)
+class Address:
+    port: int
+    token: str
+
+    @property
+    def url(self) -> str:
+        """A browser sends no fragment, so the token is in no request line, Referer or proxy log."""
+        return f"http://{ADDRESS}:{self.port}/#token={self.token}"
+
+    def ticket_url(self) -> str:
+        """A short-lived URL without the token, for a browser's command line, which every user can read."""
+        return (
+            f"http://{ADDRESS}:{self.port}/open/{self._ticket(f'{time.time():.0f}-{secrets.token_hex(4)}')}"
+        )
+
+    def accepts(self, ticket: str) -> bool:
+        issued = ticket.partition(".")[0]
+        if not hmac.compare_digest(ticket.encode(), self._ticket(issued).encode()):
+            return False
+        return abs(time.time() - int(issued.partition("-")[0])) < TICKET_SECONDS
+
+    def _ticket(self, issued: str) -> str:
+        return f"{issued}.{hmac.new(self.token.encode(), issued.encode(), hashlib.sha256).hexdigest()[:32]}"
+
+
+class Record:
+    """The file is locked while its server runs. Its modification time is the server's last sign of life."""
+
+    def __init__(self, paths: LabPaths, owner: int, directory: Path = DIRECTORY) -> None:
+        self._path = directory / f"{paths.cgroup.parent.name}-{paths.lab}.json"
+        self._owner = owner
+
+    @contextlib.contextmanager
+    def claimed(self) -> Iterator[bool]:
+        """Yields whether this process is the lab's server."""
+        self._path.parent.mkdir(mode=0o700, exist_ok=True)
+        with contextlib.ExitStack() as stack:
+            try:
+                stack.enter_context(files.locked(self._path, Text("exclusive access to the lab"), timeout=0))
+            except TimedOut:
+                yield False
+                return
+            stack.callback(self._release)
+            yield True
+
+    def read(self) -> Address | None:
+        """The address of this user's running or recently stopped server."""
+        with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
+            raw = json.loads(self._path.read_text())
+            is_recent = time.time() < self._path.stat().st_mtime + REUSE_SECONDS
+            if is_recent and (raw["format"], raw["owner"]) == (FORMAT, self._owner):
+                return Address(int(raw["port"]), str(raw["token"]))
+        return None
+
+    def write(self, address: Address) -> None:
+        """In place, because the lock belongs to the file."""
+        self._path.write_text(json.dumps({"format": FORMAT, "owner": self._owner, **vars(address)}))
+
+    def touch(self) -> None:
+        with contextlib.suppress(OSError):
+            os.utime(self._path)
+
+    def _release(self) -> None:
+        if self.read():
+            self.touch()
+        else:
+            self._path.unlink(missing_ok=True)
+
+
+def listen(port: int | None, previous: Address | None) -> tuple[socket.socket, Address]:
+    """Listen on this port (0: any), by default on the previous one or the first free default one.
+
+    The previous token stays valid on the previous port. Raises HostLacks.
+    """
+    reason = ""
+    for candidate in [*([previous.port] if previous else []), *DEFAULT_PORTS, 0] if port is None else [port]:
+        try:
+            listener = socket.create_server((ADDRESS, candidate))
+        except OSError as error:
+            reason = os.strerror(error.errno or 0).lower()
+            continue
+        found = listener.getsockname()[1]
+        same = previous and previous.port == found
+        return listener, previous if previous and same else Address(found, secrets.token_urlsafe(32))
+    raise HostLacks(
+        Text("Cannot listen on port {port} of 127.0.0.1 ({reason}).", port=port, reason=reason),
+        fix=Text("choose another port with --port, or omit the option"),
+        code="host.port_unavailable",
+    )

@@ -1,0 +1,128 @@
+"""Runs actions in threads, and posts their progress and results."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import shlex
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+from labctl import events
+from labctl.api.course.results import StepFinished, StepStarted
+from labctl.api.drill_result import FaultMeasured
+from labctl.api.lab import Lab
+from labctl.context import Cancellation
+from labctl.errors import Busy, Cancelled, LabError, UsageError
+from labctl.text import Text
+from labctl.web.actions import Action
+from labctl.web.board import Board
+from labctl.web.calls import call
+from labctl.web.protocol import LogEntry, Operation, Problem, Step
+
+MAX_RUNNING, MAX_KEPT, MAX_LOG_ENTRIES = 8, 20, 300
+
+
+class Operations:
+    """The operations of one lab. They do not depend on the tab that started them.
+
+    program: labctl as the user calls it.  on_end: called after each operation.
+    """
+
+    def __init__(
+        self, lab: Lab, board: Board, courses: Sequence[Path], program: str, on_end: Callable[[], object]
+    ) -> None:
+        self._lab, self._board, self._courses = lab, board, courses
+        self._program, self._on_end = program, on_end
+        self._all: dict[str, Operation] = {}
+        self._running: dict[str, tuple[Cancellation, asyncio.Task[None]]] = {}
+
+    def command(self, action: Action) -> str:
+        return f"{self._program} {shlex.join(action.words())}{self._lab.flag}"
+
+    def running(self) -> list[Operation]:
+        return [self._all[name] for name in self._running]
+
+    def start(self, action: Action) -> Operation:
+        """Raises Busy."""
+        if len(self._running) >= MAX_RUNNING:
+            raise Busy(
+                Text("Too many actions are running; the limit is {limit}.", limit=MAX_RUNNING),
+                code="web.too_many_operations",
+            )
+        name, cancel = secrets.token_hex(6), Cancellation()
+        self._all[name] = Operation(
+            id=name,
+            lab=self._lab.name,
+            action=action.action,
+            request=action.model_dump(mode="json", by_alias=True),
+            command=self.command(action),
+            started=time.time(),
+        )
+        self._running[name] = cancel, asyncio.create_task(self._run(name, action, cancel))
+        self._change(name)
+        for old in [one for one in self._all if one not in self._running][:-MAX_KEPT]:
+            del self._all[old]
+            self._board.remove(old)
+        return self._all[name]
+
+    def get(self, name: str) -> Operation:
+        """Raises UsageError."""
+        if name not in self._all:
+            raise UsageError(Text("There is no such operation."), code="operation.not_found")
+        return self._all[name]
+
+    def cancel(self, name: str) -> Operation:
+        """Ask an operation to stop; it cleans up first. Raises UsageError."""
+        if name in self._running:
+            self._running[name][0].cancel()
+        return self.get(name)
+
+    async def close(self) -> None:
+        tasks = [task for _, task in self._running.values()]
+        for name in self._running:
+            self.cancel(name)
+        await asyncio.gather(*tasks)
+
+    async def _run(self, name: str, action: Action, cancel: Cancellation) -> None:
+        loop = asyncio.get_running_loop()
+        lab = self._lab.with_context(
+            cancel=cancel, on_event=lambda event: loop.call_soon_threadsafe(self._note, name, event)
+        )
+        outcome: dict[str, Any]
+        try:
+            outcome = {"state": "succeeded", "result": await call(action.run, lab, self._courses)}
+        except LabError as error:
+            outcome = {"state": "cancelled" if isinstance(error, Cancelled) else "failed"}
+            outcome["error"] = Problem.of(error)
+        del self._running[name]
+        self._change(name, ended=time.time(), progress=None, **outcome)
+        self._on_end()
+
+    def _note(self, name: str, event: events.Event) -> None:
+        if name not in self._running:
+            return
+        if isinstance(event, events.Progress):
+            self._change(name, progress=Step(message=event.message, done=event.done, total=event.total))
+            return
+        stage = {"stage": event.message, "progress": None} if isinstance(event, events.StageStarted) else {}
+        self._change(name, log=[*self._all[name].log, _entry(event)][-MAX_LOG_ENTRIES:], **stage)
+
+    def _change(self, name: str, **changes: Any) -> None:
+        self._all[name] = self._all[name].model_copy(update=changes)
+        self._board.post("operation", {"operation": self._all[name]}, key=name)
+
+
+def _entry(event: events.Event) -> LogEntry:
+    match event:
+        case StepStarted():
+            return LogEntry(kind="step", message=event.message, data=event.step)
+        case StepFinished():
+            return LogEntry(kind="output", message=event.message, data=event.output)
+        case FaultMeasured():
+            return LogEntry(kind="fault", message=event.message, data=event.fault)
+        case events.StageStarted():
+            return LogEntry(kind="stage", message=event.message)
+    return LogEntry(kind="warning" if isinstance(event, events.Warned) else "note", message=event.message)

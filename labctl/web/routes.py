@@ -1,0 +1,134 @@
+"""The HTTP routes below api/."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Annotated
+
+from pydantic import ConfigDict, Field
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+import labctl
+from labctl.api.course import offline
+from labctl.api.course.session import Course
+from labctl.api.lab import Lab
+from labctl.api.result import Result
+from labctl.errors import UsageError
+from labctl.text import Text
+from labctl.web import guide, protocol
+from labctl.web.actions import ACTION, Action, Word
+from labctl.web.calls import call
+from labctl.web.guard import json_response
+from labctl.web.site import site_of
+
+
+class Query(protocol.Incoming):
+    """The parameters of all queries."""
+
+    model_config = ConfigDict(extra="ignore")
+
+    name: Word = ""
+    node: Word = ""
+    unit: Word = ""
+    lines: Annotated[int, Field(ge=1, le=5000)] = 100
+
+
+QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
+    "why": lambda lab, _, query: lab.why(query.name),
+    "faults": lambda lab, *_: lab.list_faults(),
+    "snapshots": lambda lab, *_: lab.list_snapshots(),
+    "logs": lambda lab, _, query: _logs(lab, query),
+    "course/exercises": lambda _, course, __: course.exercises(),
+    "course/current": lambda _, course, query: course.current(query.node or None),
+    "course/debrief": lambda _, course, query: course.debrief(query.name or None),
+    "course/next": lambda _, course, query: course.next_steps(query.name or None),
+}
+
+
+def _logs(lab: Lab, query: Query) -> Result:
+    from labctl.api.logs import logs
+
+    return logs(lab, query.node or None, unit=query.unit or None, lines=query.lines)
+
+
+def _respond(request: Request, value: object, status: int = 200) -> Response:
+    return json_response(value, site_of(request).language(request), status)
+
+
+async def _action(request: Request) -> Action:
+    body = b""
+    async for chunk in request.stream():
+        body += chunk
+        if len(body) > protocol.MAX_MESSAGE_BYTES:
+            raise UsageError(
+                Text("The request is larger than {limit} bytes.", limit=protocol.MAX_MESSAGE_BYTES),
+                code="web.too_large",
+            )
+    return protocol.parsed(ACTION, body)
+
+
+async def describe_server(request: Request) -> Response:
+    site = site_of(request)
+    document = {
+        "lab": site.lab.name,
+        "labs": await call(site.labs),
+        "version": labctl.__version__,
+        "language": site.language(request),
+        "program": site.program,
+        "limits": {
+            "terminals": protocol.MAX_TERMINALS,
+            "message_bytes": protocol.MAX_MESSAGE_BYTES,
+            "scrollback_bytes": protocol.SCROLLBACK_BYTES,
+        },
+    }
+    return _respond(request, document)
+
+
+async def read_guide(request: Request) -> Response:
+    page = await call(offline.guide, request.path_params["page"], site_of(request).language(request))
+    content = await call(guide.tree, page.markdown)
+    return _respond(request, {"page": page.page, "language": page.language, "content": content})
+
+
+def _query_route(path: str) -> Route:
+    async def answer(request: Request) -> Response:
+        site = site_of(request)
+        lab, query = (await site.session(request)).lab, protocol.parsed(Query, dict(request.query_params))
+        return _respond(request, await call(QUERIES[path], lab, lab.course(site.courses), query))
+
+    return Route(f"/labs/{{lab}}/{path}", answer)
+
+
+async def preview(request: Request) -> Response:
+    session, action = await site_of(request).session(request), await _action(request)
+    return _respond(
+        request, {"command": session.operations.command(action), "destructive": action.destructive}
+    )
+
+
+async def start_operation(request: Request) -> Response:
+    session, action = await site_of(request).session(request), await _action(request)
+    return _respond(request, session.operations.start(action), 202)
+
+
+async def read_or_cancel_operation(request: Request) -> Response:
+    operations, name = (await site_of(request).session(request)).operations, request.path_params["id"]
+    return _respond(request, operations.cancel(name) if request.method == "DELETE" else operations.get(name))
+
+
+async def end_terminal(request: Request) -> Response:
+    await (await site_of(request).session(request)).terminals.end(request.path_params["id"])
+    return _respond(request, {})
+
+
+ROUTES = [
+    Route("/session", describe_server),
+    Route("/guide/{page}", read_guide),
+    *map(_query_route, QUERIES),
+    Route("/labs/{lab}/preview", preview, methods=["POST"]),
+    Route("/labs/{lab}/operations", start_operation, methods=["POST"]),
+    Route("/labs/{lab}/operations/{id}", read_or_cancel_operation, methods=["GET", "DELETE"]),
+    Route("/labs/{lab}/terminals/{id}", end_terminal, methods=["DELETE"]),
+]

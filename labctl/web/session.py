@@ -1,0 +1,105 @@
+"""Everything that the server keeps for a lab. All tabs share it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Callable, Collection, Sequence
+from pathlib import Path
+
+from labctl.api import live
+from labctl.api.lab import Lab
+from labctl.api.live_result import LiveState, Update
+from labctl.context import Cancellation
+from labctl.errors import LabError
+from labctl.web.board import Board
+from labctl.web.calls import call
+from labctl.web.grading import LiveGrading
+from labctl.web.operations import Operations
+from labctl.web.terminals import Terminals
+
+LINGER_SECONDS = 5.0  # a reload closes the last tab for a moment
+RESTART_SECONDS = 5.0
+
+
+class LabSession:
+    """labs: returns the labs that this server may open."""
+
+    def __init__(
+        self, lab: Lab, courses: Sequence[Path], program: str, labs: Callable[[], Collection[str]]
+    ) -> None:
+        self.lab, self.board = lab, Board()
+        self._grading = LiveGrading(
+            lab, courses, self.board, may_grade=self._may_grade, on_start=self._renew_shells
+        )
+        self.terminals = Terminals(lab, self.board, labs, self._grading.after_command)
+        self.operations = Operations(lab, self.board, courses, program, self._grading.after_command)
+        self._state: LiveState | None = None
+        self._observed = asyncio.Event()
+        self._users = 0
+        self._cancel: Cancellation | None = None  # of the running observer
+        self._linger: asyncio.TimerHandle | None = None
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    @contextlib.asynccontextmanager
+    async def observed(self) -> AsyncIterator[None]:
+        """Keep the observer running during the block, which begins when the lab's state is known."""
+        self._users += 1
+        try:
+            if self._linger:
+                self._linger.cancel()
+            if self._cancel is None:
+                self._cancel = Cancellation()
+                for work in (self._observe(self._cancel), self._grading.run(self._cancel)):
+                    self._tasks.add(task := asyncio.create_task(work))
+                    task.add_done_callback(self._tasks.discard)
+            await self._observed.wait()
+            yield
+        finally:
+            self._users -= 1
+            if not self._users:
+                self._linger = asyncio.get_running_loop().call_later(LINGER_SECONDS, self._stop)
+
+    async def close(self) -> None:
+        self._stop()
+        await asyncio.gather(self.terminals.close(), self.operations.close(), *self._tasks)
+
+    def _stop(self) -> None:
+        if self._cancel:
+            self._cancel.cancel()
+        self._cancel = self._state = None
+        self._observed.clear()
+        self.terminals.follow(None)
+        for key in ("state", "timeline", "course"):
+            self.board.remove(key)
+
+    async def _observe(self, cancel: Cancellation) -> None:
+        loop, lab = asyncio.get_running_loop(), self.lab.with_context(cancel=cancel)
+        while not cancel.cancelled:
+            try:
+                await call(
+                    live.watch, lab, lambda update: loop.call_soon_threadsafe(self._post, update, cancel)
+                )
+            except LabError as error:
+                if not cancel.cancelled:
+                    self._post(live.unobservable(lab.name, error.message), cancel)
+                    await asyncio.sleep(RESTART_SECONDS)
+
+    def _post(self, update: Update, cancel: Cancellation) -> None:
+        if cancel is self._cancel:
+            self._state = update.state
+            self.board.post("state", {"state": update.state})
+            self.board.post("timeline", dict(update.timeline))
+            self.terminals.follow(update.state)
+            self._grading.after_change()
+            self._observed.set()
+
+    def _renew_shells(self) -> None:
+        """An exercise's setup changes the shells' profile, after the terminals have reconnected."""
+        self.terminals.renew_unused()
+
+    def _may_grade(self) -> bool:
+        if self._state is None or self._state.phase != "running" or self._state.busy:
+            return False
+        changing = ("course.start", "course.continue", "course.check", "course.finish")
+        return not any(one.action in changing for one in self.operations.running())

@@ -1,0 +1,109 @@
+"""The WebSocket routes below api/: a lab's events, and its terminals."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import AsyncIterator
+
+from starlette.routing import WebSocketRoute
+from starlette.websockets import WebSocket, WebSocketDisconnect
+
+from labctl.errors import LabError, UsageError
+from labctl.text import Text
+from labctl.web import protocol
+from labctl.web.board import Reader
+from labctl.web.calls import until_first_ends, until_set
+from labctl.web.site import site_of
+from labctl.web.terminal import Terminal, Viewer
+
+
+@contextlib.asynccontextmanager
+async def _accepted(socket: WebSocket) -> AsyncIterator[None]:
+    """An error is sent as a message, because a browser hides the response to a refused handshake."""
+    offered = protocol.SUBPROTOCOL in socket.scope["subprotocols"]
+    with contextlib.suppress(WebSocketDisconnect):
+        await socket.accept(protocol.SUBPROTOCOL if offered else None)
+        try:
+            yield
+        except LabError as error:
+            await _send(socket, type="error", error=protocol.Problem.of(error))
+            await socket.close(protocol.CLOSE_REFUSED)
+
+
+async def _send(socket: WebSocket, **message: object) -> None:
+    await socket.send_text(protocol.encoded(message, site_of(socket).language(socket)))
+
+
+async def _received(socket: WebSocket) -> AsyncIterator[str | bytes]:
+    while (message := await socket.receive())["type"] == "websocket.receive":
+        yield message["bytes"] if message.get("text") is None else message["text"]
+
+
+async def events(socket: WebSocket) -> None:
+    async def send(reader: Reader) -> None:
+        while True:
+            await socket.send_text(await reader.next())
+
+    async def receive(reader: Reader) -> None:
+        async for message in _received(socket):
+            reader.set_language(protocol.parsed(protocol.LanguageChoice, message).language)
+
+    site = site_of(socket)
+    async with _accepted(socket):
+        session = await site.session(socket)
+        await _send(socket, type="hello", now=time.time(), server=site.id)
+        async with session.observed():
+            with session.board.reader(site.language(socket)) as reader:
+                await until_first_ends(send(reader), receive(reader))
+
+
+async def terminal(socket: WebSocket) -> None:
+    site = site_of(socket)
+    async with _accepted(socket):
+        session = await site.session(socket)
+        given = {key: value for key, value in socket.query_params.items() if key in ("cols", "rows")}
+        size = protocol.parsed(protocol.Size, given)
+        async with session.observed():
+            opened = session.terminals.open(
+                socket.path_params["id"], (size.cols, size.rows), site.language(socket)
+            )
+            with opened.viewer() as viewer:
+                await until_first_ends(_show(socket, opened, viewer), _type(socket, opened, viewer))
+
+
+async def _show(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:
+    state = None
+    while not opened.ended:
+        data, is_replay = opened.take_output(viewer)
+        if is_replay:
+            await _send(socket, type="replay", bytes=len(data))
+        for start in range(0, len(data), protocol.MAX_MESSAGE_BYTES):
+            await socket.send_bytes(data[start : start + protocol.MAX_MESSAGE_BYTES])
+        if state != opened.state:
+            state = opened.state
+            await _send(socket, type="status", state=state)
+        await until_set(viewer.wake)
+    await socket.close(protocol.CLOSE_ENDED)
+
+
+async def _type(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:
+    async for message in _received(socket):
+        if isinstance(message, bytes):
+            if not opened.type(message):
+                full = Text("The terminal is not reading its input; some of it was dropped.")
+                await _send(
+                    socket,
+                    type="error",
+                    error=protocol.Problem.of(UsageError(full, code="web.input_dropped")),
+                )
+        elif isinstance(control := protocol.parsed(protocol.TERMINAL_CONTROL, message), protocol.Size):
+            opened.resize((control.cols, control.rows))
+        else:
+            opened.acknowledge(viewer, control.bytes)
+
+
+ROUTES = [
+    WebSocketRoute("/labs/{lab}/events", events),
+    WebSocketRoute("/labs/{lab}/terminals/{id}", terminal),
+]

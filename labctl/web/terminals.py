@@ -1,0 +1,103 @@
+"""The terminals of one lab, by id: NODE or NODE~N, and _labctl for labctl's own commands."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import sys
+from collections.abc import Callable, Collection
+from functools import partial
+
+from labctl.api import shell
+from labctl.api.lab import Lab
+from labctl.api.live_result import LiveState
+from labctl.errors import Busy, unknown
+from labctl.language import Code
+from labctl.text import Text
+from labctl.web.board import Board
+from labctl.web.protocol import MAX_TERMINALS
+from labctl.web.terminal import Terminal
+
+LABCTL = "_labctl"  # no node's name has an underscore
+TERMINAL_ID = re.compile(r"(?P<target>[\w.-]+)(?:~[2-9])?")
+
+
+class Terminals:
+    """labs: returns the labs that the labctl terminal may name.  on_command: see Terminal."""
+
+    def __init__(
+        self, lab: Lab, board: Board, labs: Callable[[], Collection[str]], on_command: Callable[[], object]
+    ) -> None:
+        self._lab, self._board, self._labs, self._on_command = lab, board, labs, on_command
+        self._terminals: dict[str, Terminal] = {}
+        self._state: LiveState | None = None
+        self._post()
+
+    def open(self, name: str, size: tuple[int, int], language: Code) -> Terminal:
+        """The terminal with this id, created if necessary. Raises UsageError, Busy."""
+        if name in self._terminals:
+            self._terminals[name].resize(size)
+            return self._terminals[name]
+        target = _target(name)
+        nodes = [node.name for node in self._state.nodes] if self._state else []
+        # A lab without a record has no nodes yet; a terminal of an open page waits for them.
+        if not target or (nodes and target not in (LABCTL, *nodes)):
+            raise unknown(Text("node"), name[:80], nodes, code="node.not_found")
+        if len(self._terminals) >= MAX_TERMINALS:
+            raise Busy(
+                Text("Too many terminals are open; the limit is {limit}.", limit=MAX_TERMINALS),
+                fix=Text("close a terminal"),
+                code="web.too_many_terminals",
+            )
+        connect = partial(self._prompt, language) if target == LABCTL else partial(self._shell, target)
+        self._terminals[name] = Terminal(connect, size, on_state=self._post, on_command=self._on_command)
+        self.follow(self._state)
+        self._post()
+        return self._terminals[name]
+
+    def follow(self, state: LiveState | None) -> None:
+        """Tell the terminals about their nodes. None: the lab is not being observed."""
+        self._state = state
+        nodes = {node.name: node for node in state.nodes} if state else {}
+        for name, terminal in self._terminals.items():
+            node = nodes.get(_target(name))
+            if _target(name) == LABCTL:
+                terminal.set_target(powered=True, ready=True)
+            elif state is None or (state.phase == "running" and not state.clusters):  # podman did not answer
+                terminal.set_target(powered=True, ready=False)
+            else:
+                ready = bool(node and node.power == "on" and (node.responding or node.mode == "container"))
+                terminal.set_target(powered=bool(node and node.power in ("on", "frozen")), ready=ready)
+
+    def renew_unused(self) -> None:
+        for name, terminal in self._terminals.items():
+            if _target(name) != LABCTL:
+                terminal.renew_if_unused()
+
+    async def end(self, name: str) -> None:
+        """End a terminal's shell. An unknown id is no error."""
+        if terminal := self._terminals.pop(name, None):
+            self._post()
+            await terminal.end()
+
+    async def close(self) -> None:
+        await asyncio.gather(*map(self.end, list(self._terminals)))
+
+    def _shell(self, node: str, size: tuple[int, int]) -> shell.Channel:
+        return shell.open_shell(self._lab, node, size)
+
+    def _prompt(self, language: Code, size: tuple[int, int]) -> shell.Channel:
+        others = sorted(set(self._labs()) - {self._lab.name})
+        argv = [sys.executable, "-P", "-m", "labctl.cli.prompt", self._lab.name, *others]
+        return shell.open_program(self._lab, argv, size, {"LABCTL_LANG": language})
+
+    def _post(self) -> None:
+        listed = [
+            {"id": name, "target": _target(name), "state": one.state} for name, one in self._terminals.items()
+        ]
+        self._board.post("terminals", {"terminals": listed})
+
+
+def _target(name: str) -> str:
+    match = TERMINAL_ID.fullmatch(name) if len(name) < 80 else None
+    return match["target"] if match else ""

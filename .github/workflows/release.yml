@@ -47,3 +47,20 @@ jobs:
         with:
           name: report-${{ matrix.family }}-${{ matrix.runner }}
           path: report.json
+
+  wheel:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: python3 -m pip wheel --no-deps --wheel-dir dist .
+      - name: check that it carries the web page's libraries
+        run: python3 -m zipfile --list dist/labctl-*.whl | grep 'labctl/web/bundled/.*/xterm.js'
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: wheel
+          path: dist/labctl-*.whl

@@ -139,6 +139,7 @@ class Terminal:
         while not self.ended:
             if self.state == "exited" or not (self._viewers and self._ready):
                 await until_set(self._wake)
+                pause = 0.0
                 continue
             began = time.monotonic()
             self._set_state("connecting")
@@ -148,7 +149,7 @@ class Terminal:
                 continue
             self._set_state("waiting" if code is None else "exited")
             if code is None:
-                failed_at_once = time.monotonic() < began + 2 * MAX_RETRY_SECONDS and self._ready
+                failed_at_once = time.monotonic() < began + 2 * MAX_RETRY_SECONDS
                 pause = (
                     min(MAX_RETRY_SECONDS, 2 * pause or RETRY_SECONDS) if failed_at_once else RETRY_SECONDS
                 )
@@ -171,7 +172,7 @@ class Terminal:
             self._set_state("connected")
             self._regulate()
             self._write()
-            while self._fd is not None and self._powered and not self.ended:
+            while self._is_open():
                 if size != self._size:
                     size = self._size
                     await call(channel.resize, *size)
@@ -182,6 +183,9 @@ class Terminal:
             code = await call(channel.close)
         self._append(RESET_MODES)
         return code
+
+    def _is_open(self) -> bool:
+        return self._fd is not None and self._powered and not self.ended
 
     def _disconnect(self) -> None:
         if self._fd is not None:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import platform
 import re
 import select
+import shutil
 import signal
 import subprocess
 import sys
@@ -19,6 +21,14 @@ from websockets.sync.client import connect
 from labctl.text import without_colours
 
 SECONDS = 120
+
+
+def browser_program():
+    """Playwright's `executable_path`: the browser that `./lab test` provides; None for Playwright's own."""
+    release = platform.freedesktop_os_release()
+    has_snap = "ubuntu" in f"{release['ID']} {release.get('ID_LIKE')}"
+    names = [*([] if has_snap else ["chromium", "chromium-browser"]), "google-chrome"]
+    return next(filter(None, map(shutil.which, names)), None)
 
 
 @contextlib.contextmanager

@@ -129,8 +129,8 @@ class Feed:
             "once": once,
         }
         # The source is a variable, so that `ps` in the node shows one short line.
-        start = "import os; exec(os.environ.pop('LABCTL_WATCH'))"
-        source = f"LABCTL_WATCH={scripts.source('watch.py')}"
+        start = "import os; exec(os.environ.pop('labctl_watcher'))"
+        source = f"labctl_watcher={scripts.source('watch.py')}"
         return ["env", source, "python3", "-I", "-S", "-c", start, json.dumps(request)]
 
     def _stream(self, cancel: Cancellation) -> int | None:

@@ -144,10 +144,9 @@ def test_status_why_and_wait_know_the_names(shop):
         ("node1", "pcs host deauth Carol", ("pcs.hosts", "node1")),
         ("node1", "crm_resource --fail --resource app --node db2.prod", ("resources.failed", None)),
         ("node1", "echo ALICE db2.prod Carol | xargs -n1 pcs resource ban app", ("resources.moved", None)),
-        ("node1", STALE, ("nodes.online", None)),
     ],
     ids=["stopped", "masked", "all stopped", "destroyed", "standby", "device", "level", "token",
-         "failure", "bans", "stale"],
+         "failure", "bans"],
 )  # fmt: skip
 def test_one_cause_is_reported_once_and_its_fix_works(shop, node, script, root):
     sh(shop, script, node)
@@ -170,6 +169,17 @@ def test_an_injected_fault_is_one_cause_and_its_fix_heals_it(shop, fault, root):
     follow(found["hint"])
     wait(shop, "node", "node2")
     assert shop.up_json()["unrepaired"] == []
+
+
+def test_a_node_that_only_pacemaker_lists_is_reported_and_its_fix_works(shop):
+    """The next test restarts the controllers. They keep a removed node in their caches, because their
+    request to forget it lacks the name (Pacemaker, controld_messages.c, CRM_OP_RM_NODE_CACHE), and a new DC
+    would list it again.
+    """
+    sh(shop, STALE)
+    [found] = await_roots(shop, ("nodes.online", None))
+    follow(found["hint"])
+    await_roots(shop)
 
 
 def test_a_snapshot_restores_it(shop):

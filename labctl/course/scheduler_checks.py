@@ -182,8 +182,10 @@ class _Evaluation:
         for resource, right in self._check.where.items():
             yield from self._placed(then, resource, right)
         for resource, node in self._check.prefers.items():
+            down = {self._hosts[name] for name in self._check.down}  # they keep their scores
             scores = then.scores.get(resource_of(self._cib, resource), {})
-            best = [name for name in scores if _number(scores[name]) == max(map(_number, scores.values()))]
+            left = {name: score for name, score in scores.items() if name not in down}
+            best = [name for name in left if _number(left[name]) == max(map(_number, left.values()))]
             if best != [self._hosts[node]]:
                 yield Text("{resource} does not prefer {node}", resource=resource, node=node)
         for resource, nodes in self._check.scores.items():

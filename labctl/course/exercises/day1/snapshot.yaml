@@ -13,12 +13,14 @@ aim:
     앞으로 며칠 동안 일부러 여러 가지를 망가뜨리게 됩니다. 스냅샷은 같은 시점의 모든 노드를 저장하므로 어떤 실수든
     몇 초 만에 되돌릴 수 있습니다. 순서가 중요합니다. 먼저 스냅샷을 만들고, 그다음에 바꾸세요.
 tasks:
-  - en: On the host, take a snapshot of the lab and name it before-change.
-    ko: 호스트에서 before-change라는 이름으로 랩의 스냅샷을 만드세요.
-  - en: On node1, delete the file /root/notes.txt.
-    ko: node1에서 /root/notes.txt 파일을 삭제하세요.
-  - en: On the host, restore the lab from this snapshot. The file is there again.
-    ko: 호스트에서 랩을 이 스냅샷으로 되돌리세요. 파일이 다시 있어야 합니다.
+  - en: With labctl, outside the nodes, take a snapshot of the lab and name it before-change.
+    ko: 노드 밖에서 labctl로 before-change라는 이름의 랩 스냅샷을 만드세요.
+  - en: >-
+      Restore the lab from this snapshot. Afterwards node1 has its file /root/notes.txt, even if you have deleted
+      it in between, which is worth trying.
+    ko: >-
+      랩을 이 스냅샷으로 되돌리세요. 되돌린 뒤에는 node1에 /root/notes.txt 파일이 있어야 합니다. 그 사이에 파일을
+      지웠더라도 돌아오니 직접 시험해 보세요.
 hints:
   - en: Snapshots are made on the host by labctl, not inside the nodes. `labctl snapshot --help` lists the commands.
     ko: >-
@@ -44,6 +46,7 @@ prepare:
 solution:
   - on: host
     run: labctl snapshot delete before-change
+    graded: false
     why:
       en: Deletes a snapshot of this name, if an earlier attempt left one.
       ko: 전에 만든 같은 이름의 스냅샷이 있으면 지웁니다.
@@ -54,6 +57,7 @@ solution:
       ko: 랩의 현재 상태를 저장합니다. 노드는 아주 잠깐만 멈춥니다.
   - on: node1
     run: rm -f /root/notes.txt
+    graded: false
     why:
       en: Makes the change that will be undone.
       ko: 나중에 되돌릴 변경을 합니다.
@@ -67,9 +71,18 @@ solution:
         모든 노드가 스냅샷 시점으로 돌아갑니다. 컨테이너는 그 상태에서 부팅하고, 가상 머신은 그 시점부터 이어서
         실행됩니다.
 checks:
+  - id: taken
+    type: restored
+    task: 1
+    snapshot: before-change
+    only_exists: true
+    point:
+      en: The lab has a snapshot before-change
+      ko: 랩에 before-change 스냅샷이 있습니다
+    look: "labctl snapshot list"
   - id: restored
     type: restored
-    task: 3
+    task: 2
     snapshot: before-change
     point:
       en: The lab was restored from its snapshot before-change
@@ -77,7 +90,7 @@ checks:
     look: "labctl snapshot list"
   - id: intact
     type: command
-    task: 3
+    task: 2
     on: node1
     run: cat /root/notes.txt
     contains: take a snapshot
@@ -92,7 +105,7 @@ checks:
       en: /root/notes.txt on node1 is the same as before the change
       ko: node1의 /root/notes.txt가 변경 전과 같습니다
     look: "labctl exec node1 -- ls -l /root"
-at_start: [restored]
+at_start: [taken, restored]
 also_right:
   - why:
       en: The whole home directory was deleted, and the lab was restored twice.

@@ -28,10 +28,10 @@ tasks:
     ko: >-
       이름이 web인 티켓을 만드세요. 마지막으로 갱신된 뒤 30초가 지나면 만료되어야 합니다. 그다음 다른 사이트는 15초를 더
       기다렸다가 티켓을 가져가야 합니다. 그동안 원래 사이트가 서비스를 멈출 수 있습니다.
-  - en: "Both sites have the address {vip.web} as a resource, which runs only where the ticket is. siteA gets the ticket first."
-    ko: "두 사이트 모두 주소 {vip.web}를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 먼저 siteA에 주세요."
-  - en: When a site loses its connection to the others, the ticket and the address move to the other site, and never are on both.
-    ko: 한 사이트가 나머지와 끊기면 티켓과 주소가 다른 사이트로 옮겨 가야 하며, 양쪽에 동시에 있으면 안 됩니다.
+  - en: "Both sites have the address {vip.web} as a resource, which runs only where the ticket is. Grant the ticket to one of the sites."
+    ko: "두 사이트 모두 주소 {vip.web}를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한 곳에 주세요."
+  - en: When either site loses its connection to the others, the ticket and the address move to the other site, and never are on both.
+    ko: 어느 사이트든 나머지와 끊기면 티켓과 주소가 다른 사이트로 옮겨 가야 하며, 양쪽에 동시에 있으면 안 됩니다.
 hints:
   - en: >-
       On node1: `pcs booth setup sites ADDRESS ADDRESS arbitrators ADDRESS`, then
@@ -59,8 +59,8 @@ notes:
       en: "Do not start Booth with systemd on a site's nodes: its unit conflicts with Pacemaker's and stops it."
       ko: "사이트의 노드에서는 Booth를 systemd로 시작하지 마세요. Booth의 유닛은 Pacemaker의 유닛과 충돌하여 Pacemaker를 멈춥니다."
   - text:
-      en: The check cuts off the site that has the ticket for about a minute. Afterwards the ticket is at the other site.
-      ko: 채점할 때 티켓이 있는 사이트를 1분쯤 고립시킵니다. 그 뒤에는 티켓이 다른 사이트에 있습니다.
+      en: The check cuts off the site that has the ticket for about a minute, and then the other site.
+      ko: 채점할 때 티켓이 있는 사이트를 1분쯤 고립시킵니다. 그다음 다른 사이트도 똑같이 고립시킵니다.
 needs: [booth]
 nodes: [node1, node2, node3, node4, arbitrator]
 start: cluster
@@ -146,7 +146,8 @@ checks:
     type: command
     task: 1
     run: |
-      key=$(sed -n 's/^ *authfile *= *//p' /etc/booth/booth.conf | tr -d "\"' ")
+      {include:scripts/booth-conf.sh}
+      key=$(setting authfile)
       test -s /etc/booth/booth.conf && test -s "${key:-/etc/booth/booth.conf}"
     found:
       en: /etc/booth/booth.conf or its key is missing here
@@ -170,6 +171,44 @@ checks:
       en: Booth answers at both sites and on the arbitrator
       ko: 두 사이트와 arbitrator에서 Booth가 응답합니다
     look: labctl exec arbitrator -- booth peers
+  - id: site-a
+    type: scheduler
+    task: 1
+    on: [node1, node2]
+    requires: [everywhere]
+    may:
+      booth-site: [node1, node2]
+      "{vip.nfs}": [node1, node2]
+    point:
+      en: At siteA, the cluster can run Booth and its address {vip.nfs} on either node
+      ko: siteA의 클러스터가 두 노드 어디에서나 Booth와 그 주소({vip.nfs})를 실행할 수 있습니다
+    look: labctl exec node1 -- pcs config
+  - id: site-b
+    type: scheduler
+    task: 1
+    on: [node3, node4]
+    requires: [everywhere]
+    may:
+      booth-site: [node3, node4]
+      "{vip.mariadb}": [node3, node4]
+    point:
+      en: At siteB, the cluster can run Booth and its address {vip.mariadb} on either node
+      ko: siteB의 클러스터가 두 노드 어디에서나 Booth와 그 주소({vip.mariadb})를 실행할 수 있습니다
+    look: labctl exec node3 -- pcs config
+  - id: same-key
+    type: command
+    task: 1
+    on: [node1, node2, node3, node4]
+    requires: [booth]
+    run: booth list -s {arbitrator.internal}
+    timeout: 40
+    found:
+      en: the arbitrator does not answer this node; its booth.conf or key differs
+      ko: arbitrator가 이 노드에 응답하지 않습니다. 이 노드의 booth.conf나 키가 다릅니다
+    point:
+      en: The configuration and the key of this node fit those of the arbitrator
+      ko: 이 노드의 설정과 키가 arbitrator의 것과 맞습니다
+    look: labctl exec {node} -- booth list -s {arbitrator.internal}
   - id: at-boot
     type: command
     task: 1
@@ -190,16 +229,29 @@ checks:
   - id: pause
     type: command
     task: 2
-    on: arbitrator
     requires: [everywhere]
-    run: grep -Eq '^ *acquire-after *= *"?(1[5-9]|[2-9][0-9]|[1-9][0-9][0-9]+)' /etc/booth/booth.conf
-    found:
-      en: the other site does not wait 15 seconds after the ticket has expired
-      ko: 티켓이 만료된 뒤 다른 사이트가 15초를 기다리지 않습니다
+    run: |
+      {include:scripts/booth-conf.sh}
+      seconds=$(setting acquire-after)
+      test "$seconds" = 15 || problem "acquire-after of the ticket web is ${seconds:-0}, so the other site does not wait 15 seconds" \
+        "web 티켓의 acquire-after가 ${seconds:-0}초여서 다른 사이트가 15초를 기다리지 않습니다"
     point:
-      en: The first site has time to stop its service
-      ko: 원래 사이트가 서비스를 멈출 시간이 있습니다
-    look: labctl exec arbitrator -- cat /etc/booth/booth.conf
+      en: After the ticket has expired, the first site has 15 seconds to stop its service
+      ko: 티켓이 만료된 뒤 원래 사이트가 서비스를 멈출 시간이 15초 있습니다
+    look: labctl exec {node} -- cat /etc/booth/booth.conf
+  - id: expiry
+    type: command
+    task: 2
+    requires: [everywhere]
+    run: |
+      {include:scripts/booth-conf.sh}
+      seconds=$(setting expire)
+      test "$seconds" = 30 ||
+        problem "expire of the ticket web is ${seconds:-600}" "web 티켓의 expire가 ${seconds:-600}초입니다"
+    point:
+      en: The ticket web expires 30 seconds after its last renewal
+      ko: web 티켓이 마지막으로 갱신된 뒤 30초가 지나면 만료됩니다
+    look: labctl exec {node} -- cat /etc/booth/booth.conf
   - id: one-ticket
     type: command
     task: 3
@@ -223,12 +275,26 @@ checks:
       expires=$(booth list | sed -n 's/^ticket: web, .*expires: \([-0-9]* [:0-9]*\).*/\1/p')
       test $(($(date -d "$expires" +%s) - $(date +%s))) -le 31  # Booth rounds up
     found:
-      en: the ticket is valid for more than 30 seconds
-      ko: 티켓의 유효 시간이 30초보다 깁니다
+      en: the ticket is valid for more than 30 seconds; restart Booth after a change of booth.conf
+      ko: 티켓의 유효 시간이 30초보다 깁니다. booth.conf를 바꾼 뒤에는 Booth를 재시작하세요
     point:
-      en: The ticket expires within 30 seconds
-      ko: 티켓이 30초 안에 만료됩니다
+      en: The running Booth lets the ticket expire within 30 seconds
+      ko: 실행 중인 Booth에서 티켓이 30초 안에 만료됩니다
     look: labctl exec arbitrator -- booth list
+  - id: both-sites
+    type: command
+    task: 3
+    on: [node1, node3]
+    requires: [everywhere]
+    run: |
+      cibadmin --query --xpath "//primitive//nvpair[@name='ip'][@value='{vip.web}']" ||
+        problem "this site has no resource for {vip.web}" "이 사이트에 {vip.web} 주소의 리소스가 없습니다"
+      cibadmin --query --xpath "//rsc_ticket[@ticket='web']" ||
+        problem "no resource of this site depends on the ticket web" "이 사이트에 web 티켓에 묶인 리소스가 없습니다"
+    point:
+      en: The site has a resource for the address, and a constraint with the ticket
+      ko: 사이트에 주소 리소스와 티켓 제약 조건이 있습니다
+    look: labctl exec {node} -- pcs config
   - id: served
     type: command
     task: 3
@@ -263,24 +329,47 @@ checks:
     on: [arbitrator, node1, node2, node3, node4]
     together: true
     timeout: 240
-    requires: [at-boot, pause, lease, served, only-with-ticket]
+    requires: [at-boot, pause, expiry, lease, both-sites, served, only-with-ticket]
     script: scripts/booth-proof-lost.sh
     # With loss-policy=fence a node was fenced; the next proof needs it back.
-    undo: |
+    undo: &reconnect |
       [ "$(uname -n)" != {arbitrator.hostname} ] || exit 0
       nft delete table ip labctl_proof
       until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2
       do sleep 1; done
     checks: [one-ticket, served, only-with-ticket]
-    found:
+    found: &stuck
       en: the address did not move as it should
       ko: 주소가 예상대로 옮겨 가지 않았습니다
     point:
       en: When the site with the ticket is cut off, ticket and address move to the other one, and never are on both
       ko: 티켓이 있는 사이트가 고립되면 티켓과 주소가 다른 사이트로 옮겨 가며, 양쪽에 동시에 있지 않습니다
     look: labctl exec arbitrator -- booth list
+  - id: lost-again
+    type: again
+    task: 4
+    on: [arbitrator, node1, node2, node3, node4]
+    together: true
+    timeout: 240
+    requires: [lost]
+    script: scripts/booth-proof-lost.sh
+    undo: *reconnect
+    checks: [one-ticket, served, only-with-ticket]
+    found: *stuck
+    point:
+      en: When the other site is cut off, ticket and address move back, and never are on both
+      ko: 다른 사이트가 고립되면 티켓과 주소가 되돌아오며, 양쪽에 동시에 있지 않습니다
+    look: labctl exec arbitrator -- booth list
 at_start: [everywhere]
 also_right:
+  - why:
+      en: booth.conf is indented with tabs, and gives a time in milliseconds.
+      ko: booth.conf를 탭으로 들여쓰고, 시간을 밀리초로 적었습니다.
+    after: solution
+    steps:
+      - on: all
+        run: |
+          sed -i 's/^  */\t/; s/acquire-after.*/acquire-after="15000ms" # for the stop/' /etc/booth/booth.conf
   - why:
       en: A node that runs the resource is fenced when the ticket is lost, and the arbitrator uses the service booth-arbitrator.
       ko: 티켓을 잃으면 리소스가 실행 중인 노드를 펜싱하고, arbitrator에서는 booth-arbitrator 서비스를 사용합니다.
@@ -296,14 +385,16 @@ also_right:
     proofs: true
 near_miss:
   - why:
-      en: With loss-policy=freeze the resource keeps running at the site that has lost the ticket.
-      ko: loss-policy=freeze이면 티켓을 잃은 사이트에서도 리소스가 계속 실행됩니다.
+      en: siteB has loss-policy=freeze, so its resource keeps running when it loses the ticket.
+      ko: siteB가 loss-policy=freeze여서 티켓을 잃어도 리소스가 계속 실행됩니다.
     after: solution
     steps:
-      - on: [node1, node3]
+      - on: node1
+        run: cibadmin --modify --scope constraints --xml-text "<rsc_ticket id='vip-with-web' loss-policy='stop'/>"
+      - on: node3
         run: cibadmin --modify --scope constraints --xml-text "<rsc_ticket id='vip-with-web' loss-policy='freeze'/>"
         settle: true
-    fails: lost
+    fails: lost-again
     says: both sites had
   - why:
       en: Without acquire-after the other site takes the ticket while the first one may still be stopping its service.

@@ -72,6 +72,7 @@ solution:
         있습니다(ps). 직접 입력할 때는 -p를 빼세요. 그러면 pcs가 암호를 묻습니다.
   - on: node4
     run: su -s /bin/bash - rouser -c "/usr/sbin/pcs status"
+    graded: false
     why:
       en: The local pcsd runs the command as root and shows rouser what the ACLs allow.
       ko: 로컬 pcsd가 root 권한으로 명령을 실행하고, ACL이 rouser에게 허용하는 내용을 보여 줍니다.

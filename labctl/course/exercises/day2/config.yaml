@@ -16,11 +16,12 @@ aim:
     설정과 인증 키도 들어 있어 클러스터 전체를 되살릴 수 있습니다.
 tasks:
   - en: >-
-      Somebody has deleted the resource db. On node1, find the newest checkpoint that still contains db, and
-      restore it. The resource-stickiness of 100 was set after db was created; it must still be set afterwards.
+      Somebody has deleted the resource db. Bring it back as it was, with its parameter and its constraint; the
+      checkpoints on node1 still contain it. The resource-stickiness of 100 was set after db was created; it must
+      still be set afterwards.
     ko: >-
-      누군가 db 리소스를 삭제했습니다. node1에서 db가 들어 있는 가장 최근 checkpoint를 찾아 되돌리세요.
-      resource-stickiness 100은 db를 만든 뒤에 설정한 것이며, 되돌린 뒤에도 남아 있어야 합니다.
+      누군가 db 리소스를 삭제했습니다. 매개변수와 제약 조건까지 원래대로 되살리세요. node1의 checkpoint에 아직 남아
+      있습니다. resource-stickiness 100은 db를 만든 뒤에 설정한 것이며, 되살린 뒤에도 남아 있어야 합니다.
   - en: Save the configuration to /root/cluster.tar.bz2 on each of the four nodes, because any of them may fail.
     ko: 네 노드 모두에서 설정을 /root/cluster.tar.bz2에 저장하세요. 어느 노드가 고장 날지 모르기 때문입니다.
   - en: >-
@@ -33,10 +34,10 @@ tasks:
 hints:
   - en: >-
       `pcs config checkpoint` lists the checkpoints, `pcs config checkpoint view NUMBER` shows one of them. Look
-      for the newest one that contains db.
+      for the newest one that contains db, and restore it with `pcs config checkpoint restore NUMBER`.
     ko: >-
       `pcs config checkpoint` 명령으로 목록을, `pcs config checkpoint view 번호` 명령으로 내용을 볼 수
-      있습니다. db가 들어 있는 가장 최근 것을 찾으세요.
+      있습니다. db가 들어 있는 가장 최근 것을 찾아 `pcs config checkpoint restore 번호` 명령으로 되돌리세요.
   - en: >-
       The checkpoints are the files /var/lib/pacemaker/cib/cib-NUMBER.raw. `grep -l` finds those with db, `ls -t`
       sorts them by time, newest first.
@@ -63,6 +64,8 @@ notes:
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
+  - on: all
+    run: date +%s >/var/lib/exercise-started
   - on: node1
     script: scripts/config-prepare.sh
     settle: true
@@ -100,7 +103,6 @@ solution:
     run: |
       if cibadmin --query --xpath '//primitive[@id="web"]' >/dev/null; then pcs resource delete web; fi
       pcs cluster stop --all
-    unless: test "$(stat -c %Z /etc/corosync/corosync.conf)" -ge "$(stat -c %Y /root/cluster.tar.bz2)"
     why:
       en: >-
         `pcs config restore` replaces files that a running cluster uses, so pcs asks you to stop the cluster
@@ -111,7 +113,6 @@ solution:
     timeout: 180
   - on: all
     run: pcs config restore --local /root/cluster.tar.bz2
-    unless: test "$(stat -c %Z /etc/corosync/corosync.conf)" -ge "$(stat -c %Y /root/cluster.tar.bz2)"
     why:
       en: >-
         Restores each node from its own file. Without --local, one node sends its file to all nodes, which takes
@@ -163,21 +164,34 @@ checks:
       en: /root/cluster.tar.bz2 is a backup that contains db and web
       ko: /root/cluster.tar.bz2가 db와 web이 들어 있는 백업입니다
     look: labctl exec {node} -- tar -tvf /root/cluster.tar.bz2
+  - id: deleted
+    type: command
+    task: 3
+    any: true
+    requires: [backup]
+    script: scripts/cib_once_had.py "//resources[.//primitive[@id='db'] and not(.//primitive[@id='web'])]"
+    timeout: 30
+    found:
+      en: web has not been deleted since db came back
+      ko: db를 되살린 뒤로 web을 삭제한 적이 없습니다
+    point:
+      en: web was deleted from the configuration
+      ko: 설정에서 web을 삭제한 적이 있습니다
+    look: labctl exec node1 -- pcs resource
   - id: restored
     type: command
     task: 3
     requires: [backup]
-    run: |
-      saved=$(stat -c %Y /root/cluster.tar.bz2)
-      begun=$(systemctl show --timestamp=unix --property ActiveEnterTimestamp --value corosync)
-      test "$(stat -c %Z /etc/corosync/corosync.conf)" -ge "$saved" && test "${begun#@}" -ge "$saved"
+    # pcs deletes cib.xml.sig when it restores cib.xml, and Pacemaker reports that at its next start.
+    run: journalctl --since "@$(cat /var/lib/exercise-started)" --identifier pacemaker-based --output cat
+    contains: No on-disk digest present
     found:
-      en: corosync on this node has been running since before the backup, or it still uses the old file
-      ko: 이 노드의 corosync가 백업 이전부터 실행 중이거나 이전 설정 파일을 쓰고 있습니다
+      en: Pacemaker on this node has not started from a restored configuration
+      ko: 이 노드의 Pacemaker가 백업에서 되돌린 설정으로 시작된 적이 없습니다
     point:
-      en: The files of the node were restored after the backup was made
-      ko: 백업을 만든 뒤에 노드의 파일을 되돌렸습니다
-    look: labctl exec {node} -- systemctl status corosync
+      en: The node's files were restored from the backup, and the cluster was started with them
+      ko: 노드의 파일을 백업에서 되돌리고 그 파일로 클러스터를 시작했습니다
+    look: labctl logs {node} --unit pacemaker
   - id: same
     type: command
     task: 3

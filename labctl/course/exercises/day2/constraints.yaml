@@ -17,16 +17,16 @@ aim:
 tasks:
   - en: >-
       The resource log prefers node3, but does not run there. Find the constraint that prevents it, and delete
-      only this one, by its id.
-    ko: log 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 ID로 그것만 삭제하세요.
+      only this one.
+    ko: log 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 그것만 삭제하세요.
   - en: db is running on node4. Make it prefer node2, and use node4 only when node2 is not available.
     ko: db는 node4에서 실행 중입니다. node2를 선호하고, node2를 쓸 수 없을 때만 node4에서 실행되게 하세요.
   - en: web must always run on the same node as vip. An existing constraint says the opposite; delete it, too.
     ko: web은 항상 vip와 같은 노드에서 실행되어야 합니다. 반대로 지정한 제약 조건이 이미 있으니 그것도 삭제하세요.
-  - en: vip starts before web, and web stops before vip. Then restart vip and check that web restarts, too.
+  - en: vip starts before web, and web stops before vip. Then restart vip, so that web restarts with it.
     ko: >-
       vip가 web보다 먼저 시작되고, web이 vip보다 먼저 중지되어야 합니다. 그런 다음 vip를 재시작해서 web도 함께
-      재시작되는지 확인하세요.
+      재시작되게 하세요.
 hints:
   - en: "`pcs constraint config --full` shows all constraints with their ids."
     ko: "`pcs constraint config --full` 명령은 모든 제약 조건을 ID와 함께 보여 줍니다."
@@ -48,21 +48,7 @@ nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
   - on: node1
-    run: |
-      dummy() {
-        echo "<primitive id='$1' class='ocf' provider='pacemaker' type='Dummy'>"
-        echo "<operations><op id='$1-monitor' name='monitor' interval='10s' timeout='{pace.operation}'/></operations></primitive>"
-      }
-      {
-        echo "<configuration><resources>"
-        for name in log db vip web; do dummy $name; done
-        echo "</resources><constraints>"
-        echo "<rsc_location id='log-prefers-node3' rsc='log' node='{node3.hostname}' score='50'/>"
-        echo "<rsc_location id='cli-ban-log-on-{node3.hostname}' rsc='log' node='{node3.hostname}' score='-INFINITY'/>"
-        echo "<rsc_location id='db-prefers-node4' rsc='db' node='{node4.hostname}' score='50'/>"
-        echo "<rsc_colocation id='web-apart-from-vip' rsc='web' with-rsc='vip' score='-INFINITY'/>"
-        echo "</constraints></configuration>"
-      } | cibadmin --modify --allow-create --xml-pipe
+    script: scripts/constraints-prepare.sh
     settle: true
 solution:
   - on: node1
@@ -115,12 +101,6 @@ solution:
     run: |
       pcs resource restart vip
       journalctl --no-pager -o cat -u pacemaker -g 'Result of (start|stop) operation for (vip|web)' | tail -n 4 || true
-    unless: |
-      transition() {
-        cibadmin --query --xpath "//lrm_rsc_op[@id='$1_last_0' and @operation='start']" |
-          sed -n 's/.* transition-key="[0-9]*:\([^"]*\)".*/\1/p'
-      }
-      test "$(transition vip)" = "$(transition web)"
     why:
       en: Restarting vip restarts web, too. If vip is running on node1, the journal there shows the four steps.
       ko: vip를 재시작하면 web도 함께 재시작됩니다. vip가 node1에서 실행 중이면 node1의 저널에 네 단계가 보입니다.
@@ -129,9 +109,11 @@ checks:
     type: scheduler
     task: 1
     where: {log: node3}
+    prefers: {log: node3}
+    forget: resource-stickiness
     point:
-      en: log is running on node3
-      ko: log가 node3에서 실행됩니다
+      en: log prefers node3 and runs there
+      ko: log가 node3을 선호하고 거기에서 실행됩니다
     look: labctl exec node1 -- pcs constraint config --full
   - id: ban
     type: scheduler
@@ -145,15 +127,17 @@ checks:
     type: scheduler
     task: 2
     where: {db: node2}
+    prefers: {db: node2}
     point:
-      en: db is running on node2
-      ko: db가 node2에서 실행됩니다
+      en: db prefers node2 and runs there
+      ko: db가 node2를 선호하고 거기에서 실행됩니다
     look: labctl exec node1 -- pcs constraint location
   - id: fallback
     type: scheduler
     task: 2
     down: node2
     where: {db: node4}
+    prefers: {db: node4}
     requires: [db]
     point:
       en: Without node2, db would run on node4
@@ -167,6 +151,25 @@ checks:
     point:
       en: web always runs on the same node as vip
       ko: web이 항상 vip와 같은 노드에서 실행됩니다
+    look: labctl exec node1 -- pcs constraint config --full
+  - id: always
+    type: command
+    task: 3
+    on: node1
+    run: |
+      bans="<rsc_location id='labctl-web' rsc='web' node='{node1.hostname}' score='-INFINITY'/>"
+      for node in {node2.hostname} {node3.hostname} {node4.hostname}; do
+        bans+="<rsc_location id='labctl-vip-$node' rsc='vip' node='$node' score='-INFINITY'/>"
+      done
+      cibadmin --query | sed "s|<constraints>|&$bans|" | crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d'
+    matches: '\* web\s[^\n]*Stopped'
+    requires: [follows]
+    found:
+      en: if web could not run on the node of vip, it would run on another one; the colocation is not mandatory
+      ko: web이 vip의 노드에서 실행될 수 없으면 다른 노드에서 실행됩니다. 공동 배치가 필수(INFINITY)가 아닙니다
+    point:
+      en: web never runs apart from vip
+      ko: web이 vip와 떨어져서 실행되는 일이 없습니다
     look: labctl exec node1 -- pcs constraint config --full
   - id: leads
     type: scheduler
@@ -190,24 +193,21 @@ checks:
       ko: web이 vip보다 나중에 시작되고 먼저 중지됩니다
     look: labctl exec node1 -- pcs constraint config --full
   - id: seen
-    type: command
+    type: events
     task: 4
-    on: node1
-    run: |
-      started() { cibadmin --query --xpath "//lrm_rsc_op[@id='$1_last_0' and @operation='start']"; }
-      node() { started $1 | grep -o ' on_node="[^"]*"'; }
-      call() { started $1 | grep -o ' call-id="[0-9]*"' | tr -dc 0-9; }
-      transition() { started $1 | sed -n 's/.* transition-key="[0-9]*:\([^"]*\)".*/\1/p'; }
-      test "$(node vip)" = "$(node web)" && test "$(call vip)" -lt "$(call web)" &&
-        test "$(transition vip)" = "$(transition web)"
+    happened:
+      - {event: stopped, resource: web}
+      - {event: stopped, resource: vip}
+      - {event: started, resource: vip}
+      - {event: started, resource: web}
     requires: [order]
     found:
-      en: the cluster has not yet restarted vip and web together on one node; restart vip once
-      ko: 클러스터가 아직 vip와 web을 한 노드에서 함께 재시작하지 않았습니다. vip를 한 번 재시작하세요
+      en: the cluster has not yet restarted vip and web together; restart vip once
+      ko: 클러스터가 아직 vip와 web을 함께 재시작하지 않았습니다. vip를 한 번 재시작하세요
     point:
       en: The cluster has restarted vip and then web
       ko: 클러스터가 vip를 재시작한 다음 web을 재시작했습니다
-    look: labctl exec node1 -- crm_resource --list-all-operations --resource web
+    look: labctl status --events
 at_start: [log, ban, db, follows, order]
 also_right:
   - why:
@@ -225,6 +225,16 @@ also_right:
           crm_resource --wait
           pcs resource restart vip
 near_miss:
+  - why:
+      en: The colocation has a finite score, so it is only a preference.
+      ko: 공동 배치의 점수가 유한해서 선호일 뿐입니다.
+    after: solution
+    steps:
+      - on: node1
+        run: cibadmin --modify --scope constraints --xml-text '<rsc_colocation id="colocation-web-vip-INFINITY" score="1000"/>'
+        settle: true
+    fails: always
+    says: the colocation is not mandatory
   - why:
       en: "The colocation has the wrong direction: vip follows web."
       ko: 공동 배치의 방향이 반대여서 vip가 web을 따라갑니다.

@@ -67,6 +67,7 @@ prepare:
 solution:
   - on: node1
     run: fence_ipmilan -P -a {bmc.address} -u {node3.bmc_port} -l {bmc.user} -p {bmc.password} -o status
+    graded: false
     why:
       en: >-
         A fence agent is a normal program, so you can test it by hand. If this works, the address, port and

@@ -43,10 +43,10 @@ tasks:
       디스크로 네 노드를 모두 펜싱하는 펜스 장치 fence-sbd(fence_sbd 에이전트)를 만드세요. 클러스터가 이 장치만
       쓰도록 BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      Set stonith-timeout to more than msgwait. Leave stonith-watchdog-timeout unset or 0, because nodes are
+      stonith-timeout must be longer than msgwait. Leave stonith-watchdog-timeout unset or 0, because nodes are
       fenced by a message on the disk.
     ko: >-
-      stonith-timeout은 msgwait보다 길게 설정하세요. 디스크의 메시지로 펜싱하므로 stonith-watchdog-timeout은
+      stonith-timeout은 msgwait보다 길어야 합니다. 디스크의 메시지로 펜싱하므로 stonith-watchdog-timeout은
       설정하지 않거나 0으로 두세요.
 hints:
   - en: >-
@@ -122,6 +122,7 @@ solution:
       SBD_WATCHDOG_DEV=/dev/watchdog
       SBD_DELAY_START=$((lost + {pace.msgwait} + 10))
       END
+    examples: ["0"]
     why:
       en: >-
         The same settings for every node. A virtual machine boots in less time than msgwait. Without the delay it
@@ -138,6 +139,7 @@ solution:
       ko: 이제 corosync와 Pacemaker는 sbd와 함께 시작됩니다. sbd만 따로 시작할 수는 없습니다.
   - on: all
     run: systemctl stop pacemaker
+    graded: false
     unless: >-
       pgrep -ax sbd | grep -q 'watcher: '{disk.sdb}' ' &&
       sbd -d {disk.sdb} dump | tr -d ' ' |
@@ -179,6 +181,7 @@ solution:
     run: |
       online() { crm_mon -1 --output-as=xml | grep '<node name=' | grep 'online="true"' | grep -c 'pending="false"'; }
       until [ "$(online)" = 4 ]; do sleep 1; done
+    graded: false
     timeout: 600
     why:
       en: Waits until all four nodes are members again.
@@ -207,6 +210,7 @@ solution:
       ko: 이제 디스크로만 펜싱합니다. BMC가 있다면 두 번째 레벨로 쓰세요.
   - on: node4
     run: pcs property set stonith-timeout=$((2 * {pace.msgwait} + 60))s
+    graded: false
     timeout: 180
     why:
       en: >-
@@ -268,7 +272,8 @@ checks:
     task: 2
     run: |
       pgrep -ax sbd | sed -n 's/^[0-9]* sbd: watcher: \(\/.*\) - slot.*/running: \1/p'
-      sed -n 's/^SBD_DEVICE=/configured: /p' {path.sysconfig}/sbd | tr -d \'\"
+      {include:scripts/sbd-setting.sh}
+      echo "configured: $(setting SBD_DEVICE)"
     equals: "running: {disk.sdb}\nconfigured: {disk.sdb}"
     timeout: 30
     requires: [daemon]
@@ -284,7 +289,8 @@ checks:
     task: 3
     run: |
       ms() { corosync-cmapctl -g runtime.config.totem.$1 | sed 's/.*= *//'; }
-      given=$(sed -n 's/^SBD_DELAY_START=//p' {path.sysconfig}/sbd | tail -n 1 | tr -d \'\")
+      {include:scripts/sbd-setting.sh}
+      given=$(setting SBD_DELAY_START)
       test "$given" -gt $((($(ms token) + $(ms consensus)) / 1000 + {pace.msgwait})) 2>/dev/null
     timeout: 30
     requires: [daemon]
@@ -339,6 +345,22 @@ checks:
       en: The fence device fence-sbd uses this disk
       ko: 펜스 장치 fence-sbd가 이 디스크를 사용합니다
     look: "labctl exec node4 -- pcs stonith config"
+  - id: all-nodes
+    type: cib
+    task: 4
+    xpath: >-
+      //primitive[@id='fence-sbd']/instance_attributes/nvpair[@name='pcmk_host_list']
+      [not(contains(@value, '{node1.hostname}') and contains(@value, '{node2.hostname}') and
+      contains(@value, '{node3.hostname}') and contains(@value, '{node4.hostname}'))]
+    count: 0
+    requires: [device]
+    found:
+      en: pcmk_host_list lacks the full name of a node
+      ko: pcmk_host_list에 전체 이름이 빠진 노드가 있습니다
+    point:
+      en: fence-sbd can fence all four nodes
+      ko: fence-sbd가 네 노드를 모두 펜싱할 수 있습니다
+    look: "labctl exec node4 -- pcs stonith config"
   - id: levels
     type: cib
     task: 4
@@ -352,14 +374,12 @@ checks:
     type: command
     task: 4
     on: node4
-    run: |
-      cibadmin --query --xpath "//fencing-level" >/dev/null 2>&1 ||
-      ! cibadmin --query --xpath "//primitive[@class='stonith'][@id!='fence-sbd'][not(meta_attributes/nvpair[@name='target-role'][@value='Stopped'])]" >/dev/null 2>&1
+    script: scripts/only_fence_device.py fence-sbd
     timeout: 30
     requires: [levels]
     found:
-      en: without a fencing level for fence-sbd, the BMC devices can also fence (`pcs stonith level add`)
-      ko: fence-sbd의 펜싱 레벨이 없어서 BMC 장치도 펜싱할 수 있습니다(`pcs stonith level add`)
+      en: a node has no fencing level for fence-sbd, so its BMC device can also fence it (`pcs stonith level add`)
+      ko: fence-sbd의 펜싱 레벨이 없는 노드가 있어서 BMC 장치도 그 노드를 펜싱할 수 있습니다(`pcs stonith level add`)
     point:
       en: Only fence-sbd can fence a node
       ko: fence-sbd만 노드를 펜싱할 수 있습니다

@@ -70,6 +70,7 @@ start: fresh
 solution:
   - on: all
     run: fence_scsi --action metadata >/dev/null
+    graded: false
     timeout: 180
     why:
       en: >-
@@ -109,6 +110,7 @@ solution:
         crmadmin --status "$(crmadmin --dc_lookup --quiet)" | grep -q S_IDLE && pcs stonith refresh scsi-shooter
       done
       exit 1
+    graded: false
     timeout: 600
     why:
       en: >-
@@ -120,6 +122,7 @@ solution:
   - on: node4
     run: pcs cluster stop --all && pcs cluster start --all --wait={pace.start} && crm_resource --wait
     unless: test "$(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')" = 4
+    graded: false
     timeout: 600
     why:
       en: >-
@@ -155,14 +158,12 @@ checks:
     type: command
     task: 2
     on: node4
-    run: |
-      cibadmin --query --xpath "//fencing-level" >/dev/null 2>&1 ||
-      ! cibadmin --query --xpath "//primitive[@class='stonith'][@id!='scsi-shooter'][not(meta_attributes/nvpair[@name='target-role'][@value='Stopped'])]" >/dev/null 2>&1
+    script: scripts/only_fence_device.py scsi-shooter
     timeout: 30
     requires: [levels]
     found:
-      en: without a fencing level for scsi-shooter, the BMC devices can also fence (`pcs stonith level add`)
-      ko: scsi-shooter의 펜싱 레벨이 없어서 BMC 장치도 펜싱할 수 있습니다(`pcs stonith level add`)
+      en: a node has no fencing level for scsi-shooter, so its BMC device can also fence it (`pcs stonith level add`)
+      ko: scsi-shooter의 펜싱 레벨이 없는 노드가 있어서 BMC 장치도 그 노드를 펜싱할 수 있습니다(`pcs stonith level add`)
     point:
       en: Only scsi-shooter can fence a node
       ko: scsi-shooter만 노드를 펜싱할 수 있습니다

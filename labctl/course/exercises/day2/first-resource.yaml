@@ -22,12 +22,11 @@ tasks:
   - en: Move vip to node3. After the move, it can still run on any of the four nodes.
     ko: vip를 node3으로 옮기세요. 옮긴 뒤에도 네 노드 어디에서나 실행될 수 있어야 합니다.
   - en: >-
-      While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. From another node,
-      watch how the cluster fences node3 and starts vip on another node, where it stays. At the end, all four
-      nodes are online again.
+      While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. The cluster fences
+      node3 and starts vip on another node, where it stays. At the end, all four nodes are online again.
     ko: >-
       vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋합니다. 클러스터가
-      node3을 펜싱하고 vip를 다른 노드에서 시작하는 과정을 다른 노드에서 지켜보세요. vip는 그 노드에 머물러야
+      node3을 펜싱하고 vip를 다른 노드에서 시작합니다. vip는 그 노드에 머물러야
       하고, 마지막에는 네 노드가 모두 다시 online이어야 합니다.
 hints:
   - en: "`pcs resource describe ocf:heartbeat:IPaddr2` lists the options. Only ip is required."
@@ -46,18 +45,29 @@ hints:
       `pcs resource move vip {node3.hostname}` 명령으로 옮깁니다. 남은 제약 조건이 있는지 `pcs
       constraint config --full` 명령으로 확인하고, 있으면 `pcs resource clear vip` 명령으로 지웁니다.
   - en: >-
-      To reset node3, run `systemctl reboot --force --force` on it, or `labctl power cycle node3` on your host.
-      `crm_mon` on node1 shows what happens; Ctrl-C ends it.
+      To reset node3, run `systemctl reboot --force --force` on it, or `labctl power cycle node3` outside the
+      nodes. Watch the failover with `crm_mon` on node1; Ctrl-C ends it.
     ko: >-
-      node3에서 `systemctl reboot --force --force` 명령을 실행하거나, 호스트에서 `labctl power
-      cycle node3` 명령을 실행하면 리셋됩니다. node1에서 `crm_mon` 명령을 실행하면 과정을 볼 수 있고, Ctrl-C로
+      node3에서 `systemctl reboot --force --force` 명령을 실행하거나, 노드 밖에서 `labctl power
+      cycle node3` 명령을 실행하면 리셋됩니다. node1에서 `crm_mon` 명령으로 페일오버를 지켜보세요. Ctrl-C로
       끝냅니다.
 notes:
   - text:
       en: In this exercise, fencing is already set up. You will do it yourself in one of the next exercises.
       ko: 이 실습에서는 펜싱이 이미 구성되어 있습니다. 이어지는 실습에서 직접 구성합니다.
+  - text:
+      en: >-
+        The cluster has a default resource-stickiness of 100, so a resource stays where it is running. Without
+        it, the cluster may move a resource at any time to spread the load.
+      ko: >-
+        이 클러스터는 resource-stickiness의 기본값이 100이어서 리소스가 실행 중인 노드에 머무릅니다. 이 값이 없으면
+        클러스터가 부하를 나누려고 언제든지 리소스를 옮길 수 있습니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
+prepare:
+  - on: node1
+    run: crm_attribute --type rsc_defaults --name resource-stickiness --update 100
+    settle: true
 solution:
   - on: node1
     run: |
@@ -78,10 +88,10 @@ solution:
     why:
       en: >-
         pcs adds a location constraint and removes it after the move. The resource stays on node3, because no node
-        is preferred and moving has a cost (resource-stickiness).
+        is preferred, and this cluster's resource-stickiness of 100 counts for the node where it is running.
       ko: >-
-        pcs는 위치 제약 조건을 추가했다가 리소스가 옮겨지면 지웁니다. 특별히 선호하는 노드가 없고 옮기는 데에도 비용이
-        있으므로(resource-stickiness) 리소스는 node3에 그대로 머무릅니다.
+        pcs는 위치 제약 조건을 추가했다가 리소스가 옮겨지면 지웁니다. 특별히 선호하는 노드가 없고 이 클러스터의
+        resource-stickiness 100이 실행 중인 노드의 점수에 더해지므로 리소스는 node3에 그대로 머무릅니다.
   - on: node3
     run: systemd-run --quiet --on-active=1 systemctl reboot --force --force
     unless: stonith_admin --history {node3.hostname} | grep successful
@@ -137,6 +147,16 @@ checks:
       en: The address answers a ping
       ko: 주소가 ping에 응답합니다
     look: labctl exec node1 -- pcs status resources
+  - id: moved
+    type: events
+    task: 2
+    requires: [address]
+    happened:
+      - {event: started, resource: vip, node: node3}
+    point:
+      en: vip was started on node3
+      ko: vip가 node3에서 시작된 적이 있습니다
+    look: labctl exec node1 -- pcs status resources
   - id: free
     type: scheduler
     task: 2
@@ -147,35 +167,30 @@ checks:
       ko: vip가 네 노드 어디에서나 실행될 수 있습니다
     look: labctl exec node1 -- pcs constraint config --full
   - id: fenced
-    type: command
+    type: events
     task: 3
-    on: node1
     requires: [address]
-    run: stonith_admin --history {node3.hostname} --verbose --output-as=xml
-    contains: status="success"
+    happened:
+      - {event: fenced, node: node3}
     found:
       en: "node3 was not fenced: it has not failed yet, or it was shut down normally"
       ko: node3이 펜싱되지 않았습니다. 아직 장애가 없었거나 정상적으로 종료되었습니다
     point:
       en: node3 failed and was fenced
       ko: node3에 장애가 나서 펜싱되었습니다
-    look: labctl exec node1 -- stonith_admin --history {node3.hostname}
+    look: labctl status --events
   - id: elsewhere
-    type: command
+    type: events
     task: 3
-    on: node1
     requires: [fenced]
-    run: |
-      at=$(crm_resource --resource vip --locate --quiet)
-      [ "$at" != {node3.hostname} ] || { echo "vip is on node3 again"; exit 1; }
-      fenced=$(stonith_admin --history {node3.hostname} --verbose --output-as=xml |
-        sed -n '/status="success"/s/.* completed="\([^"]*\)".*/\1/p' | sort | tail -n 1)
-      began=$(cibadmin --query --xpath "//node_state[@uname='$at']//lrm_resource[@id='vip']/lrm_rsc_op[@operation='start']" |
-        sed -n '1s/.* last-rc-change="\([0-9]*\)".*/\1/p')
-      [ "$began" -ge "$(date --date "$fenced" +%s)" ]
+    happened:
+      - {event: fenced, node: node3, running: vip}
+      - {event: started, resource: vip, node: [node1, node2, node4]}
+    never:
+      - {event: started, resource: vip, node: node3}
     found:
-      en: vip was not running on node3 when node3 failed, or it has moved back there
-      ko: node3에 장애가 났을 때 vip가 거기에서 실행 중이 아니었거나, 다시 node3으로 돌아갔습니다
+      en: vip was not running on node3 when node3 failed, or it has moved back there; repeat the failure
+      ko: node3에 장애가 났을 때 vip가 거기에서 실행 중이 아니었거나, 다시 node3으로 돌아갔습니다. 장애를 다시 일으키세요
     point:
       en: After the fencing, the cluster started vip on another node, and it has stayed there
       ko: 펜싱 후에 클러스터가 vip를 다른 노드에서 시작했고, 거기에 머물러 있습니다
@@ -202,6 +217,12 @@ checks:
 at_start: [address]
 also_right:
   - why:
+      en: A refresh afterwards replaces the start in the operation history by a probe.
+      ko: 그 뒤에 refresh를 실행해서 동작 기록의 start가 probe로 바뀌었습니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource refresh vip, settle: true}
+  - why:
       en: Pacemaker's own tools instead of pcs, no netmask, and node3 fenced by hand instead of reset.
       ko: pcs 대신 Pacemaker의 도구를 쓰고, 넷마스크를 생략했으며, node3을 리셋하지 않고 직접 펜싱했습니다.
     steps:
@@ -221,6 +242,14 @@ also_right:
         settle: true
         timeout: 300
 near_miss:
+  - why:
+      en: A preference for node3 brings vip back there.
+      ko: node3을 선호하는 제약 조건 때문에 vip가 node3으로 돌아갑니다.
+    after: solution
+    steps:
+      - {on: node1, run: "pcs constraint location vip prefers {node3.hostname}", settle: true}
+    fails: elsewhere
+    says: it has moved back there
   - why:
       en: vip is banned from node1 instead of moved, and the ban is not removed.
       ko: vip를 옮기지 않고 node1에서 금지(ban)했으며, 금지를 지우지 않았습니다.

@@ -25,10 +25,10 @@ tasks:
   - en: node2 needs a repair. Put it into standby, so that db runs on another node.
     ko: node2를 수리하려고 합니다. standby로 바꿔서 db가 다른 노드에서 실행되게 하세요.
   - en: >-
-      You want to work on mon, which is running on node3. First put node3 into maintenance, then stop mon by
+      You want to work on mon, which can run only on node3. First put node3 into maintenance, then stop mon by
       deleting /run/mon.state on node3. The cluster must not start it again.
     ko: >-
-      node3에서 실행 중인 mon을 점검하려고 합니다. 먼저 node3을 maintenance로 바꾸고, 그다음 node3의
+      node3에서만 실행될 수 있는 mon을 점검하려고 합니다. 먼저 node3을 maintenance로 바꾸고, 그다음 node3의
       /run/mon.state를 지워서 mon을 멈추세요. 클러스터가 mon을 다시 시작하면 안 됩니다.
   - en: >-
       node4 is in maintenance, so nobody has noticed that log has failed there (/run/log.state is missing). End
@@ -135,7 +135,7 @@ checks:
     task: 1
     on: node1
     run: crm_resource --resource web --locate; crm_resource --resource cache --locate
-    matches: 'web is running on: {node1.hostname}.*cache is running on: (?!{node1.hostname})\S'
+    matches: 'web is running on: {node1.hostname}.*cache is running on: {node3.hostname}'
     point:
       en: web is running on node1 again, and cache has stayed where it was
       ko: web이 다시 node1에서 실행되고, cache는 있던 노드에 그대로 있습니다
@@ -157,13 +157,18 @@ checks:
     type: command
     task: 3
     on: node3
+    # After a refresh the cluster knows that mon is stopped; until then it shows it as started.
     run: |
-      crm_mon --output-as=xml --include=none,nodes; crm_resource --resource mon --locate
-      ls /run/mon.state || echo gone
-    matches: 'name="{node3.hostname}"[^>]* maintenance="true".*mon is running on: {node3.hostname}.*^gone'
-    found:
-      en: node3 is not in maintenance, or /run/mon.state is there. Did you delete it before the maintenance?
-      ko: node3이 maintenance가 아니거나 /run/mon.state가 있습니다. maintenance로 바꾸기 전에 파일을 지웠나요?
+      status=$(crm_mon --output-as=xml --inactive --include=none,nodes,resources)
+      grep -q 'name="{node3.hostname}".* maintenance="true"' <<<"$status" ||
+        problem "node3 is not in maintenance" "node3이 maintenance가 아닙니다"
+      test ! -e /run/mon.state ||
+        problem "/run/mon.state is there. Did you delete it before the maintenance?" \
+          "/run/mon.state가 있습니다. maintenance로 바꾸기 전에 파일을 지웠나요?"
+      ! grep -qi '<resource id="mon".* target_role="Stopped"' <<<"$status" ||
+        problem "mon is disabled, so the cluster has stopped it" "mon이 비활성(disabled) 상태여서 클러스터가 중지한 것입니다"
+      ! crm_resource --resource mon --locate --quiet 2>/dev/null | grep -qvx {node3.hostname} ||
+        problem "mon is running on another node" "mon이 다른 노드에서 실행 중입니다"
     point:
       en: node3 is in maintenance, mon is stopped, and the cluster does not restart it
       ko: node3이 maintenance이고, mon이 멈춰 있으며 클러스터가 다시 시작하지 않습니다
@@ -183,6 +188,19 @@ checks:
       en: node4 is no longer in maintenance, and log is running there again
       ko: node4의 maintenance가 끝났고 log가 거기에서 다시 실행됩니다
     look: labctl exec node4 -- ls -l /run/log.state
+  - id: recovered
+    type: events
+    task: 4
+    requires: [repaired]
+    happened:
+      - {event: started, resource: log, node: node4}
+    found:
+      en: the cluster has not started log; if you created /run/log.state yourself, delete it again
+      ko: 클러스터가 log를 시작하지 않았습니다. /run/log.state를 직접 만들었다면 다시 지우세요
+    point:
+      en: The cluster has recovered log
+      ko: 클러스터가 log를 복구했습니다
+    look: labctl status --events
   - id: capacity
     type: cib
     task: 5
@@ -199,20 +217,24 @@ checks:
     type: command
     task: 5
     on: node1
-    run: crm_resource --resource report --locate; crm_resource --resource batch --locate
+    run: |
+      case $(crm_attribute --name placement-strategy --query --quiet --default default) in
+        [Dd]efault) problem "the cluster ignores the capacities (placement-strategy)" "클러스터가 용량을 무시합니다(placement-strategy)" ;;
+      esac
+      crm_resource --resource report --locate; crm_resource --resource batch --locate
     matches: 'report is running on: {node4.hostname}.*batch is running on: {node1.hostname}'
     point:
-      en: report is running on node4 and batch on node1, where the capacity is sufficient
-      ko: 용량에 맞게 report는 node4에서, batch는 node1에서 실행됩니다
+      en: The cluster respects the capacities, so report is running on node4 and batch on node1
+      ko: 클러스터가 용량을 지켜서 report는 node4에서, batch는 node1에서 실행됩니다
     look: labctl exec node1 -- crm_simulate --live-check --show-utilization
   - id: fits
     type: scheduler
     task: 5
     never: {report: node1}
-    requires: [capacity, obeyed]
+    requires: [capacity]
     found:
-      en: report could still run on node1, because the cluster ignores the capacities (placement-strategy)
-      ko: 클러스터가 용량을 무시해서(placement-strategy) report가 여전히 node1에서 실행될 수 있습니다
+      en: report could still run on node1, because the cluster ignores the capacities, or report needs less than cpu=4
+      ko: 클러스터가 용량을 무시하거나 report에 필요한 값이 cpu=4보다 작아서 report가 여전히 node1에서 실행될 수 있습니다
     point:
       en: report cannot run on node1, where it does not fit
       ko: 용량이 부족한 node1에서는 report가 실행되지 않습니다
@@ -245,7 +267,7 @@ near_miss:
     steps:
       - {on: node1, run: pcs property set placement-strategy= && crm_resource --wait}
     fails: obeyed
-    says: "report is running on: node1.example.com"
+    says: the cluster ignores the capacities
   - why:
       en: report was sent to node4 by a constraint, and the cluster still ignores the capacities.
       ko: 제약 조건으로 report를 node4로 보냈고, 클러스터는 여전히 용량을 무시합니다.
@@ -253,6 +275,14 @@ near_miss:
     steps:
       - {on: node1, run: "pcs constraint location report prefers {node4.hostname}", settle: true}
     fails: fits
+    says: the cluster ignores the capacities
+  - why:
+      en: report is also banned from node1, so everything runs in the right place, but not because of the capacities.
+      ko: report를 node1에서 금지하기까지 해서 배치는 맞지만, 용량 때문에 그렇게 된 것이 아닙니다.
+    after: solution
+    steps:
+      - {on: node1, run: "pcs constraint location report avoids {node1.hostname}", settle: true}
+    fails: obeyed
     says: the cluster ignores the capacities
 debrief:
   remember:

@@ -80,6 +80,7 @@ solution:
       ko: 명령 하나로 여러 속성을 설정할 수 있습니다. freeze는 쿼럼을 잃었을 때 적용됩니다.
   - on: node1
     run: crm_simulate --live-check --simulate --quorum no | sed -n '/^Transition/,/^Executing/p'
+    graded: false
     why:
       en: >-
         Shows that no resource would stop without quorum. crm_simulate only calculates; it does not change the
@@ -133,20 +134,38 @@ checks:
       ko: 쿼럼이 없어도 실행 중인 리소스는 계속 실행됩니다
     look: labctl exec node1 -- crm_simulate --live-check --simulate --quorum no
   - id: uninterrupted
-    type: command
+    type: events
     task: 3
-    on: node2
     requires: [runs]
-    run: |
-      begun=$(systemctl show --timestamp=unix --property ActiveEnterTimestamp --value pacemaker)
-      test "$(stat -c %Y /run/web.state)" -lt "${begun#@}"
+    happened:
+      - {event: logged, node: node2, program: pacemakerd, matches: Starting Pacemaker}
+    never:
+      - {event: started, resource: web}
     found:
       en: Pacemaker on node2 has not been restarted since web started, or web was restarted together with it
       ko: web이 시작된 뒤로 node2의 Pacemaker를 재시작하지 않았거나, web도 함께 재시작되었습니다
     point:
       en: Pacemaker on node2 was restarted, and web kept running
       ko: node2의 Pacemaker가 재시작되는 동안 web이 계속 실행되었습니다
-    look: labctl exec node2 -- ls -l --full-time /run/web.state
+    look: labctl status --events
+  - id: maintenance
+    type: command
+    task: 3
+    any: true
+    requires: [uninterrupted]
+    script: >-
+      scripts/cib_once_had.py
+      "/cib[configuration/crm_config//nvpair[@name='maintenance-mode']
+      [contains(' true on yes y 1 ', concat(' ', translate(@value, 'TRUEONYS', 'trueonys'), ' '))]]
+      /status/node_state[@uname='{node2.hostname}'][@crmd='offline' or @crmd='0' or .//nvpair[@name='shutdown'][@value!='0']]"
+    timeout: 30
+    found:
+      en: maintenance-mode was not enabled when Pacemaker stopped on node2
+      ko: node2의 Pacemaker가 멈출 때 maintenance-mode가 켜져 있지 않았습니다
+    point:
+      en: The cluster was in maintenance-mode during the restart
+      ko: 재시작하는 동안 클러스터가 maintenance-mode였습니다
+    look: labctl exec node1 -- pcs property
   - id: managed
     type: command
     task: 3

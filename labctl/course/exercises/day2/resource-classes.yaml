@@ -98,6 +98,7 @@ solution:
       ko: 폴더가 provider, 파일이 type입니다. 에이전트가 없는 노드는 리소스를 실행할 수 없으므로 모든 노드에 둡니다.
   - on: node1
     run: ocf-tester -n test -o file=/run/test /usr/lib/ocf/resource.d/course/greeter
+    graded: false
     why:
       en: >-
         ocf-tester calls the agent's actions in different orders. The option file gives it a separate file for the

@@ -35,10 +35,10 @@ tasks:
       경우 4: 경우 2에 더해 두 리소스의 resource-stickiness가 500입니다. node2를 잠시 standby로 바꿨다가 해제한
       뒤의 위치를 예측하세요.
   - en: >-
-      Now configure case 4 on the cluster, and put node2 into standby and back. Compare the result with your
-      predictions and correct them where they were wrong.
+      Now configure case 4 on the cluster, and put node2 into standby and back. Correct your
+      predictions where they were wrong.
     ko: >-
-      이제 클러스터에 경우 4를 구성하고, node2를 standby로 바꿨다가 해제하세요. 결과를 예측과 비교하고 틀린 줄을
+      이제 클러스터에 경우 4를 구성하고, node2를 standby로 바꿨다가 해제하세요. 틀린 예측은
       고치세요.
 hints:
   - en: >-
@@ -114,6 +114,7 @@ solution:
       ko: 경우 2입니다. B의 priority가 더 높지만 의존하는 쪽은 B입니다.
   - on: node1
     run: crm_simulate --live-check --show-scores | grep '[AB] allocation score'
+    graded: false
     why:
       en: Shows the scores that Pacemaker has calculated.
       ko: Pacemaker가 계산한 점수를 보여 줍니다.
@@ -125,14 +126,24 @@ solution:
       pcs node unstandby {node2.hostname}
       crm_resource --wait
       crm_simulate --live-check --show-scores | grep '[AB] allocation score'
-    unless: >-
-      cibadmin --query --xpath '//rsc_defaults//nvpair[@name="resource-stickiness" and @value="500"]' &&
-      test "$(crm_resource --resource A --locate --quiet)" = {node1.hostname} &&
-      ! cibadmin --query --xpath '//nvpair[@name="standby" and @value="on"]'
     why:
       en: Case 4. During the standby both resources move to node1, and their stickiness keeps them there.
       ko: 경우 4입니다. standby 동안 둘 다 node1로 가고, stickiness 때문에 거기에 머무릅니다.
 checks:
+  - id: file
+    type: command
+    task: 1
+    on: node1
+    run: |
+      {include:scripts/scores-prediction.sh}
+      for number in 1 2 3 4; do
+        prediction $number | grep -qxE '[1-4] A=node[1-4] B=node[1-4]' ||
+          problem "/root/scores has no line like: $number A=node3 B=node4" "/root/scores에 다음 형식의 줄이 없습니다: $number A=node3 B=node4"
+      done
+    point:
+      en: /root/scores has a prediction for each of the four cases
+      ko: /root/scores에 네 경우의 예측이 모두 있습니다
+    look: labctl exec node1 -- cat /root/scores
   - id: example
     type: scheduler
     task: 6
@@ -152,8 +163,10 @@ checks:
     task: 6
     on: node1
     xpath: >-
-      /cib/configuration[rsc_defaults//nvpair[@name="resource-stickiness" and @value="500"] or
-      count(resources//primitive[@id="A" or @id="B"]/meta_attributes/nvpair[@name="resource-stickiness" and @value="500"]) = 2]
+      /cib/configuration[count(resources//primitive[@id="A" or @id="B"]
+      [meta_attributes/nvpair[@name="resource-stickiness" and @value="500"] or
+      not(meta_attributes/nvpair[@name="resource-stickiness"]) and
+      /cib/configuration/rsc_defaults//nvpair[@name="resource-stickiness" and @value="500"]]) = 2]
     count: 1
     point:
       en: A and B have a resource-stickiness of 500
@@ -165,7 +178,8 @@ checks:
     on: node1
     requires: [example]
     run: |
-      grep ^1 /root/scores
+      {include:scripts/scores-prediction.sh}
+      prediction 1
       cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d; /<rsc_colocation .*[^/]>/,/<.rsc_colocation>/d; /<rsc_colocation /d' |
         crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
     matches: '^1 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
@@ -182,7 +196,8 @@ checks:
     on: node1
     requires: [example]
     run: |
-      grep ^2 /root/scores
+      {include:scripts/scores-prediction.sh}
+      prediction 2
       cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d' |
         crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
     matches: '^2 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
@@ -199,7 +214,8 @@ checks:
     on: node1
     requires: [example]
     run: |
-      grep ^3 /root/scores
+      {include:scripts/scores-prediction.sh}
+      prediction 3
       cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d; /<rsc_colocation /s/score="[^"]*"/score="5000"/' |
         crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
     matches: '^3 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
@@ -210,6 +226,22 @@ checks:
       en: "Prediction 3 is right: the colocation has a score of 5000"
       ko: 예측 3이 맞습니다(공동 배치의 점수가 5000일 때)
     look: labctl exec node1 -- cat /root/scores
+  - id: standby
+    type: command
+    task: 6
+    any: true
+    requires: [example, sticky]
+    script: >-
+      scripts/cib_once_had.py "//*[@uname='{node2.hostname}']//nvpair[@name='standby']
+      [contains(' true on yes y 1 ', concat(' ', translate(@value, 'TRUEONYS', 'trueonys'), ' '))]"
+    timeout: 30
+    found:
+      en: node2 has not been in standby yet
+      ko: node2가 아직 standby였던 적이 없습니다
+    point:
+      en: node2 was put into standby
+      ko: node2를 standby로 바꾼 적이 있습니다
+    look: labctl exec node1 -- pcs status nodes
   - id: live
     type: command
     task: 6
@@ -232,7 +264,8 @@ checks:
     on: node1
     requires: [live]
     run: |
-      grep ^4 /root/scores
+      {include:scripts/scores-prediction.sh}
+      prediction 4
       crm_resource --resource A --locate
       crm_resource --resource B --locate
       crm_mon --output-as=xml --include=none,nodes
@@ -244,7 +277,7 @@ checks:
       en: "Prediction 4 is right: node2 is available again"
       ko: 예측 4가 맞습니다(node2의 standby를 해제한 뒤)
     look: labctl exec node1 -- cat /root/scores
-at_start: [example, sticky]
+at_start: [file, example, sticky]
 also_right:
   - why:
       en: Rules give the scores of A, the colocation is a resource set, and each resource has its own stickiness.
@@ -252,7 +285,7 @@ also_right:
     steps:
       - on: node1
         run: |
-          printf '%s\n' '4 A=node1 B=node1' '3  A=node1  B=node1' '2 A=node2 B=node2' '1 A=node1 B=node2' >/root/scores
+          printf '%b\n' '1 A=node2 B=node2' '4 A=node1 B=node1' '\t3  A=node1\tB=node1' '2 A=node2 B=node2' '1 A=node1 B=node2' >/root/scores
           pcs constraint location A rule score=100 '#uname' eq {node1.hostname}
           pcs constraint location A rule score=10 '#uname' eq {node2.hostname}
           pcs constraint location B prefers {node2.hostname}=1000

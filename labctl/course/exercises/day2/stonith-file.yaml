@@ -80,6 +80,7 @@ solution:
     run: |
       crm_verify -x /root/stonith_cfg -V
       crm_simulate -S -x /root/stonith_cfg | grep fence-node4
+    graded: false
     why:
       en: The file has no errors, and with it the cluster would start fence-node4.
       ko: 파일에 오류가 없고, 적용하면 클러스터가 fence-node4를 시작합니다.

@@ -15,6 +15,7 @@ sticky="<meta_attributes id='cache-meta'><nvpair id='cache-sticky' name='resourc
   echo "</resources><constraints>"
   prefers web {node1.hostname}; prefers cache {node1.hostname}; prefers cache {node3.hostname} 50; prefers db {node2.hostname}
   prefers mon {node3.hostname}; prefers log {node4.hostname}
+  for node in {node1.hostname} {node2.hostname} {node4.hostname}; do prefers mon $node -INFINITY; done
   prefers report {node1.hostname}; prefers batch {node1.hostname}
   echo "</constraints></configuration>"
 } | cibadmin --modify --allow-create --xml-pipe

@@ -1,0 +1,18 @@
+# Prints a global setting, or one of the ticket web, as Booth reads it (src/config.c, read_config()): white space
+# is free, a value may be quoted, and web inherits expire, but not acquire-after, from the ticket __defaults__.
+setting() {
+  awk -v wanted="$1" '
+    /^[[:space:]]*(#|$)/ { next }
+    {
+      key = value = $0
+      gsub(/^[[:space:]]+|[[:space:]]*=.*/, "", key)
+      sub(/^[^=]*=[[:space:]]*/, "", value)
+      sub(/[[:space:]]+$/, "", value)
+      if (value ~ /^["\047]/) { split(value, parts, substr(value, 1, 1)); value = parts[2] }
+    }
+    key == "ticket" { ticket = value; if (ticket == "web" && wanted == "expire") found = inherited }
+    key == wanted && ticket == "__defaults__" { inherited = value }
+    key == wanted && (ticket == "web" || key == "authfile") { found = value }
+    END { print found ~ /^[0-9]+ms$/ ? found / 1000 : found }
+  ' /etc/booth/booth.conf
+}

@@ -40,6 +40,8 @@ def move_through_nodes(
             yield Text("the cluster has no resource {name}", name=service)
             return
         at = _located(node, resource)
+        if not at:
+            yield Text("{resource} is not running on any node", resource=resource)
         while at:
             say(Text("test: moving {resource} away from {node}", resource=resource, node=_short(at)))
             left.append(at)

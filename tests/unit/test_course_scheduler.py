@@ -248,6 +248,10 @@ def test_a_service_that_could_run_and_does_not(engine: FakeEngine) -> None:
     assert found[0] == "after the move: vip is not running on any node"
 
 
+def test_a_stopped_service_does_not_pass(engine: FakeEngine) -> None:
+    assert on_tour(engine, [""])
+
+
 def test_a_service_that_stays_where_it_was(engine: FakeEngine) -> None:
     assert "stayed on node1" in on_tour(engine, ["node1", "node1"])[0]
 

@@ -104,6 +104,7 @@ solution:
           Require local
       </Location>
       END
+    graded: false  # Debian's default configuration already has the page
     why:
       en: >-
         The agent checks the server through this page. Only the cluster starts the server; systemd does not start

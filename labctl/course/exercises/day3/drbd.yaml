@@ -213,6 +213,21 @@ checks:
       en: Both copies are up to date
       ko: 두 사본이 모두 최신입니다
     look: "labctl exec {node} -- drbdadm status r0"
+  - id: layout
+    type: command
+    task: 1
+    on: [node1, node2]
+    requires: [alike]
+    run: |
+      case $(uname -n) in {node1.hostname}) address={node1.storage} disk={disk.sdb} ;; *) address={node2.storage} disk={disk.sdc} ;; esac
+      drbdsetup show r0 | grep -qwF "$address:7789" || problem "r0 does not use $address:7789" "r0이 $address:7789 주소를 쓰지 않습니다"
+      used=$(drbdadm sh-ll-dev r0)
+      [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"
+    timeout: 30
+    point:
+      en: r0 replicates the right disk over the storage network, on port 7789
+      ko: r0이 storage 네트워크의 7789 포트로 올바른 디스크를 복제합니다
+    look: "labctl exec {node} -- drbdsetup show r0"
   - id: peer
     type: command
     task: 2
@@ -241,6 +256,16 @@ checks:
       en: drbd_r0-clone is a promotable clone
       ko: drbd_r0-clone은 promotable 클론입니다
     look: "labctl exec node1 -- pcs resource config drbd_r0-clone"
+  - id: two-nodes
+    type: scheduler
+    task: 3
+    requires: [promotable]
+    down: [node1, node2]
+    where: {drbd_r0: nowhere}
+    point:
+      en: drbd_r0 runs only on node1 and node2
+      ko: drbd_r0이 node1과 node2에서만 실행됩니다
+    look: "labctl exec node1 -- pcs constraint config"
   - id: with-promoted
     type: scheduler
     task: 4
@@ -250,6 +275,20 @@ checks:
       en: The file system runs on the node with the promoted copy
       ko: 파일 시스템이 승격된 사본이 있는 노드에서 실행됩니다
     look: "labctl exec node1 -- pcs constraint config"
+  - id: xfs
+    type: cib
+    task: 4
+    requires: [with-promoted]
+    xpath: >-
+      //primitive[@id='drbd_fs'][.//nvpair[@name='directory'][@value='/srv/drbd' or @value='/srv/drbd/']]
+      //nvpair[@name='fstype'][@value='xfs']
+    found:
+      en: drbd_fs has another directory or file system type
+      ko: drbd_fs의 디렉터리나 파일 시스템 종류가 다릅니다
+    point:
+      en: drbd_fs mounts an XFS file system at /srv/drbd
+      ko: drbd_fs가 XFS 파일 시스템을 /srv/drbd에 마운트합니다
+    look: "labctl exec node4 -- pcs resource config"
   - id: after-promotion
     type: cib
     task: 4

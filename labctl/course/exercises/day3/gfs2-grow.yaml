@@ -20,8 +20,8 @@ tasks:
     ko: >-
       node1, node2, node3이 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서
       lab-writer 서비스가 여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스가 중단되면 안 됩니다.
-  - en: Enlarge the volume lv_gfs2 from 1 GiB to 1.5 GiB. All nodes that use it see the new size.
-    ko: lv_gfs2 볼륨을 1GiB에서 1.5GiB로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다.
+  - en: Enlarge the volume lv_gfs2 from 1 GiB to at least 1.5 GiB. All nodes that use it see the new size.
+    ko: lv_gfs2 볼륨을 1GiB에서 1.5GiB 이상으로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다.
   - en: Enlarge the file system to the size of the volume.
     ko: 파일 시스템도 볼륨 크기만큼 늘리세요.
   - en: >-
@@ -187,7 +187,7 @@ checks:
     type: command
     task: 3
     on: [node1, node2, node3]
-    run: "[ $(($(stat -f -c '%b * %S' /gfs2-share))) -ge 1449551462 ]"
+    run: "[ $(($(stat -f -c '%b * %S' /gfs2-share))) -ge $(($(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) * 9 / 10)) ]"
     timeout: 30
     requires: [volume]
     found:
@@ -208,6 +208,20 @@ checks:
       en: The file system is mounted on node4
       ko: node4에 파일 시스템이 마운트되어 있습니다
     look: "labctl exec {node} -- pcs status"
+  - id: managed
+    type: command
+    task: 4
+    on: node4
+    requires: [mounted]
+    run: crm_resource --resource shared_vg-clone --locate --quiet | grep -xF {node4.hostname}
+    timeout: 30
+    found:
+      en: shared_vg-clone is not running on node4
+      ko: shared_vg-clone이 node4에서 실행 중이 아닙니다
+    point:
+      en: The cluster has mounted it
+      ko: 클러스터가 마운트했습니다
+    look: "labctl exec {node} -- pcs constraint"
   - id: shared
     type: command
     task: 4
@@ -239,6 +253,21 @@ checks:
       en: The service lab-writer was not interrupted
       ko: lab-writer 서비스가 중단되지 않았습니다
     look: "labctl exec {node} -- systemctl status lab-writer"
+  - id: not-restarted
+    type: events
+    task: 1
+    on: [node1, node2, node3]
+    requires: [uninterrupted]
+    final: true
+    never:
+      - {event: logged, program: systemd, matches: '^lab-writer\.service: (Deactivated|Main process exited)'}
+    found:
+      en: "lab-writer was restarted. Start the exercise again: `labctl exercise day3/gfs2-grow --reset`"
+      ko: "lab-writer가 다시 시작되었습니다. 실습을 처음부터 다시 하세요: `labctl exercise day3/gfs2-grow --reset`"
+    point:
+      en: The service lab-writer was not restarted
+      ko: lab-writer 서비스가 다시 시작된 적이 없습니다
+    look: "labctl exec {node} -- journalctl -u lab-writer"
 at_start: [volume, mounted]
 also_right:
   - why:

@@ -22,8 +22,8 @@ tasks:
       실행 중인 리소스를 유지하고 새로 시작하지 않아야 합니다(freeze).
   - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
     ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."
-  - en: Create a GFS2 file system on this volume, with four journals and the lock table {cluster.name}:gfs2disk.
-    ko: 이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 네 개, 잠금 테이블은 {cluster.name}:gfs2disk입니다.
+  - en: Create a GFS2 file system on this volume, with a journal for every node and the lock table {cluster.name}:gfs2disk.
+    ko: 이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은 {cluster.name}:gfs2disk입니다.
   - en: >-
       The cluster mounts the file system at /gfs2-share on all nodes, with a cloned group named shared_vg. From
       every node, create a file there: its name and its content are the full host name of the node.
@@ -280,6 +280,18 @@ checks:
       en: Without quorum, the cluster keeps its running resources (no-quorum-policy=freeze)
       ko: 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지합니다(no-quorum-policy=freeze)
     look: "labctl exec node4 -- pcs property"
+  - id: daemons
+    type: cib
+    task: 1
+    xpath: >-
+      //clone/group[@id='locking'][primitive[@type='controld']][primitive[@type='lvmlockd']]
+    found:
+      en: there is no cloned group locking with both resources
+      ko: 두 리소스가 들어 있는 locking 그룹의 클론이 없습니다
+    point:
+      en: DLM and lvmlockd are in the cloned group locking
+      ko: DLM과 lvmlockd가 locking 그룹의 클론에 있습니다
+    look: "labctl exec node4 -- pcs resource config"
   - id: active
     type: command
     task: 2
@@ -291,6 +303,17 @@ checks:
       en: The volume is active on every node
       ko: 볼륨이 모든 노드에서 활성화되어 있습니다
     look: "labctl exec {node} -- pcs status"
+  - id: volume
+    type: command
+    task: 2
+    on: node4
+    requires: [active]
+    script: scripts/lvm-check-volume.sh vg_gfs2 lv_gfs2 {disk.sdd} 1024
+    timeout: 30
+    point:
+      en: lv_gfs2 has 1 GiB and is on the disk sdd
+      ko: lv_gfs2의 크기가 1GiB이고 sdd 디스크에 있습니다
+    look: "labctl exec {node} -- lsblk --fs {disk.sdd}"
   - id: lock-table
     type: command
     task: 3
@@ -313,6 +336,19 @@ checks:
       en: The file system is mounted at /gfs2-share on every node
       ko: 모든 노드의 /gfs2-share에 파일 시스템이 마운트되어 있습니다
     look: "labctl exec {node} -- pcs status"
+  - id: group
+    type: cib
+    task: 4
+    requires: [mounted]
+    xpath: >-
+      //clone/group[@id='shared_vg']/primitive[@type='Filesystem']
+    found:
+      en: there is no cloned group shared_vg with a Filesystem resource
+      ko: Filesystem 리소스가 들어 있는 shared_vg 그룹의 클론이 없습니다
+    point:
+      en: The cloned group shared_vg mounts the file system
+      ko: shared_vg 그룹의 클론이 파일 시스템을 마운트합니다
+    look: "labctl exec node4 -- pcs resource config"
   - id: files
     type: command
     task: 4
@@ -337,6 +373,20 @@ checks:
       en: The volume and the file system start only with the locks
       ko: 볼륨과 파일 시스템이 잠금이 있을 때만 시작됩니다
     look: "labctl exec node4 -- pcs constraint"
+  - id: ordered
+    type: cib
+    task: 4
+    requires: [bound, daemons]
+    xpath: >-
+      //rsc_order[(@first | resource_set/resource_ref/@id) = //clone[group/@id='locking']/@id]
+      | //group[@id='locking']/primitive[@type='LVM-activate']
+    found:
+      en: no order constraint makes the volume wait for the clone of locking
+      ko: 볼륨이 locking 클론을 기다리게 하는 순서 제약 조건이 없습니다
+    point:
+      en: The volume is activated after the locks have started
+      ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
+    look: "labctl exec node4 -- pcs constraint"
   - id: fenced
     type: again
     task: 4
@@ -359,7 +409,7 @@ checks:
       en: When a writing node is fenced, the others continue to write, and the node comes back
       ko: 쓰고 있던 노드가 펜싱되어도 나머지 노드는 계속 쓰고, 그 노드도 다시 돌아옵니다
     look: "labctl exec node4 -- pcs stonith history show"
-at_start: [policy, active, mounted, bound]
+at_start: [policy, daemons, active, mounted, bound]
 also_right:
   - why:
       en: The order constraint is a resource set.

@@ -220,8 +220,8 @@ checks:
   - id: system-id
     type: command
     task: 1
-    run: lvm systemid
-    matches: '^ *system ID: \S+\.\S+'
+    run: lvm systemid; uname -n
+    matches: '^ *system ID: (\S+)\s+\1$'
     timeout: 30
     point:
       en: LVM's system ID is the name of the node
@@ -239,6 +239,19 @@ checks:
       en: The group activates the volume, then mounts the file system
       ko: 그룹이 볼륨을 활성화한 다음 파일 시스템을 마운트합니다
     look: "labctl exec node1 -- pcs resource config ha_lvm_group"
+  - id: access
+    type: cib
+    task: 3
+    requires: [group]
+    xpath: >-
+      //group[@id='ha_lvm_group']//nvpair[@name='vg_access_mode'][@value='system_id']
+    found:
+      en: LVM-activate does not use the system ID
+      ko: LVM-activate가 시스템 ID를 쓰지 않습니다
+    point:
+      en: The group activates the volume group with system_id
+      ko: 그룹이 system_id로 볼륨 그룹을 활성화합니다
+    look: "labctl exec node4 -- pcs resource config"
   - id: one
     type: command
     task: 3
@@ -254,6 +267,17 @@ checks:
       en: The volume is active and mounted only on the node that runs the group
       ko: 그룹이 실행 중인 노드에서만 볼륨이 활성화되고 마운트되어 있습니다
     look: "labctl exec {node} -- vgs --foreign -o+systemid"
+  - id: volume
+    type: command
+    task: 2
+    any: true
+    requires: [one]
+    script: scripts/lvm-check-volume.sh vg_ha_lvm lv_ha_lvm {disk.sdb} all /home/lvm_directory
+    timeout: 30
+    point:
+      en: lv_ha_lvm fills the disk sdb, and its XFS file system is mounted
+      ko: lv_ha_lvm이 sdb 디스크 전체를 쓰고, 그 XFS 파일 시스템이 마운트되어 있습니다
+    look: "labctl exec {node} -- lsblk --fs {disk.sdb}"
   - id: data
     type: command
     task: 3
@@ -283,6 +307,31 @@ checks:
       en: "Practice: the second volume is mounted on node3"
       ko: "연습: 두 번째 볼륨이 node3에 마운트되어 있습니다"
     look: "labctl exec node3 -- pcs status"
+  - id: second-volume
+    type: command
+    task: 4
+    on: node3
+    requires: [practice]
+    script: scripts/lvm-check-volume.sh ha_lvm_vg_sdc ha_lvm_lv_sdc {disk.sdc} all /home/lvm_sdc
+    timeout: 30
+    point:
+      en: "Practice: the second volume fills the disk sdc and has an XFS file system"
+      ko: "연습: 두 번째 볼륨이 sdc 디스크 전체를 쓰고 XFS 파일 시스템이 있습니다"
+    look: "labctl exec {node} -- lsblk --fs {disk.sdc}"
+  - id: second-group
+    type: cib
+    task: 4
+    requires: [practice]
+    xpath: >-
+      //group[@id='ha_lvm_sdc']/primitive[@type='LVM-activate'][.//nvpair/@value='system_id']
+      /following-sibling::primitive[@type='Filesystem']
+    found:
+      en: ha_lvm_sdc does not contain LVM-activate with system_id and Filesystem after it
+      ko: ha_lvm_sdc에 system_id를 쓰는 LVM-activate와 그 뒤의 Filesystem이 없습니다
+    point:
+      en: "Practice: the second group activates the volume, then mounts the file system"
+      ko: "연습: 두 번째 그룹이 볼륨을 활성화한 다음 파일 시스템을 마운트합니다"
+    look: "labctl exec node4 -- pcs resource config"
   - id: at-home
     type: scheduler
     task: 4
@@ -298,7 +347,7 @@ checks:
     task: 3
     on: node4
     moves: ha_lvm_group
-    checks: [one, data]
+    checks: [one, volume, data]
     requires: [system-id]
     point:
       en: The group can run on every other node, with its data

@@ -183,6 +183,16 @@ solution:
       en: Waits until the volume is active on all nodes.
       ko: 모든 노드에서 활성화될 때까지 기다립니다.
 checks:
+  - id: lvmlockd
+    type: command
+    task: 1
+    run: lvmconfig --typeconfig full global/use_lvmlockd
+    equals: use_lvmlockd=1
+    timeout: 30
+    point:
+      en: LVM uses lvmlockd
+      ko: LVM이 lvmlockd를 씁니다
+    look: "labctl exec {node} -- grep use_lvmlockd /etc/lvm/lvm.conf"
   - id: policy
     type: cib
     task: 2
@@ -195,11 +205,11 @@ checks:
   - id: daemons
     type: cib
     task: 2
-    xpath: //clone/group[primitive[@type='controld']][primitive[@type='lvmlockd']]
+    xpath: //clone/group[@id='locking'][primitive[@type='controld']][primitive[@type='lvmlockd']]
     count: 1
     point:
-      en: DLM and lvmlockd are in one cloned group
-      ko: DLM과 lvmlockd가 한 클론 그룹에 있습니다
+      en: DLM and lvmlockd are in the cloned group locking
+      ko: DLM과 lvmlockd가 locking 그룹의 클론에 있습니다
     look: "labctl exec node4 -- pcs resource config"
   - id: lock-type
     type: command
@@ -224,6 +234,17 @@ checks:
       en: The volume is active on every node
       ko: 볼륨이 모든 노드에서 활성화되어 있습니다
     look: "labctl exec {node} -- pcs status"
+  - id: volume
+    type: command
+    task: 3
+    on: node4
+    requires: [active]
+    script: scripts/lvm-check-volume.sh vg_shared lv_shared {disk.sdb} 1024
+    timeout: 30
+    point:
+      en: lv_shared has 1 GiB and is on the disk sdb
+      ko: lv_shared의 크기가 1GiB이고 sdb 디스크에 있습니다
+    look: "labctl exec {node} -- lsblk --fs {disk.sdb}"
   - id: locked
     type: command
     task: 4
@@ -250,6 +271,20 @@ checks:
       en: The volume starts only with the locks
       ko: 볼륨이 잠금이 있을 때만 시작됩니다
     look: "labctl exec node4 -- pcs constraint"
+  - id: ordered
+    type: cib
+    task: 4
+    requires: [bound, daemons]
+    xpath: >-
+      //rsc_order[(@first | resource_set/resource_ref/@id) = //clone[group/@id='locking']/@id]
+      | //group[@id='locking']/primitive[@type='LVM-activate']
+    found:
+      en: no order constraint makes the volume wait for the clone of locking
+      ko: 볼륨이 locking 클론을 기다리게 하는 순서 제약 조건이 없습니다
+    point:
+      en: The volume is activated after the locks have started
+      ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
+    look: "labctl exec node4 -- pcs constraint"
   - id: reboot
     type: again
     task: 4
@@ -261,7 +296,7 @@ checks:
       en: After a reboot the volume is active on node2 again
       ko: 재부팅 후 node2에서 볼륨이 다시 활성화됩니다
     look: "labctl exec node2 -- pcs status"
-at_start: [policy, daemons, lock-type, bound]
+at_start: [lvmlockd, policy, daemons, lock-type, bound]
 also_right:
   - why:
       en: The order constraint is a resource set.

@@ -130,6 +130,7 @@ solution:
       ko: 서버가 실행 중인 노드에서 root는 소켓으로 접속합니다. 여기서 만든 것은 모두 디스크에 저장되어 함께 옮겨 갑니다.
   - on: node4
     run: mariadb -h {vip.mariadb} -ucourse -pcourse -e 'SHOW TABLES' course
+    graded: false
     why:
       en: The client connects through the service's address.
       ko: 클라이언트가 서비스 주소로 접속합니다.

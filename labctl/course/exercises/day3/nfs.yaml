@@ -249,11 +249,22 @@ solution:
         0.
       ko: 서비스 주소로 마운트합니다. NFS 버전 4의 경로는 fsid가 0인 export에서 시작합니다.
 checks:
+  - id: system-id
+    type: command
+    task: 1
+    run: lvm systemid; uname -n
+    matches: '^ *system ID: (\S+)\s+\1$'
+    timeout: 30
+    point:
+      en: LVM's system ID is the name of the node
+      ko: LVM의 시스템 ID가 노드 이름입니다
+    look: "labctl exec {node} -- lvm systemid"
   - id: order
     type: cib
     task: 4
     xpath: >-
       //group[@id='nfs_iscsi_group'][primitive[@type='LVM-activate']/following-sibling::primitive[@type='Filesystem']/following-sibling::primitive[@type='nfsserver']/following-sibling::primitive[@type='exportfs']/following-sibling::primitive[@type='IPaddr2']/following-sibling::primitive[@type='nfsnotify']]
+      [primitive[last() - 1]/@type='IPaddr2']
     count: 1
     found:
       en: nfs_iscsi_group lacks one of its resources, or does not have the exports before the address
@@ -262,15 +273,45 @@ checks:
       en: "The order of the group is: volume, file system, server, exports, address, nfsnotify"
       ko: 그룹에 볼륨, 파일 시스템, 서버, export, 주소, nfsnotify가 이 순서로 있습니다
     look: "labctl exec node2 -- pcs resource config nfs_iscsi_group"
+  - id: volume
+    type: command
+    task: 1
+    any: true
+    requires: [order]
+    script: scripts/lvm-check-volume.sh vg_nfs lv_nfs {disk.sdc} all /nfs-share
+    timeout: 30
+    point:
+      en: lv_nfs fills the disk sdc, and its XFS file system is mounted at /nfs-share
+      ko: lv_nfs가 sdc 디스크 전체를 쓰고, 그 XFS 파일 시스템이 /nfs-share에 마운트되어 있습니다
+    look: "labctl exec {node} -- lsblk --fs {disk.sdc}"
   - id: state
     type: cib
     task: 2
-    xpath: //primitive[@type='nfsserver']/instance_attributes/nvpair[@name='nfs_shared_infodir'][starts-with(@value,'/nfs-share/')]
+    xpath: //primitive[@type='nfsserver']/instance_attributes/nvpair[@name='nfs_shared_infodir'][@value='/nfs-share/nfs_iscsi' or @value='/nfs-share/nfs_iscsi/']
     count: 1
     point:
       en: The server stores its state on the disk that moves
       ko: 서버가 함께 옮겨 가는 디스크에 상태를 저장합니다
     look: "labctl exec node2 -- pcs resource config nfs_iscsi_group"
+  - id: export-options
+    type: cib
+    task: 2
+    requires: [order]
+    xpath: >-
+      //group[@id='nfs_iscsi_group']
+      [primitive/instance_attributes[nvpair[@name='fsid']/@value='0']
+      [nvpair[@name='directory'][@value='/nfs-share/nfs_root' or @value='/nfs-share/nfs_root/']]
+      [contains(nvpair[@name='clientspec']/@value, concat(substring-before('{subnet.internal}', '/'), '/'))]]
+      [primitive/instance_attributes[nvpair[@name='fsid']/@value='1']
+      [nvpair[@name='directory'][@value='/nfs-share/nfs_root/nfs_share02' or @value='/nfs-share/nfs_root/nfs_share02/']]
+      [contains(nvpair[@name='clientspec']/@value, concat(substring-before('{subnet.internal}', '/'), '/'))]]
+    found:
+      en: an export is missing, or has another directory, fsid or clientspec
+      ko: export가 없거나 directory, fsid, clientspec 중 하나가 다릅니다
+    point:
+      en: nfs_root (fsid 0) and nfs_share02 (fsid 1) are exported to {subnet.internal}
+      ko: nfs_root(fsid 0)와 nfs_share02(fsid 1)를 {subnet.internal}에 export합니다
+    look: "labctl exec node4 -- pcs resource config"
   - id: name
     type: command
     task: 3
@@ -353,7 +394,7 @@ checks:
       en: The server can run on every node except node4
       ko: node4를 제외한 모든 노드에서 서버가 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status --full"
-at_start: [order, state, name, client-only]
+at_start: [system-id, order, state, name, client-only]
 also_right:
   - why:
       en: A rule keeps the group away from node4.

@@ -22,15 +22,17 @@ systemctl daemon-reload
 TIDY = r"""
 cib=$(cibadmin --query --no-children --xpath /cib 2>/dev/null) || exit 0
 [[ $cib == *" dc-uuid=\"$(crm_node --cluster-id)\""* ]] || exit 0
-pcs cluster sync || true
+[ -z "$sync" ] || pcs cluster sync || true
 stonith_admin --cleanup --history '*'
 crm_resource --cleanup
 crm_resource --refresh
 crm_resource --wait --timeout={pace.start}
 """
-STEPS = (Step(on=(ALL,), run=REFORMAT), Step(on=(ALL,), run=TIDY, timeout=300))
 
 
 def run_harmless_commands(env: ExerciseEnv, exercise: Exercise) -> None:
     """Re-indent and touch files, sync corosync.conf, and erase the fencing and operation histories."""
-    run_steps(env, exercise, STEPS)
+    # pcs is expensive, and the sync can only affect a check that reads the file.
+    sync = any("corosync.conf" in (getattr(check, "run", None) or "") for check in exercise.checks)
+    tidy = f"sync={'yes' if sync else ''}\n{TIDY}"
+    run_steps(env, exercise, [Step(on=(ALL,), run=REFORMAT), Step(on=(ALL,), run=tidy, timeout=300)])

@@ -11,8 +11,8 @@ aim:
     continues with three nodes, then with two, and together with auto_tie_breaker even with one.
   ko: >-
     노드가 네 대인 클러스터는 한 대를 잃어도 계속 동작합니다. 4표 중 3표는 과반수이지만 2표는 아닙니다. 그러나 노드가 차례로
-    고장 나면 그 사이에 표를 다시 셀 시간이 있습니다. last_man_standing을 쓰면 표를 다시 세어 세 대, 두 대로 계속하고,
-    auto_tie_breaker까지 쓰면 한 대로도 계속합니다.
+    고장 나면 그 사이에 표를 다시 셀 시간이 있습니다. last_man_standing을 쓰면 표를 다시 세어 세 대, 두 대로 계속 동작하고,
+    auto_tie_breaker까지 쓰면 한 대로도 계속 동작합니다.
 tasks:
   - en: >-
       The cluster keeps its quorum when node4, node3 and node2 leave one after the other and only node1 remains. It
@@ -68,7 +68,7 @@ solution:
         cluster of its own.
       ko: >-
         last_man_standing만으로는 노드 두 대까지입니다. 2표 중 1표는 과반수가 아니기 때문입니다. auto_tie_breaker는 ID가 가장
-        낮은 노드, 여기에서는 node1이 계속하게 합니다. wait_for_all은 혼자 시작한 노드가 따로 클러스터를 만들지 못하게 합니다.
+        낮은 노드, 여기에서는 node1이 계속 동작하게 합니다. wait_for_all은 혼자 시작한 노드가 따로 클러스터를 만들지 못하게 합니다.
   - on: node1
     run: corosync-quorumtool -s
     why:
@@ -106,10 +106,10 @@ checks:
     matches: '^Flags:[^\n]*\bAutoTieBreaker\b'
     found:
       en: auto_tie_breaker is not in force, so neither of the last two nodes could continue alone
-      ko: auto_tie_breaker가 적용되지 않아, 마지막 두 노드 중 어느 쪽도 혼자 계속할 수 없습니다
+      ko: auto_tie_breaker가 적용되지 않아, 마지막 두 노드 중 어느 쪽도 혼자 계속 동작할 수 없습니다
     point:
       en: One of the last two nodes continues alone
-      ko: 마지막 두 노드 중 하나가 혼자 계속합니다
+      ko: 마지막 두 노드 중 하나가 혼자 계속 동작합니다
     look: labctl exec {node} -- corosync-quorumtool
   - id: wait
     type: command
@@ -169,7 +169,7 @@ also_right:
 near_miss:
   - why:
       en: Without auto_tie_breaker the cluster ends with two nodes.
-      ko: auto_tie_breaker가 없으면 클러스터는 노드 두 대까지만 계속합니다.
+      ko: auto_tie_breaker가 없으면 클러스터는 노드 두 대까지만 계속 동작합니다.
     after: solution
     steps:
       - on: node1

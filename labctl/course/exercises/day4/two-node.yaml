@@ -12,8 +12,8 @@ aim:
     wait. Otherwise it would take over services that are still running on the other node.
   ko: >-
     두 표 가운데 한 표는 과반수가 아닙니다. 그래서 두 노드 중 하나에 장애가 나면 나머지도 멈춥니다. corosync에는
-    두 가지 해결 방법이 있습니다. two_node를 쓰면 두 노드가 각각 혼자 계속할 수 있고, 누가 살아남을지는 펜싱으로
-    결정됩니다. auto_tie_breaker를 쓰면 어느 노드가 계속할지 미리 정해집니다. 어느 방법이든 혼자 시작한 노드는
+    두 가지 해결 방법이 있습니다. two_node를 쓰면 두 노드가 각각 혼자 계속 동작할 수 있고, 누가 살아남을지는 펜싱으로
+    결정됩니다. auto_tie_breaker를 쓰면 어느 노드가 계속 동작할지 미리 정해집니다. 어느 방법이든 혼자 시작한 노드는
     기다려야 합니다. 그러지 않으면 다른 노드에서 아직 실행 중인 서비스를 넘겨받으려고 합니다.
 tasks:
   - en: >-
@@ -23,11 +23,11 @@ tasks:
       클러스터 두 개를 만들어 시작하세요. 첫째는 node1과 node2, 둘째는 node3과 node4로 만들고, 노드는 전체 이름으로
       지정합니다. hacluster 암호는 {password.hacluster}이고 pcsd는 이미 실행 중입니다.
   - en: In the first cluster, either node continues when the other one fails (two_node).
-    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속해야 합니다(two_node).
+    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작해야 합니다(two_node).
   - en: >-
       In the second cluster, only node3 continues when the nodes lose the connection to each other; node4 does not
       (auto_tie_breaker).
-    ko: 둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속하고 node4는 계속하지 않아야 합니다(auto_tie_breaker).
+    ko: 둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속 동작하고 node4는 계속 동작하지 않아야 합니다(auto_tie_breaker).
   - en: In both clusters, a node that starts alone has no quorum until it has seen the other node (wait_for_all).
     ko: "두 클러스터 모두, 혼자 시작한 노드는 다른 노드를 볼 때까지 쿼럼이 없어야 합니다(wait_for_all)."
 hints:
@@ -89,7 +89,7 @@ solution:
         In a tie, the side with the lowest node ID continues: here node3. two_node and auto_tie_breaker cannot be
         combined, so pcs does not set two_node.
       ko: >-
-        표가 같으면 노드 ID가 가장 낮은 쪽, 여기에서는 node3이 계속합니다. two_node와 auto_tie_breaker는 함께 쓸
+        표가 같으면 노드 ID가 가장 낮은 쪽, 여기에서는 node3이 계속 동작합니다. two_node와 auto_tie_breaker는 함께 쓸
         수 없으므로 pcs는 two_node를 설정하지 않습니다.
   - on: [node1, node3]
     run: corosync-quorumtool -s || true
@@ -130,7 +130,7 @@ checks:
       ko: two_node가 켜져 있지 않습니다. Flags에 2Node가 없습니다
     point:
       en: In the first cluster, either node can continue alone
-      ko: 첫째 클러스터에서는 어느 노드든 혼자 계속할 수 있습니다
+      ko: 첫째 클러스터에서는 어느 노드든 혼자 계속 동작할 수 있습니다
     look: labctl exec {node} -- corosync-quorumtool
   - id: tie
     type: command
@@ -183,7 +183,7 @@ checks:
       en: >-
         A node that starts alone waits. When the connection is interrupted, both nodes of the first cluster
         continue, but only node3 of the second
-      ko: 혼자 시작한 노드가 기다리고, 연결이 끊기면 첫째 클러스터는 두 노드 모두, 둘째 클러스터는 node3만 계속합니다
+      ko: 혼자 시작한 노드가 기다리고, 연결이 끊기면 첫째 클러스터는 두 노드 모두, 둘째 클러스터는 node3만 계속 동작합니다
     look: labctl exec node3 -- corosync-quorumtool
 at_start: [first, second]
 also_right:
@@ -251,7 +251,7 @@ debrief:
       node3 in both cases. With two_node, node4 would fence node3 and continue.
     ko: >-
       멈춥니다. node4는 node3에 장애가 났는지 연결만 끊겼는지 알 수 없고, auto_tie_breaker는 어느 경우든 node3을 선택하기
-      때문입니다. two_node였다면 node4가 node3을 펜싱하고 계속합니다.
+      때문입니다. two_node였다면 node4가 node3을 펜싱하고 계속 동작합니다.
 slide: Two nodes (TWO NODE), corosync-quorumtool, pcs quorum update
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html

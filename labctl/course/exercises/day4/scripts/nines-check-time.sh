@@ -1,7 +1,8 @@
 # $1, before or after: the line of /root/downtime must be the length of a failover with that token timeout.
 stated=$(sed -n "s/^[[:space:]]*$1[[:space:]]*=[[:space:]]*\([0-9.]*\).*/\1/p" /root/downtime | tail -n 1)
 [ "$stated" ] || problem "/root/downtime has no line $1=…" "/root/downtime에 $1=… 줄이 없습니다"
-# Corosync reports a loss after token and consensus timeout: 9.5 s by default, less the token's last round, and else 5.1 s.
+# Corosync reports a loss after the token and consensus timeouts: 9.5 s by default, and 5.1 s with the new token timeout.
+# Counted from the last ping reply, both are about a second shorter.
 losses=$(journalctl --no-pager -q -o short-unix -t corosync | awk '/Failed to receive the leave message/ { printf "%s ", $1 }')
 kinds=$(awk -F '[][]' -v stated="$stated" -v losses="$losses" '
   BEGIN { count = split(losses, loss, " ") }
@@ -9,7 +10,7 @@ kinds=$(awk -F '[][]' -v stated="$stated" -v losses="$losses" '
     gap = $2 - last
     if (last && gap > 1 && stated - gap < 1 && gap - stated < 1)
       for (i = 1; i <= count; i++)
-        if (loss[i] > last && loss[i] < $2) { print (loss[i] - last > 8 ? "before" : "after"); break }
+        if (loss[i] > last && loss[i] < $2) { print (loss[i] - last > 6 ? "before" : "after"); break }
     last = $2
   }' /var/log/probe.log)
 [ "$kinds" ] ||

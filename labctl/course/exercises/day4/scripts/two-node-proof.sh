@@ -32,4 +32,4 @@ sleep 1
 quorate || problem "$(uname -n) has no quorum without $other" "$other 노드가 없으면 $(uname -n)에 쿼럼이 없습니다"
 if there corosync-quorumtool -s | grep -q '^Quorate: *Yes'; then goes_on=yes ko=예; else goes_on=no ko=아니요; fi
 [ "$goes_on" = "$expected" ] ||
-  problem "without $(uname -n), does $other go on? $goes_on" "$(uname -n) 노드 없이 $other 노드가 계속하는지: $ko"
+  problem "without $(uname -n), does $other go on? $goes_on" "$(uname -n) 노드 없이 $other 노드가 계속 동작하는지: $ko"

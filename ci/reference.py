@@ -52,6 +52,7 @@ VARIABLES = {
     "LABCTL_PYTHON": "The Python that `./lab` makes its virtual environment with.",
     "LABCTL_STATE": "The directory of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",
+    "LABCTL_STUDENT": "The name of the [course record](course.md#your-progress). Default: your login name.",
     "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab of containers, for a very slow host. "
     "Default: 1.",
     "LABCTL_VENV": "The directory of the virtual environment of `./lab`. Default: `.venv` in the clone.",

@@ -1,4 +1,4 @@
-"""Terminal output: tables, colour and progress. Only this module and streams.py import rich.
+"""Terminal output: tables, colour and progress. Only this module and streams.py print with rich.
 
 Results go to stdout, progress and errors to stderr.  NO_COLOR is honoured by rich itself;
 without a terminal, output is plain lines.  Importing rich takes a quarter of a short command's
@@ -17,12 +17,13 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from rich.cells import cell_len, set_cell_size
+from rich.cells import cell_len
 
 from labctl import events
 from labctl import text as texts
 from labctl.errors import LabError
-from labctl.text import ENGLISH, Language, Measured, Text
+from labctl.text import ENGLISH, Joined, Language, Measured, Text
+from labctl.wrapping import fold, fold_script, shortened
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
 UNFOLDED = 10_000  # columns
 BAR_COLUMNS = 20
 REPEAT_SECONDS = 10.0  # between two lines about the same step, without a terminal
-WORDS = re.compile(r"(?:`[^`\n]*`|[^\s`]|`)+")
+YES = frozenset({"", "y", "yes", "예", "네", "ㅛ"})  # the last is the Y key of a Korean keyboard
 MARKS = {"passed": ("✔", "green"), "failed": ("✘", "red"), "skipped": ("-", "yellow")}
 GOOD = frozenset({"on", "up", "online", "yes", "started", "enabled", "running"})
 BAD = frozenset({"off", "offline", "missing", "frozen", "no", "disabled", "unclean", "degraded", "failed",
@@ -111,10 +112,43 @@ def prose(text: str, *, under: int = 0) -> None:
 
 def brief(text: str) -> None:
     """The first line of a text, on a terminal cut at its edge; a mark says that there is more."""
-    first, *more = translate(text).splitlines() or [""]
-    if _out().is_terminal and cell_len(first) >= _out().width:
-        first, more = set_cell_size(first, _out().width - 3).rstrip(), [""]
-    line(f"{first} …" if more else first)
+    line(shortened(translate(text), _out().width if _out().is_terminal else UNFOLDED))
+
+
+def labelled(label: str, text: str, *, style: str = "") -> None:
+    """A label in this style, and a text that wraps beside it on a terminal."""
+    label = translate(label)
+    _out().print(_styled((label, style), (_beside(_out(), label, text), "")))
+
+
+def script(label: str, commands: str, *, style: str = "") -> None:
+    """Shell commands after a prompt. On a terminal, long lines are continued with backslashes."""
+    _out().print(_styled((label + _script(_out(), label, commands), style)))
+
+
+def _beside(stream: Console, label: str, text: str) -> str:
+    text, taken = translate(text), cell_len(label)
+    under = taken if stream.width > 2 * taken else 4
+    return fold(text, stream.width, under, taken) if stream.is_terminal else text
+
+
+def _script(stream: Console, label: str, commands: str) -> str:
+    """A Text is advice in words, as in LabError.fix."""
+    if isinstance(commands, Text):
+        return _beside(stream, label, commands)
+    commands = command(commands)
+    return fold_script(commands, stream.width, cell_len(label)) if stream.is_terminal else commands
+
+
+def can_ask() -> bool:
+    return all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
+
+
+def confirm(question: str) -> bool:
+    """Ask on the terminal. Enter means yes; the end of the input means no."""
+    _err().print(_styled((_beside(_err(), "", Joined(" ", [question, "[Y/n]"])) + " ", "bold")), end="")
+    answer = sys.stdin.buffer.readline().decode(errors="replace")
+    return bool(answer) and answer.strip().lower() in YES
 
 
 def cut(parts: Line, columns: int) -> str:
@@ -126,37 +160,13 @@ def cut(parts: Line, columns: int) -> str:
     return captured.get()
 
 
-def fold(text: str, width: int, under: int = 0, begun: int = 0) -> str:
-    """Text broken between words into lines of this width; a command in `backticks` stays whole.
-
-    under: spaces before each continuation line; begun: columns that the first one has taken already.
-    """
-    rows = []
-    for number, paragraph in enumerate(text.split("\n")):
-        taken = 0 if number else begun
-        if taken + cell_len(paragraph) < width:
-            rows.append(paragraph)
-            continue
-        row = paragraph[: len(paragraph) - len(paragraph.lstrip())]
-        used, fresh = taken + cell_len(row), True
-        for word in WORDS.findall(paragraph):
-            needed = cell_len(word) + (not fresh)
-            if not fresh and used + needed >= width:
-                rows.append(row)
-                row, used, fresh, needed = " " * under, under, True, cell_len(word)
-            row += word if fresh else f" {word}"
-            used, fresh = used + needed, False
-        rows.append(row)
-    return "\n".join(rows)
-
-
 def command(text: str) -> str:
     """The text with `labctl` as the user called it: ./lab says so in LABCTL_INVOKED_AS."""
     return re.sub(r"\blabctl (?=[a-z-])", os.environ.get("LABCTL_INVOKED_AS", "labctl") + " ", text)
 
 
 def heading(text: str) -> None:
-    _out().print(_styled((text, "bold")))
+    _out().print(_styled((_beside(_out(), "", text), "bold")))
 
 
 def document(value: object) -> None:
@@ -166,11 +176,12 @@ def document(value: object) -> None:
 
 def note(text: str) -> None:
     """A progress message; not part of the result."""
-    _err().print(_styled((text, "dim")))
+    _err().print(_styled((_beside(_err(), "", text), "dim")))
 
 
 def warning(text: str) -> None:
-    _err().print(_styled((Text("warning: "), "yellow"), (text, "")))
+    label = translate(Text("warning: "))
+    _err().print(_styled((label, "yellow"), (_beside(_err(), label, text), "")))
 
 
 def show_event(event: events.Event) -> None:
@@ -183,11 +194,14 @@ def show_event(event: events.Event) -> None:
 
 def error(problem: LabError) -> None:
     """What happened, what is known, and the command that fixes it."""
-    _err().print(_styled((Text("error: "), "bold red"), (problem.message, ""), (f" [{problem.code}]", "dim")))
+    label, code = translate(Text("error: ")), f"[{problem.code}]"
+    message = _beside(_err(), label, f"{translate(problem.message)} {code}")
+    _err().print(_styled((label, "bold red"), (message.removesuffix(code), ""), (code, "dim")))
     if problem.details:
-        _err().print(_styled((problem.details, "dim")))
+        note(problem.details)
     if problem.fix:
-        _err().print(_styled((Text("fix:   "), "bold green"), (command(translate(problem.fix)), "")))
+        label = translate(Text("fix:   "))
+        _err().print(_styled((label, "bold green"), (_script(_err(), label, problem.fix), "")))
 
 
 def bug(text: str) -> None:
@@ -235,7 +249,7 @@ def _where(result: Any) -> str:
 def _with_hint(result: Any) -> None:
     _check(result, _where(result), translate(result.message))
     if str(result.status) == "failed" and result.hint:
-        _out().print(_styled((f"    → {command(translate(result.hint))}", "cyan")))
+        script("    → ", result.hint, style="cyan")
 
 
 def _consequences(results: Sequence[Any], *, every: bool) -> None:
@@ -251,18 +265,14 @@ def _consequences(results: Sequence[Any], *, every: bool) -> None:
             check=f"{alike[0].id} ({where})" if where else alike[0].id,
             message=alike[0].message,
         )
-        _out().print(_styled((command(translate(text)) + more, "dim")))
+        _out().print(_styled((_beside(_out(), "", translate(text) + more), "dim")))
 
 
 def _check(result: Any, where: str, words: str) -> None:
     """One line; Hangul is two columns wide."""
     mark, style = MARKS[str(result.status)]
     column = where + " " * (10 - cell_len(where))
-    words = command(words)
-    before = f"{mark} {result.id:24} {column} "
-    if _out().is_terminal:
-        taken = cell_len(before)
-        words = fold(words, _out().width, taken if _out().width > 2 * taken else 4, taken)
+    words = _beside(_out(), f"{mark} {result.id:24} {column} ", command(words))
     _out().print(_styled((f"{mark} ", style), (f"{result.id:24}", "bold"), (f" {column} {words}", "")))
 
 

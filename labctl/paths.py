@@ -44,6 +44,11 @@ def vm_images() -> Path:
     return state_root() / "vm"
 
 
+def students_root() -> Path:
+    """The course records, one file for each student."""
+    return state_root() / "students"
+
+
 GONE = ".gone"
 
 
@@ -72,7 +77,7 @@ class LabPaths:
     secrets = _Child("secrets")
     conf = _Child("conf")
     logs = _Child("log")
-    course = _Child("log/course.json")  # what the learner has done; no snapshot brings logs back
+    course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
     drill = _Child("drill.json")  # what a drill has put into the lab, while it is there (labctl.drills)
     snapshots = _Child("snapshots")  # one directory each
     ready = _Child("ready.json")

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from labctl.course import student
+
 pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs", "tests.rig.labs"]
 pytest.register_assert_rewrite("tests.rig")
 
@@ -25,6 +27,17 @@ def pytest_configure(config):
     os.environ.pop("LABCTL_LANG", None)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     config.option.lab_family = config.option.lab_family or os.environ.get("LABCTL_FAMILY")
+
+
+@pytest.fixture(scope="session", autouse=True)
+def student_of_the_tests():
+    """Exercises that tests solve must not count for the user who runs them."""
+    name = f"t-{os.getpid()}"
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("LABCTL_STUDENT", name)
+        yield name
+    if os.geteuid() == 0:
+        student.delete(name)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
+from contextlib import AbstractContextManager, nullcontext
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result, optional
 from labctl.context import Context
 from labctl.errors import LabError
 from labctl.lab import down as teardown
+from labctl.paths import lab_paths
 
 
 class DownResult(Result):
@@ -40,8 +42,9 @@ def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: f
     for name in names:
         context.stage(name)
         try:
-            if end(name, say=context.say, lock_timeout=lock_timeout):
-                done.append(name)
+            with nullcontext() if keep else _keeping_progress(name, alone=len(names) == 1):
+                if end(name, say=context.say, lock_timeout=lock_timeout):
+                    done.append(name)
         except LabError as error:
             errors.append(error)
     for earlier in errors[:-1]:
@@ -52,3 +55,12 @@ def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: f
     return (
         DownResult(switched_off=done, seconds=seconds) if keep else DownResult(removed=done, seconds=seconds)
     )
+
+
+def _keeping_progress(name: str, *, alone: bool) -> AbstractContextManager[None]:
+    paths = lab_paths(name)
+    if not paths.course.exists():
+        return nullcontext()
+    from labctl.course import migration
+
+    return migration.before_removal(paths, use_named=alone)

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 
 from labctl import run
 from labctl.api.handle import LabHandle, operation
 from labctl.api.node import transport_of
 from labctl.errors import ActionFailed, UsageError
+from labctl.host.callers import caller_account
 from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, Location, Transport, marked
 from labctl.storage.base import TARGET
 from labctl.text import Text
@@ -126,6 +129,16 @@ def ssh(lab: LabHandle, node: str, arguments: Sequence[str]) -> int:
             )
         )
     return code
+
+
+def host_shell(lab: str) -> list[str]:
+    """The command for a shell on the host, as the user who called labctl, with this lab selected."""
+    account = caller_account()
+    shell = (account.pw_shell if account else os.environ.get("SHELL")) or "/bin/sh"
+    # A shell that runuser(1) starts with -u stays in the terminal's session, so job control works.
+    user = ["runuser", "-u", account.pw_name, "--"] if account else []
+    path = os.pathsep.join([os.environ.get("PATH", os.defpath), str(Path(sys.executable).parent)])
+    return [*user, "env", f"LABCTL_LAB={lab}", f"PATH={path}", shell, "-i"]
 
 
 @operation

@@ -147,7 +147,7 @@ def active_exercise(lab: LabHandle) -> str:
     from labctl.course import progress
 
     try:
-        return progress.load(lab.paths).active
+        return progress.of_lab(lab.paths).active
     except BadFile:  # written by a newer labctl
         return ""
 

@@ -11,7 +11,7 @@ import typer
 
 from labctl import console
 from labctl.cli import course_output
-from labctl.cli.course_options import CourseOption, LangOption, open_course
+from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, showing_progress
@@ -56,6 +56,8 @@ def check(
     if junit:
         require_output_path(junit)
     session = open_course(lab, course, lang)
+    if not every and not as_json:
+        mention_other_lab(session)
     if watch:  # before the spinner starts, which would garble the results
         _watch(session)
     with showing_progress("labctl check", quiet=as_json) as context:
@@ -82,7 +84,7 @@ def _congratulate(course: Course, exercise: str | None) -> None:
         if error.code != "exercise.not_passed":
             raise
         return  # the disk is full, so the grade was not recorded; check() has warned about it
-    course_output.success(debrief, course.next_steps(exercise))
+    course_output.success(debrief, course.next_steps(exercise), course.lab.name)
 
 
 def _watch(course: Course) -> None:

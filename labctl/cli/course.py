@@ -9,7 +9,7 @@ import typer
 
 from labctl import console
 from labctl.cli import check, course_output, exercise, guide_page, progress, work
-from labctl.cli.course_options import CourseOption, LangOption, open_course
+from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, cli_context, showing_progress
@@ -35,6 +35,8 @@ def guide(
     ] = "day1",
     lang: LangOption = None,
     as_json: JsonOption = False,
+    lab: LabOption = DEFAULT_LAB,  # noqa: ARG001 - add() reads its language
+    pager: Annotated[bool, typer.Option(help="On a terminal, show a long page in $PAGER or less.")] = True,
 ) -> int:
     """Show the background reading for a day of the course."""
     from labctl.api.course import offline
@@ -43,7 +45,7 @@ def guide(
     if as_json:
         console.document(page.document())
     else:
-        guide_page.show(page.markdown)
+        guide_page.show(page.markdown, pager=pager)
     return OK
 
 
@@ -85,7 +87,10 @@ def solve(
     Your progress record notes that you used the solution, also with --show.
     """
     context = cli_context() if as_json else replace(cli_context(), on_event=course_output.solution_event)
-    result = open_course(lab, course, lang, context).solve(run=not show)
+    session = open_course(lab, course, lang, context)
+    if not as_json:
+        mention_other_lab(session)
+    result = session.solve(run=not show)
     if as_json:
         course_output.document(result)
     elif show:
@@ -93,7 +98,7 @@ def solve(
             course_output.solution_step(step)
     else:
         console.line("")
-        console.line(
+        console.prose(
             Text("The reference solution has run. `{check}` grades it.", check=f"labctl check{lab_flag(lab)}")
         )
     return OK
@@ -130,9 +135,12 @@ def finish(
     if as_json:
         course_output.document(result)
         return OK
-    console.line(
+    console.prose(
         Text("Exercise {id} has ended, and its changes to the lab are discarded.", id=result.exercise)
     )
-    for suggestion in result.next.suggestions[:1]:
-        console.line(Text("Next: `{next}`", next=suggestion.command))
+    if result.lab != lab:
+        command = f"labctl down --lab {result.lab}"
+        console.prose(Text("Lab {lab} is still running. `{down}` removes it.", lab=result.lab, down=command))
+    for suggestion in result.next.suggestions:
+        console.prose(Text("Next: `{next}`", next=suggestion.command))
     return OK

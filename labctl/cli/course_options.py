@@ -7,10 +7,12 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from labctl import console
 from labctl.api.handle import require_root
 from labctl.cli.help import Group
 from labctl.cli.options import open_lab
 from labctl.context import Context
+from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.course.session import Course
@@ -50,6 +52,11 @@ def open_course(
     if lang and course.lab.exists:
         course.set_language(lang)
     return course
+
+
+def mention_other_lab(course: Course) -> None:
+    if (lab := course.active_lab()) != course.lab.name:
+        console.note(Text("The active exercise is in lab {lab}.", lab=lab))
 
 
 class DefaultingGroup(Group):

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from labctl import console, events
 from labctl.language import known
 from labctl.paths import lab_flag
 from labctl.text import Joined, Text
+from labctl.wrapping import cell_len
 
 if TYPE_CHECKING:
     from labctl.api.course import results
@@ -16,6 +18,18 @@ if TYPE_CHECKING:
 RESULTS = "labctl.api.course.results"
 OUTPUT_LINES = 12  # of each step that `solve` runs
 SUMMARY_LINES = 8  # of the learner's commands and of the solution, after a passed exercise
+INDENT = " " * 5  # below the text of a task
+TASK_MARKS = {
+    "done": ("✔", "green"),
+    "failed": ("✘", "red"),
+    "blocked": ("-", "yellow"),
+    "ready": ("?", "yellow"),
+    "unchecked": (" ", ""),
+}
+WAITING = {
+    "blocked": Text("(Checked when the other problems are solved.)"),
+    "ready": Text("(Needs a test that disturbs the lab, which only a full check runs.)"),
+}
 
 
 def document(result: Result) -> None:
@@ -23,27 +37,41 @@ def document(result: Result) -> None:
     console.document(result.document(known(console.language().code) or "en"))
 
 
-def assignment(exercise: results.Assignment, lab: str) -> None:
+def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> None:
+    """The tasks come last, so that they stay on a small screen. remarks: printed before them."""
+    flag = lab_flag(exercise.lab)
     console.heading(Text("Exercise {id}: {title}", id=exercise.id, title=exercise.title))
     console.line("")
     console.prose(exercise.aim)
     console.line("")
+    facts: list[str] = [Text("  Nodes: {names}", names=", ".join(exercise.nodes))]
+    if exercise.minutes:
+        facts.append(Text("  Time: about {minutes} minutes", minutes=exercise.minutes))
+    facts += [Text("  Note: {text}", text=note) for note in exercise.notes]
+    facts.append(Text("  From the slides: {slide}", slide=exercise.slide))
+    facts += [Text("  Manual: {link}", link=link) for link in exercise.links]
+    if exercise.guide:
+        code = console.language().code
+        command = f"labctl guide {exercise.guide}{'' if code == 'en' else f' --lang {code}'}"
+        facts.append(Joined("", ["  ", Text("Background reading: `{guide}`", guide=command)]))
+    for fact in facts:
+        console.prose(fact, under=4)
+    for remark in remarks:
+        console.line("")
+        console.prose(remark)
+    console.line("")
     console.heading(Text("Tasks"))
     for number, task in enumerate(exercise.tasks, start=1):
         console.prose(Joined("", [f"  {number}. ", task]), under=5)
-    console.line(Text("  Nodes: {names}", names=", ".join(exercise.nodes)))
-    if exercise.minutes:
-        console.line(Text("  Time: about {minutes} minutes", minutes=exercise.minutes))
-    for note in exercise.notes:
-        console.prose(Text("  Note: {text}", text=note), under=4)
-    console.line(Text("  From the slides: {slide}", slide=exercise.slide))
-    for link in exercise.links:
-        console.line(Text("  Manual: {link}", link=link))
     console.line("")
-    values = {name: f"labctl {name}{lab_flag(lab)}" for name in ("work", "check", "hint", "solve")}
-    values |= {"node": exercise.node, "ssh": f"labctl {exercise.access} {exercise.node}{lab_flag(lab)}"}
+    values = {name: f"labctl {name}{flag}" for name in ("work", "check", "hint", "solve")}
+    values |= {"node": exercise.node, "ssh": f"labctl {exercise.access} {exercise.node}{flag}"}
     console.prose(
-        Text("Most of this exercise is done on the host. `{ssh}` opens a shell on {node}.", **values)
+        Text(
+            "Most of this exercise is done on the host. `{work}` opens a shell there and grades as you type."
+            " `{ssh}` opens a shell on {node}.",
+            **values,
+        )
         if exercise.on_host
         else Text(
             "`{work}` opens a shell on {node} and grades as you type; add a node name to use another node."
@@ -52,45 +80,77 @@ def assignment(exercise: results.Assignment, lab: str) -> None:
         )
     )
     console.prose(Text("`{check}` grades your work. If you are stuck, use `{hint}` or `{solve}`.", **values))
-    if exercise.guide:
-        code = console.language().code
-        command = f"labctl guide {exercise.guide}{'' if code == 'en' else f' --lang {code}'}"
-        console.line(Text("Background reading: `{guide}`", guide=command))
 
 
-def unavailable(exercises: list[results.Unavailable]) -> None:
-    for each in exercises:
-        console.note(
-            Text(
-                "Skipped {id}, which needs {what}. To run it in another lab: `{command}`",
-                id=each.id,
-                what=each.needs,
-                command=each.command,
-            )
-        )
-
-
-def day_complete(day: str, lab: str, skipped: list[results.Unavailable]) -> None:
-    console.line(
-        Text("All exercises of course day {day} that lab {lab} can run are done.", day=day, lab=lab)
-        if skipped
-        else Text("All exercises of course day {day} are done.", day=day)
+def needing_another_lab(skipped: Sequence[results.Unavailable], command: str) -> Text:
+    return Text(
+        "These exercises need a second lab, which `{command}` offers after the others: {names}",
+        command=command,
+        names=", ".join(each.id for each in skipped),
     )
-    unavailable(skipped)
+
+
+def day_complete(day: str, lab: str, skipped: Sequence[results.Unavailable]) -> None:
+    if not skipped:
+        console.prose(Text("All exercises of course day {day} are done.", day=day))
+        return
+    console.prose(
+        Text("All exercises of course day {day} that lab {lab} can run are done.", day=day, lab=lab)
+    )
+    console.prose(
+        Text(
+            "{count} more need a second lab. `{command}` continues there with {id}, which needs {what}.",
+            count=len(skipped),
+            command=f"labctl exercise {day} --yes{lab_flag(lab)}",
+            id=skipped[0].id,
+            what=skipped[0].needs,
+        )
+    )
 
 
 def grade(result: results.Grade) -> None:
-    console.checks(result.checks)
+    """Each task with its mark; below a failed one, what was expected and found."""
+    assert result.marks is not None  # noqa: S101 - only check_all() has none
+    marks = result.marks
+    for task in marks.tasks:
+        mark, style = TASK_MARKS[task.state]
+        console.labelled(f"{mark} {task.number}. ", task.text, style=style)
+        if task.state in WAITING:
+            console.labelled(INDENT, WAITING[task.state])
+        _problems(task.problems)
+    if marks.problems:
+        console.labelled("✘ ", Text("Also required:"), style="red")
+        _problems(marks.problems)
+    for note in result.notes:
+        console.prose(Text("Another problem: {problem}", problem=note))
     console.heading(
         Text(
-            "{passed} passed, {failed} failed, {skipped} skipped",
+            "{done} of {count} tasks done (checks: {passed} passed, {failed} failed, {skipped} skipped)",
+            done=marks.done,
+            count=len(marks.tasks),
             passed=result.passed,
             failed=result.failed,
             skipped=result.skipped,
         )
     )
-    for note in result.notes:
-        console.prose(Text("Another problem: {problem}", problem=note))
+
+
+def problem_lines(problem: results.Problem) -> list[tuple[str, str]]:
+    """Labels of equal width, each with its text."""
+    labels = [console.translate(label) for label in (Text("Expected:"), Text("Found:"))]
+    width = max(map(cell_len, labels)) + 1
+    expected, found = (INDENT + label + " " * (width - cell_len(label)) for label in labels)
+    blank = INDENT + " " * width
+    findings = [(blank if index else found, text) for index, text in enumerate(problem.found)]
+    return [(expected, problem.expected), *findings]
+
+
+def _problems(problems: Sequence[results.Problem]) -> None:
+    for problem in problems:
+        for label, text in problem_lines(problem):
+            console.labelled(label, text, style="yellow")
+        if problem.hint:
+            console.script(f"{INDENT}→ ", problem.hint, style="cyan")
 
 
 def solution_event(event: events.Event) -> None:
@@ -106,16 +166,13 @@ def solution_event(event: events.Event) -> None:
     else:
         output = f"{event.output.stdout.rstrip()}\n{event.output.stderr.rstrip()}".strip()
         for line in output.splitlines()[-OUTPUT_LINES:]:
-            console.line(f"  {event.output.node}: {line}")
+            console.labelled(f"  {event.output.node}: ", line)
 
 
 def solution_step(step: results.SolutionStep) -> None:
     console.line("")
     console.heading(step.why)
-    first, *rest = step.command.splitlines()
-    console.line(f"{_prompt(step)} {console.command(first)}")
-    for line in rest:
-        console.line(line)  # not indented, so that a here-document can be copied
+    console.script(f"{_prompt(step)} ", step.command.rstrip("\n"))
 
 
 def _prompt(step: results.SolutionStep) -> str:
@@ -128,7 +185,8 @@ def debrief(result: results.Debrief) -> None:
         console.line("")
         console.heading(Text("Your commands"))
         for line in history:
-            console.line(line)
+            prompt, _, command = line.partition(" ")
+            console.script(f"{prompt} ", command)
     for step in result.solution:
         solution_step(step)
     if result.lesson:
@@ -136,21 +194,23 @@ def debrief(result: results.Debrief) -> None:
         console.prose(Text("Answer: {text}", text=result.lesson.answer), under=2)
 
 
-def success(result: results.Debrief, following: results.NextSteps) -> None:
+def success(result: results.Debrief, following: results.NextSteps, lab: str) -> None:
     """A short debrief without the answer, and the next exercise."""
-    console.line(Text("All checks passed. Exercise {id} is done.", id=result.exercise))
+    console.prose(Text("All checks passed. Exercise {id} is done.", id=result.exercise))
     if history := _history(result):
         _excerpt(Text("Your commands"), history)
         _excerpt(Text("The reference solution"), [f"{_prompt(one)} {one.command}" for one in result.solution])
     if result.lesson:
         _lesson(result.lesson)
         command = f"labctl debrief{lab_flag(result.lab)}"
-        console.line(Text("`{debrief}` shows the answer and the full solution.", debrief=command))
+        console.prose(Text("`{debrief}` shows the answer and the full solution.", debrief=command))
     console.line("")
-    if following.day_complete:
-        day_complete(following.day, result.lab, following.skipped)
+    if following.day_complete and all(
+        each.target not in ("path", following.day) for each in following.suggestions
+    ):
+        day_complete(following.day, lab, following.skipped)
     for each in following.suggestions:
-        console.line(
+        console.prose(
             Text("Next on the beginners' path: `{next}` (resets the lab)", next=each.command)
             if each.target == "path"
             else Text("Next: `{next}` (resets the lab)", next=each.command)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from labctl import console
-from labctl.cli import course_output
+from labctl.api.handle import valid_lab_name
+from labctl.cli import course_output, second_lab
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
@@ -18,7 +20,7 @@ from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
-    from labctl.api.course.results import ExerciseInfo, ExerciseList
+    from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
 
 MARKS = {"done": "✔", "open": "▶", "todo": " "}
 ResetOption = Annotated[
@@ -26,6 +28,21 @@ ResetOption = Annotated[
     typer.Option(
         "--reset",
         help="Restart the exercise and discard changes to the lab. With a day, also clear its progress.",
+    ),
+]
+YesOption = Annotated[
+    bool,
+    typer.Option(
+        "--yes", "-y", help="If the exercise needs a second lab, create or reuse one without asking."
+    ),
+]
+OtherLabOption = Annotated[
+    str | None,
+    typer.Option(
+        "--other-lab",
+        metavar="NAME",
+        help="As --yes, with this name for the second lab.",
+        callback=lambda name: None if name is None else valid_lab_name(name),
     ),
 ]
 
@@ -53,12 +70,14 @@ def _group(
     lang: LangOption = None,
     course: CourseOption = None,
     wait: WaitOption = 0,
+    yes: YesOption = False,
+    other_lab: OtherLabOption = None,
 ) -> None:
     """List or start exercises, or check exercise files.
 
     `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
     """
-    del lab, reset, as_json, lang, course, wait  # the subcommands get them
+    del lab, reset, as_json, lang, course, wait, yes, other_lab  # the subcommands get them
 
 
 def list_(
@@ -77,7 +96,7 @@ def list_(
     _print_path(result.beginners_path)
     flag = lab_flag(lab)
     if not session.lab.exists:
-        console.line(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))
+        console.prose(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))
         return OK
     console.prose(
         Text(
@@ -99,10 +118,10 @@ def _print_days(result: ExerciseList) -> None:
     for day in result.days:
         console.heading(Joined("  ", [day.id, day.title, _count_done(day.exercises)]))
         for each in day.exercises:
-            remarks = [Text("  (needs {what})", what=each.needs)] if each.needs else []
+            remarks = [Text("  (in a second lab: {what})", what=each.needs)] if each.needs else []
             if each.solved and each.state == "done":
                 remarks.append(Text("  (used the solution)"))
-            console.line(Joined("", [f"  {MARKS[each.state]} {each.id:24} ", each.title, *remarks]))
+            console.labelled(f"  {MARKS[each.state]} {each.id:24} ", Joined("", [each.title, *remarks]))
 
 
 def _print_path(exercises: list[ExerciseInfo]) -> None:
@@ -120,7 +139,7 @@ def _print_path(exercises: list[ExerciseInfo]) -> None:
     for number, each in enumerate(exercises, start=1):
         minutes = Text("{minutes:3} min", minutes=each.minutes) if each.minutes else " " * 7
         prefix = f"{number:4} {MARKS[each.state]} {each.id:{width}} "
-        console.line(Joined("", [prefix, minutes, "  ", each.title]))
+        console.labelled(Joined("", [prefix, minutes, "  "]), each.title)
 
 
 def start(
@@ -138,38 +157,50 @@ def start(
     lang: LangOption = None,
     course: CourseOption = None,
     wait: WaitOption = 0,
+    yes: YesOption = False,
+    other_lab: OtherLabOption = None,
 ) -> int:
     """Reset the lab to the start of an exercise and print its tasks.
 
-    If the exercise is already active, the tasks are printed and the lab is not changed.
+    If the exercise is already active, the tasks are printed and the lab is not changed. If it needs virtual
+    machines or another scenario, labctl offers a second lab, where the other course commands then find it.
     """
+    session = open_course(lab, course, lang)
+    target = second_lab.agree(session, name, reset=reset, yes=yes, other_lab=other_lab, quiet=as_json)
     with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
-        result = open_course(lab, course, lang, context).start(name, reset=reset, lock_timeout=wait)
+        course_there = open_course(lab, course, None, context)
+        result = course_there.start(name, reset=reset, other_lab=target, lock_timeout=wait)
     if as_json:
         course_output.document(result)
-        return OK
-    if result.exercise is None:
+    elif result.exercise is None:
         course_output.day_complete(name or "", lab, result.skipped)
-        return OK
-    course_output.unavailable(result.skipped)
-    if result.cleared:
-        console.note(
-            Text("Your progress in the exercises of course day {day} was cleared.", day=result.cleared)
-        )
-    if result.backup:
-        restore = f"labctl snapshot restore {result.backup}{lab_flag(lab)}"
-        console.note(
-            Text("The previous state of the lab was saved. To return to it: `{restore}`", restore=restore)
-        )
-    course_output.assignment(result.exercise, lab)
-    if result.resumed:
-        console.prose(
-            Text(
-                "This exercise is already active, so the lab was not changed. To restart it: `{reset}`",
-                reset=f"labctl exercise {result.exercise.id} --reset{lab_flag(lab)}",
-            )
-        )
+    else:
+        course_output.assignment(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
     return OK
+
+
+def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:
+    flag = lab_flag(result.lab)
+    if result.lab != lab:
+        yield Text(
+            "This exercise runs in lab {lab}. The course's commands find it there; others need the lab's"
+            " name, as in `{status}`. Lab {home} is not changed.",
+            lab=result.lab,
+            status=f"labctl status{flag}",
+            home=lab,
+        )
+    if result.skipped:
+        yield course_output.needing_another_lab(result.skipped, f"labctl exercise {name}{flag}")
+    if result.cleared:
+        yield Text("Your progress in the exercises of course day {day} was cleared.", day=result.cleared)
+    if result.backup:
+        restore = f"labctl snapshot restore {result.backup}{flag}"
+        yield Text("The previous state of the lab was saved. To return to it: `{restore}`", restore=restore)
+    if result.resumed:
+        yield Text(
+            "This exercise is already active, so the lab was not changed. To restart it: `{reset}`",
+            reset=f"labctl exercise {exercise} --reset{lab_flag(lab)}",
+        )
 
 
 def lint(
@@ -206,5 +237,5 @@ def lint(
             code="exercise.invalid_file",
         )
     for name, title in result.titles.items():
-        console.line(Joined("", [f"✔ {name:24} ", title]))
+        console.labelled(f"✔ {name:24} ", title)
     return OK

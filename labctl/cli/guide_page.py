@@ -1,20 +1,26 @@
 """Render a Markdown page of the guide for a terminal. A pipe gets the Markdown source.
 
 rich.markdown is not used: it wraps inside commands, which then cannot be copied, and truncates long words in
-narrow table cells. Here a table becomes a list, and console.prose() keeps each `command` on one line.
+narrow table cells. Here a table becomes a list, and each `command` can be copied.
 """
 
 from __future__ import annotations
 
+import os
 import re
+import shutil
 import sys
+import tempfile
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from labctl import console
+from labctl import console, run
+from labctl.wrapping import fold, fold_script
 
 if TYPE_CHECKING:
     from markdown_it.tree import SyntaxTreeNode
+
+NOT_FOUND = 127  # sh(1)
 
 
 class Line(NamedTuple):
@@ -25,18 +31,37 @@ class Line(NamedTuple):
     indent: int = 0
 
 
-def show(page: str) -> None:
+def show(page: str, *, pager: bool) -> None:
     page = re.sub(r"`labctl [^`]*`", lambda match: console.command(match[0]), page)
     if not (sys.stdout and sys.stdout.isatty()):
         console.line(page)
         return
-    for line in lines(page):
-        if line.kind == "heading":
-            console.heading(line.text)
-        elif line.kind == "verbatim":
-            console.line(line.text)
-        else:
-            console.prose(line.text, under=line.indent)
+    width, height = shutil.get_terminal_size()
+    text = "".join(f"{_render(line, width)}\n" for line in lines(page))
+    if not (pager and console.can_ask() and text.count("\n") >= height and _page(text)):
+        console.line(text.rstrip("\n"))
+
+
+def _render(line: Line, width: int) -> str:
+    if line.kind == "verbatim":
+        return fold_script(line.text, width)
+    folded = fold(line.text, width, line.indent)
+    if line.kind == "heading":
+        return "\n".join(console.cut([(row, "bold")], console.UNFOLDED) for row in folded.splitlines())
+    return folded
+
+
+def _page(text: str) -> bool:
+    """Show a text in the user's pager. Returns False if there is none."""
+    pager = os.environ.get("PAGER", next(filter(shutil.which, ("less", "more")), ""))
+    if not pager.strip():
+        return False
+    # less(1): R passes colours, X leaves the page on the screen. LESSSECURE: it may run as root.
+    settings = {"LESS": os.environ.get("LESS", "X") + "R", "LESSCHARSET": "utf-8", "LESSSECURE": "1"}
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8", prefix="labctl-guide-") as file:
+        file.write(text)
+        file.flush()
+        return run.attach(["sh", "-c", f'{pager} <"$0"', file.name], env=settings) != NOT_FOUND
 
 
 def lines(page: str) -> Iterator[Line]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import datetime as dt
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -14,10 +16,10 @@ from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, cli_context
 from labctl.errors import OK
 from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
-    from labctl.api.course.results import Export, StudentSummary
+    from labctl.api.course.results import Export, Failure, StudentSummary
 
 STATES = {"done": Text("done"), "open": Text("open"), "todo": Text("to do")}
 StudentOption = Annotated[
@@ -94,7 +96,12 @@ def export(
 
 
 def report(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Directory with the students' exports.")],
+    directory: Annotated[
+        Path | None,
+        typer.Argument(
+            metavar="[DIR]", help="Directory with the students' exports (default: the students on this host)."
+        ),
+    ] = None,
     student: Annotated[
         str | None, typer.Option("--student", metavar="NAME", help="Show every exercise of this student.")
     ] = None,
@@ -102,7 +109,7 @@ def report(
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
 ) -> int:
-    """Summarize the exports of a class in one table."""
+    """Summarize a class: who has done what, who used solutions, and who is stuck on which check."""
     from labctl.api.course import offline
 
     result = offline.class_report(directory, student=student, courses=course or (), context=cli_context())
@@ -113,8 +120,10 @@ def report(
         _print_exercises(result.students[0])
     elif result.summaries:
         _print_class(result.summaries)
+    elif directory is None:
+        console.line(Text("Nobody has started an exercise on this host."))
     else:
-        console.line(Text("No exports found in {path}.", path=directory))
+        console.prose(Text("No exports found in {path}.", path=directory))
     return OK
 
 
@@ -125,11 +134,32 @@ def _print_exercises(result: Export) -> None:
             STATES[record.state],
             f"{record.right}/{record.right + record.wrong}" if record.checks else "",
             str(record.hints or ""),
-            Text("used") if record.solved else "",
+            Text("used") if record.solved else Text("seen") if _solves(result, name) else "",
         ]
         for name, record in result.exercises.items()
     ]
     console.table([Text("exercise"), Text("state"), Text("checks"), Text("hints"), Text("solution")], rows)
+    for name, activity in result.activity.items():
+        if activity.failing and result.exercises[name].state == "open":
+            console.labelled(f"{name}: ", _failures(activity.failing))
+
+
+def _solves(result: Export, name: str) -> int:
+    return result.activity[name].solves if name in result.activity else 0
+
+
+def _failures(failing: Mapping[str, Failure]) -> Text:
+    """The failing check of the earliest task, and since when it fails, in local time."""
+    ordered = sorted(failing.items(), key=lambda one: (one[1].task is None, one[1].task or 0))
+    name, first = ordered[0]
+    try:
+        since = f"{dt.datetime.fromisoformat(first.since).astimezone():%Y-%m-%d %H:%M}"
+    except (ValueError, OverflowError):  # an edited export
+        since = first.since
+    check = Text("task {task}, check {check}", task=first.task, check=name) if first.task else name
+    text = Text("{check}: failing since {since}", check=check, since=since)
+    more = [Text("and {count} more", count=len(ordered) - 1)] if ordered[1:] else []
+    return Joined(", ", [text, *more])
 
 
 def _print_class(summaries: list[StudentSummary]) -> None:
@@ -145,3 +175,11 @@ def _print_class(summaries: list[StudentSummary]) -> None:
     console.table(
         [Text("student"), Text("done"), *summaries[0].days, Text("hints"), Text("working on")], rows
     )
+    if stuck := [each for each in summaries if each.failing]:
+        console.heading(Text("Failing checks"))
+        for each in stuck:
+            console.labelled(f"  {each.student}: ", _failures(each.failing))
+    if helped := [each for each in summaries if each.solved]:
+        console.heading(Text("Used the reference solution"))
+        for each in helped:
+            console.labelled(f"  {each.student}: ", ", ".join(each.solved))

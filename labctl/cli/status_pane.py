@@ -50,8 +50,8 @@ REACHING: Final = re.compile(
 class Pane(Protocol):
     """The content of the status pane."""
 
-    def height(self, rows: int) -> int:
-        """The pane's height in a terminal with this many rows."""
+    def height(self, columns: int, rows: int) -> int:
+        """The pane's height in a terminal of this size."""
         ...
 
     def lines(self, columns: int, rows: int) -> Sequence[str]:
@@ -60,6 +60,10 @@ class Pane(Protocol):
 
     def touched(self) -> None:
         """Called when a command probably starts or ends in the program."""
+        ...
+
+    def pressed(self, keys: bytes) -> bool:
+        """Offered what the user types, except in a full-screen program. True keeps it from the program."""
         ...
 
 
@@ -141,7 +145,7 @@ class _SplitTerminal:
         if (columns, rows) == self._size:
             return
         self._size = columns, rows
-        height = self._pane.height(rows)
+        height = self._pane.height(columns - 1, rows)
         self._upper.rows = rows - height
         room = b"\n" * height + (b"\x1b[%dA" % height if height else b"")
         _write(self._screen, SAVE + b"\x1b[r" + RESTORE + b"\x1b[J" + room + self._upper.margins)
@@ -178,7 +182,7 @@ class _SplitTerminal:
             if 0 in ready:
                 if not (keys := _read(0)):
                     return
-                typed += keys
+                typed += self._for_program(keys)
                 entered = b"\r" in keys
             if writable:
                 with contextlib.suppress(BlockingIOError):
@@ -188,6 +192,14 @@ class _SplitTerminal:
             if wanted and (now - last >= QUIET or now - wanted > LONGEST):
                 self._draw()
                 wanted = 0.0
+
+    def _for_program(self, keys: bytes) -> bytes:
+        """The keys, unless the pane takes them."""
+        visible = self._upper.rows < self._size[1]
+        if visible and not self._upper.aside and self._pane.pressed(keys):
+            self._draw()
+            return b""
+        return keys
 
     def leave(self) -> None:
         """Reset the terminal; the program may not have done so, e.g. if its node was fenced."""

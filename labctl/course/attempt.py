@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
 from labctl.cluster.pcs import await_pcsd
-from labctl.course import journal, progress, shell_history
+from labctl.course import journal, progress, record, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
@@ -39,6 +39,9 @@ def start(
     previous: Exercise | None = None,
     reset: bool = False,
     folders: Iterable[Path] = (),
+    backup: bool = True,
+    student: str = "",
+    lab_state: Mapping[str, object] | None = None,
     say: ProgressCallback = lambda _: None,
 ) -> str:
     """Bring the lab from any state to the start of the exercise, and record it as active. Raises LabError.
@@ -46,15 +49,17 @@ def start(
     previous: the active exercise, which is cleaned up first.
     reset: restore the start state even if the lab seems to be in it.
     folders: the teacher's course directories.
-    Returns the name of the backup snapshot if this is the lab's first exercise, else "".
+    backup: save the lab as a snapshot if this is its first exercise. Returns that snapshot's name, else "".
+    student: who does the exercise; by default the caller.  lab_state: more fields of CourseProgress to set.
     """
     require(exercise, env.lab)
-    record = progress.load(paths)
-    backup = ""
-    if not record.exercises and BACKUP not in env.host.snapshots():
+    state = progress.of_lab(paths)
+    student = student or progress.student_of(state)
+    saved = ""
+    if backup and not state.owner and not state.exercises and BACKUP not in env.host.snapshots():
         say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
         env.host.create_snapshot(BACKUP, Text("the lab before the course"))
-        backup = BACKUP
+        saved = BACKUP
     _deactivate(paths)
     say(Text("resetting the lab for {id}", id=exercise.id))
     if previous is not None:
@@ -62,14 +67,13 @@ def start(
     snapshot = prepared_snapshot(exercise) if exercise.keep else ""
     try:
         prepared = bool(snapshot) and _try_restore(env, snapshot)
-        clean = record.at == exercise.start and not record.active and not reset
-        if not prepared and not (clean and is_unchanged(env, record.rest)):
+        clean = state.at == exercise.start and not state.active and not reset
+        if not prepared and not (clean and is_unchanged(env, state.rest)):
             # A preparation that waits for an idle cluster also waits for the fence devices.
             env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
             env.disconnect()
     except Busy:  # another labctl has the lock, so nothing was changed
-        unchanged = {"active": record.active, "at": record.at, "rest": record.rest}
-        progress.change(paths, lambda now: now.model_copy(update=unchanged))
+        progress.update(paths, active=state.active, at=state.at, rest=state.rest)
         raise
     if not prepared:
         _prepare(env, exercise, say)
@@ -80,13 +84,14 @@ def start(
     journal.mark_start(env, exercise)
 
     def activate(now: CourseProgress) -> CourseProgress:
-        started = now.with_record(exercise.id, **progress.started(now.of(exercise.id)))
+        started = now.with_record(exercise.id, **record.started(now.of(exercise.id)))
         resolved = tuple(str(folder.resolve()) for folder in folders)
-        active = started.model_copy(update={"active": exercise.id, "folders": resolved})
+        fields = {"active": exercise.id, "folders": resolved, "owner": student, **(lab_state or {})}
+        active = started.model_copy(update=fields)
         return active.with_case(exercise.id, exercise.case)
 
-    progress.change(paths, activate)
-    return backup
+    progress.change(paths, activate, student)
+    return saved
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
@@ -122,7 +127,7 @@ def _on_every_node(env: ExerciseEnv, action: Callable[[str], None]) -> None:
 def _deactivate(paths: LabPaths) -> None:
     """Record that no exercise is active. A full disk is tolerated, because the reset frees space."""
     try:
-        progress.change(paths, lambda now: now.model_copy(update={"active": "", "at": "", "rest": ""}))
+        progress.update(paths, active="", at="", rest="")
     except OSError as error:
         if not is_full(error):
             raise
@@ -162,16 +167,14 @@ def reveal_hint(paths: LabPaths, exercise: Exercise) -> int:
     if before < len(exercise.hints):
         progress.change(
             paths,
-            lambda now: now.with_record(
-                exercise.id, **progress.helped(now.of(exercise.id), hints=before + 1)
-            ),
+            lambda now: now.with_record(exercise.id, **record.helped(now.of(exercise.id), hints=before + 1)),
         )
     return before
 
 
 def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     progress.change(
-        paths, lambda now: now.with_record(exercise.id, **progress.helped(now.of(exercise.id), solved=True))
+        paths, lambda now: now.with_record(exercise.id, **record.helped(now.of(exercise.id), solved=True))
     )
 
 
@@ -183,7 +186,7 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
     state = _digest(env)
 
     def deactivate(now: CourseProgress) -> CourseProgress:
-        ended = now.with_record(exercise.id, finished=progress.now())
-        return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state})
+        ended = now.with_record(exercise.id, finished=record.now())
+        return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state, "home": ""})
 
     progress.change(paths, deactivate)

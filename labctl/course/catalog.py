@@ -47,6 +47,10 @@ class Catalog:
         """The days of the built-in course, followed by any that a teacher has added."""
         return tuple(dict.fromkeys([*TITLES, *(each.day for each in self.exercises)]))
 
+    @property
+    def ids(self) -> list[str]:
+        return [each.id for each in self.exercises]
+
     def of_day(self, day: str) -> tuple[Exercise, ...]:
         """The exercises of a day or of the beginners' path, in order."""
         if day == PATH:

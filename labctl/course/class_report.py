@@ -5,15 +5,18 @@ from __future__ import annotations
 import json
 import os
 import stat
-import unicodedata
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from labctl.course.gradebook import state_of
-from labctl.course.progress import FORMAT, CourseProgress, ExerciseRecord
-from labctl.errors import UsageError, unknown
+from labctl.course import student as students
+from labctl.course.catalog import Catalog
+from labctl.course.gradebook import ACTIVITY, FORMAT, entries, export
+from labctl.course.progress import CourseProgress
+from labctl.course.record import ExerciseRecord
+from labctl.course.student import key, tidy
+from labctl.errors import BadFile, UsageError, unknown
 from labctl.text import Text
 
 MAX_BYTES: Final = 4 * 1024 * 1024  # an export has some ten KiB
@@ -33,7 +36,7 @@ class ClassResults:
 
     def only(self, student: str) -> ClassResults:
         """Restrict the results to one student. Raises UsageError."""
-        name = next((name for name in self.exports if _key(name) == _key(student)), None)
+        name = next((name for name in self.exports if key(name) == key(student)), None)
         if name is None:
             raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
         return ClassResults({name: self.exports[name]}, self.damaged, {})
@@ -61,11 +64,26 @@ def merge(folder: Path) -> ClassResults:
         except (OSError, ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             damaged.append(_skipped(path, _reason(error)))
             continue
-        found.setdefault(_key(one["student"]), []).append(one)
+        found.setdefault(key(one["student"]), []).append(one)
     exports = {one["student"]: one for one in map(_merged, found.values())}
     hosts = {_merged(several)["student"]: _hosts(several) for several in found.values()}
     mixed = {student: names for student, names in hosts.items() if len(names) > 1}
     return ClassResults(exports, tuple(damaged), mixed)
+
+
+def on_this_host(course: Catalog) -> ClassResults:
+    """The records in the state directory, as if each student had just exported theirs."""
+    exports: dict[str, Export] = {}
+    damaged: list[str] = []
+    for name in students.names():
+        try:
+            record = students.load(name)
+        except BadFile as error:
+            damaged.append(error.message)
+            continue
+        known = CourseProgress(lab="", exercises=record.exercises)
+        exports[record.student] = export(course.ids, known, student=record.student)
+    return ClassResults(exports, tuple(damaged), {})
 
 
 def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
@@ -97,21 +115,22 @@ def _read(path: Path) -> Export:
         )
     return {
         "format": FORMAT,
-        "student": _tidy(one["student"]),
+        "student": tidy(one["student"]),
         **({"host": str(one["host"])} if one.get("host") else {}),
         "lab": str(one.get("lab", "")),
         "exported": str(one["exported"]),
-        "exercises": {
-            name: {"state": state_of(record), **record.model_dump()} for name, record in _records(one).items()
-        },
+        **entries(_records(one)),
     }
 
 
 def _records(one: Export) -> dict[str, ExerciseRecord]:
-    return {
-        name: ExerciseRecord.model_validate({key: value for key, value in record.items() if key != "state"})
-        for name, record in one["exercises"].items()
-    }
+    def record(name: str, values: dict[str, Any]) -> ExerciseRecord:
+        activity = one.get("activity", {}).get(name, {})
+        known = {field: value for field, value in values.items() if field != "state"}
+        known |= {field: activity[field] for field in ACTIVITY.intersection(activity)}
+        return ExerciseRecord.model_validate(known)
+
+    return {name: record(name, values) for name, values in one["exercises"].items()}
 
 
 def _skipped(path: Path, reason: str) -> Text:
@@ -132,16 +151,6 @@ def _reason(error: Exception) -> str:
     return told if isinstance(told, Text) else Text("a value has the wrong type")
 
 
-def _tidy(name: object) -> str:
-    """Normalize a name for display. macOS stores Hangul decomposed."""
-    return " ".join(unicodedata.normalize("NFC", str(name)).split())
-
-
-def _key(name: str) -> str:
-    """Treat Kim and kim as the same student."""
-    return _tidy(name).casefold()
-
-
 def _hosts(exports: Iterable[Export]) -> list[str]:
     """The hosts that the exports come from. Early versions did not record one."""
     return sorted({str(one["host"]) for one in exports if one.get("host")})
@@ -150,14 +159,14 @@ def _hosts(exports: Iterable[Export]) -> list[str]:
 def _merged(exports: Iterable[Export]) -> Export:
     """The newest export, with the best record of each exercise: a learner may have several labs."""
     by_age = sorted(exports, key=lambda one: str(one["exported"]))
-    exercises: dict[str, Any] = {}
+    best: dict[str, ExerciseRecord] = {}
     for one in by_age:
-        for name, record in one["exercises"].items():
-            if name not in exercises or _rank(record) >= _rank(exercises[name]):
-                exercises[name] = record
-    return {**by_age[-1], "exercises": exercises}
+        for name, record in _records(one).items():
+            if name not in best or _rank(record) >= _rank(best[name]):
+                best[name] = record
+    return {**by_age[-1], **entries(best)}
 
 
-def _rank(record: dict[str, Any]) -> int:
+def _rank(record: ExerciseRecord) -> int:
     """Passed ranks above started, and started above neither."""
-    return 2 if record.get("passed") else 1 if record.get("started") else 0
+    return 2 if record.passed else 1 if record.started else 0

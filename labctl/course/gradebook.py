@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import json
 import socket
+from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from labctl import files
 from labctl.checks.result import CheckResult, failed, passed, skipped
-from labctl.course.catalog import Catalog
-from labctl.course.progress import FORMAT, CourseProgress, ExerciseRecord, now
+from labctl.course.progress import CourseProgress
+from labctl.course.record import ExerciseRecord, now
 from labctl.paths import require_output_path
 from labctl.text import Text
+
+FORMAT: Final = 1
+# Exported under a key of their own, because older versions refuse unknown keys in an exercise's record.
+ACTIVITY: Final = {"failing", "solves", "updated"}
 
 
 def state_of(record: ExerciseRecord) -> str:
@@ -20,18 +25,29 @@ def state_of(record: ExerciseRecord) -> str:
     return "done" if record.passed else "open" if record.started else "todo"
 
 
-def export(course: Catalog, known: CourseProgress, *, student: str) -> dict[str, Any]:
-    """The document that labctl.course.class_report merges."""
+def export(exercises: Iterable[str], known: CourseProgress, *, student: str) -> dict[str, Any]:
+    """The document that labctl.course.class_report merges. exercises: ids to list even if not started."""
     return {
         "format": FORMAT,
         "student": student,
         "host": socket.gethostname(),
         "lab": known.lab,
         "exported": now(),
+        **entries({**dict.fromkeys(exercises, ExerciseRecord()), **known.exercises}),
+    }
+
+
+def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
+    """The keys `exercises` and `activity` of an export."""
+    return {
         "exercises": {
-            each: {"state": state_of(known.of(each)), **known.of(each).model_dump(mode="json")}
-            # Includes a teacher's exercises even if their directory was not given.
-            for each in dict.fromkeys([*(one.id for one in course.exercises), *known.exercises])
+            name: {"state": state_of(one), **one.model_dump(mode="json", exclude=ACTIVITY)}
+            for name, one in records.items()
+        },
+        "activity": {
+            name: one.model_dump(mode="json", include=ACTIVITY)
+            for name, one in records.items()
+            if one.updated or one.solves or one.failing
         },
     }
 

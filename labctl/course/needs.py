@@ -5,14 +5,17 @@ A capability comes from the lab's mode, its nodes' family, its storage driver or
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 from types import MappingProxyType
 
 from labctl.course.exercise import Exercise
 from labctl.description.model import Lab
 from labctl.errors import UsageError
 from labctl.image.family import auto_families, families, load_family
+from labctl.paths import DEFAULT_LAB
 from labctl.text import Joined, Text
 
 # These need a node with its own kernel.
@@ -25,7 +28,10 @@ NEED_SCENARIO = {
     "dr": Text("a second cluster"),
     "booth": Text("two sites and an arbitrator"),
 }
-# The labs of this host by name; None for one whose description cannot be read.
+# The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
+MACHINES = {"mode": "vm", "storage": "auto"}
+MAX_PREFIX = 19  # leaves room for "-nodes-16-99" in a lab name of 31 characters
+# The labs of this host by name; None for one that cannot be used.
 Labs = Mapping[str, Lab | None]
 NO_LABS: Labs = MappingProxyType({})
 
@@ -54,21 +60,39 @@ def absent_from(family: str, exercise: Exercise) -> list[str]:
     return sorted(wanted - load_family(family).capabilities) if wanted and family != "auto" else []
 
 
-def second_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> str:
-    """The command that starts the exercise in another lab, if this one lacks a capability.
+@dataclass(frozen=True)
+class OtherLab:
+    """A lab that can run an exercise. options: those of `up` that create it; none if it exists."""
+
+    name: str
+    options: Mapping[str, str | int]
+
+    @property
+    def up(self) -> list[str]:
+        """The arguments of labctl that create or start it."""
+        pairs = {"lab": self.name, **self.options}.items()
+        return ["up", *(word for key, value in pairs for word in (f"--{key}", str(value)))]
+
+    def command(self, exercise: Exercise) -> str:
+        return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}"
+
+
+def other_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS, name: str = "") -> OtherLab:
+    """The lab for an exercise that this one cannot run. name: instead of the suggested one.
 
     Capabilities are fixed when a lab is created, and this lab holds the learner's work. An existing lab with
     the suggested name is reused if it fits; otherwise that name is skipped, because `up` would not change it.
     """
-    stem, options = _options(exercise, lab)
+    kind, options = _options(exercise, lab)
+    stem = _name_next_to(lab.name, kind)
     taken = {**existing, lab.name: lab}
-    for name in (stem, *(f"{stem}-{number}" for number in range(2, len(taken) + 2))):
-        if name not in taken:
-            break
-        if (other := taken[name]) and not unmet(exercise, other):
-            options = []
-            break
-    return " ".join([f"labctl up --lab {name}", *options, f"&& labctl exercise {exercise.id} --lab {name}"])
+
+    def usable(candidate: str) -> bool:
+        other = taken.get(candidate)
+        return not unmet(exercise, other) if other else candidate not in taken
+
+    name = name or next(filter(usable, (stem, *(f"{stem}-{n}" for n in range(2, len(taken) + 2)))))
+    return OtherLab(name, {} if name in taken else options)
 
 
 def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
@@ -79,36 +103,46 @@ def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
                 "Exercise {id} needs {what}, which lab {lab} lacks.", id=exercise.id, what=what, lab=lab.name
             ),
             details=Text(
-                "The command below creates a second lab with its own progress. Lab {lab} is not changed.",
+                "The command below runs it in a second lab, and so does the option --yes. Lab {lab} is not"
+                " changed, and your progress counts in both.",
                 lab=lab.name,
             ),
-            fix=second_lab(exercise, lab, existing),
+            fix=other_lab(exercise, lab, existing).command(exercise),
             code="exercise.needs_unmet",
         )
 
 
-def _options(exercise: Exercise, lab: Lab) -> tuple[str, list[str]]:
-    """A name for a lab that fits, and the options of `up` that create it."""
-    names, options = [], []
+def _name_next_to(lab: str, kind: str) -> str:
+    """`vm` next to the default lab, `kim-vm` next to lab kim: students on one host never share a lab."""
+    if lab == DEFAULT_LAB:
+        return kind
+    if len(lab) > MAX_PREFIX:
+        lab = lab[: MAX_PREFIX - 6] + hashlib.sha256(lab.encode()).hexdigest()[:6]
+    return f"{lab}-{kind}"
+
+
+def _options(exercise: Exercise, lab: Lab) -> tuple[str, dict[str, str | int]]:
+    """A word for a lab that fits, and the options of `up` that create it."""
+    names = []
+    options: dict[str, str | int] = {}
     if not NEED_VM.isdisjoint(exercise.needs):
         names.append("vm")
-        # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
-        options.append("--mode vm --storage auto")
+        options |= MACHINES
     elif _lacks_disks(exercise, lab):
         names.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
-        options.append("--mode vm --storage auto" if lab.has_machines else "--storage userspace")
+        options |= MACHINES if lab.has_machines else {"storage": "userspace"}
     if scenario := _scenario(exercise):
         names.append(scenario)
-        options.append(f"--scenario {scenario}")
+        options["scenario"] = scenario
     elif _missing_nodes(exercise, lab):
         count = _nodes_up_to(exercise)
         names.append(f"nodes-{count}")
-        options.append(f"--nodes {count}")
+        options["nodes"] = count
     # The lab's own family comes first: its image exists, and works on this host.
     candidates = [name for name in (lab.family, *auto_families(), *families()) if name != "auto"]
     family = next((name for name in candidates if not absent_from(name, exercise)), lab.family)
-    return names[0], [*options, f"--family {family}"]
+    return names[0], {**options, "family": family}
 
 
 def _lacks_disks(exercise: Exercise, lab: Lab) -> bool:

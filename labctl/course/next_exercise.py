@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from labctl.course.catalog import PATH, Catalog
 from labctl.course.exercise import Exercise
-from labctl.course.needs import NO_LABS, Labs, require, unmet
+from labctl.course.needs import unmet
 from labctl.course.progress import CourseProgress
 from labctl.description.model import Lab
 
@@ -23,20 +23,12 @@ class NextExercise:
     skipped: tuple[Exercise, ...] = ()
 
 
-def of_day(
-    day: Iterable[Exercise], known: CourseProgress, lab: Lab, existing: Labs = NO_LABS
-) -> NextExercise:
-    """The day's active exercise, or else its first unpassed one that the lab can run.
-
-    Raises UsageError if some are left and the lab can run none of the day.
-    """
-    exercises = list(day)
-    left = [each for each in exercises if not known.of(each.id).passed]
+def of_day(day: Iterable[Exercise], known: CourseProgress, lab: Lab) -> NextExercise:
+    """The day's active exercise, or else its first unpassed one that the lab can run."""
+    left = [each for each in day if not known.of(each.id).passed]
     for each in left:
         if each.id == known.active:
             return NextExercise(each)
-    if left and not any(_fits(each, lab) for each in exercises):
-        require(left[0], lab, existing)
     elsewhere: list[Exercise] = []
     for each in left:
         if _fits(each, lab):
@@ -55,20 +47,23 @@ def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
     return ""
 
 
-def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise) -> tuple[str, ...]:
-    """The arguments of `labctl exercise` to suggest next: a day, the beginners' path, or both.
+def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise) -> str:
+    """The argument of `labctl exercise` to suggest next: a day or the beginners' path; "" at the end.
 
-    Which of the two the learner follows is inferred from the exercises that they have left out.
+    If the learner named the exercise itself, their track is inferred from the exercises they have left out.
     """
+    if not _fits(chosen, lab) and not all(known.of(each.id).passed for each in course.of_day(chosen.day)):
+        return chosen.day  # they have a second lab, so the rest of the day is within reach
     day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
-    left = any(not known.of(each.id).passed and _fits(each, lab) for each in path)
-    if not left or not _in_order(path, known, lab, chosen):
-        return (day,) if day else ()
-    elsewhere = set(known.exercises).difference(each.id for each in path)
-    if not _in_order(course.of_day(chosen.day), known, lab, chosen):
-        return (PATH,)
-    return (day,) if elsewhere else tuple(filter(None, (PATH, day)))
+    if all(known.of(each.id).passed or not _fits(each, lab) for each in path):
+        return day
+    if known.track:
+        return PATH if known.track == PATH else day
+    if not _in_order(path, known, lab, chosen):
+        return day
+    beyond_path = set(known.exercises).difference(each.id for each in path)
+    return day if beyond_path and _in_order(course.of_day(chosen.day), known, lab, chosen) else PATH
 
 
 def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: Lab, chosen: Exercise) -> bool:

@@ -1,90 +1,62 @@
-"""A learner's progress: one JSON file among the lab's logs, which a snapshot restore does not touch."""
+"""Progress in a lab: the lab's course state, joined with a student's record (labctl.course.student).
+
+The state is one JSON file among the lab's logs, which a snapshot restore does not touch. In formats 1 and 2
+that file also holds the record; labctl.course.migration moves it. See docs/adr/0040-student-records.md.
+"""
 
 from __future__ import annotations
 
-import datetime as dt
-import json
-from collections.abc import Callable, Collection, Mapping
-from contextlib import AbstractContextManager
-from pathlib import Path
-from typing import Annotated, Final, Literal
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager
+from typing import Final, Literal
 
 from pydantic import Field
 
-from labctl import files
+from labctl.course import student as students
+from labctl.course.record import Count, ExerciseRecord
+from labctl.course.student import StudentRecord
 from labctl.description.sections import Frozen
-from labctl.errors import BadFile, UsageError
+from labctl.errors import UsageError
 from labctl.paths import LabPaths
 from labctl.text import Text
 
-FORMAT: Final = 1
-WITH_CASES: Final = 2  # the format of a file that has `cases`
-LOCK_SECONDS: Final = 60.0  # it is held only during a write
-DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
+FORMAT: Final = 3
+OF_STUDENT: Final = {"student", "exercises", "cases"}  # not stored in the lab
 
 
-class ExerciseRecord(Frozen):
-    """The history of one exercise. Times are UTC in ISO 8601, or "".
-
-    hints, solved: the help used in the attempt that passed, or else in the last one.
-    shown, helped: the help used in the current attempt.
-    checks: the number of gradings.  right, wrong: passed and failed checks of the last grading.
-    """
+class Attempt(Frozen):
+    """The lab's own copy of these values: the student may be doing the same exercise in another lab."""
 
     started: str = ""
-    passed: str = ""
-    finished: str = ""
-    hints: Annotated[int, Field(ge=0)] = 0
-    solved: bool = False
-    shown: Annotated[int, Field(ge=0)] = 0
+    shown: Count = 0
     helped: bool = False
-    checks: Annotated[int, Field(ge=0)] = 0
-    right: Annotated[int, Field(ge=0)] = 0
-    wrong: Annotated[int, Field(ge=0)] = 0
-
-
-def started(record: ExerciseRecord) -> dict[str, object]:
-    """The fields that change when an attempt starts."""
-    again: dict[str, object] = {"started": now(), "finished": "", "shown": 0, "helped": False}
-    return again if record.passed else again | {"hints": 0, "solved": False}
-
-
-def helped(
-    record: ExerciseRecord, *, hints: int | None = None, solved: bool | None = None
-) -> dict[str, object]:
-    """The fields that change when a hint or the solution is shown."""
-    shown = record.shown if hints is None else hints
-    ran = record.helped if solved is None else solved
-    changes: dict[str, object] = {"shown": shown, "helped": ran}
-    return changes if record.passed else changes | {"hints": shown, "solved": ran}
-
-
-def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
-    """The fields that change with a grading. Passing without the solution replaces passing with it."""
-    changes: dict[str, object] = {"checks": record.checks + 1}
-    if wrong or right >= record.right or not record.passed:  # otherwise it only skipped the proofs
-        changes |= {"right": right, "wrong": wrong}
-    if done and (not record.passed or (record.solved and not record.helped)):
-        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped}
-    return changes
+    case: str = ""
 
 
 class CourseProgress(Frozen):
-    """The progress in one lab.
+    """The state of one lab, and the record of one student.
 
     active: the id of the active exercise, or "".
     at, rest: the start state in which `finish` left the lab and the digest of its facts, or "".
     lang: the last value of --lang.  folders: the course directories of the last exercise started.
-    cases: by exercise, the case that was started last.
+    owner: the student who started that exercise.  assigned: they were named, rather than logged in.
+    track: the day or `path` that they follow.  home: the lab whose course commands are passed on to this one.
+    student, exercises, cases: the record.
     """
 
-    format: Literal[1, 2] = 1
+    format: Literal[1, 2, 3] = FORMAT
     lab: str
     active: str = ""
     at: str = ""
     rest: str = ""
     lang: Literal["", "en", "ko"] = ""
     folders: tuple[str, ...] = ()
+    owner: str = ""
+    assigned: bool = False
+    track: str = ""
+    home: str = ""
+    attempt: Attempt = Attempt()
+    student: str = ""
     exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
     cases: Mapping[str, str] = Field(default_factory=dict)
 
@@ -97,8 +69,7 @@ class CourseProgress(Frozen):
 
     def with_case(self, exercise: str, case: str) -> CourseProgress:
         """case: "" for an exercise that has none."""
-        known = {**self.cases, exercise: case}
-        return self.model_copy(update={"cases": known, "format": WITH_CASES}) if case else self
+        return self.model_copy(update={"cases": {**self.cases, exercise: case}}) if case else self
 
     def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
         """Without the records of these exercises, except for the start time of the one just started."""
@@ -106,31 +77,72 @@ class CourseProgress(Frozen):
         fresh = {started: ExerciseRecord(started=self.of(started).started)}
         return self.model_copy(update={"exercises": others | fresh})
 
+    def belongs_to(self, student: str) -> bool:
+        """Whether the lab's exercises are this student's, or nobody has started one."""
+        return not self.owner or students.key(self.owner) == students.key(student)
 
-def now() -> str:
-    return dt.datetime.now(dt.UTC).isoformat(timespec="seconds")
 
+def student_of(state: CourseProgress) -> str:
+    """Whose record the caller sees and starts exercises for. Raises UsageError.
 
-def load(paths: LabPaths, *, damaged: Callable[[Path], None] = lambda _: None) -> CourseProgress:
-    """Read the lab's progress; empty if there is none.
-
-    A damaged file is renamed, and its new path passed to damaged(). Raises BadFile for a newer format.
+    A name that was given stays with the lab, so a teacher can act for the student. Plain root stands for
+    the lab's last student, so `su` and `sudo` lead to the same record.
     """
-    try:
-        return _read(paths)
-    except DAMAGE:
-        with _locked(paths):  # another process may have replaced it already
-            return _read_or_reset(paths, damaged)
+    if name := students.named():
+        return name
+    login = students.login()
+    return state.owner if state.owner and (state.assigned or login == students.ROOT) else login
 
 
-def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress]) -> CourseProgress:
-    """Update the progress under a lock, and return it. Raises UsageError if the lab has been removed."""
+def of_lab(paths: LabPaths) -> CourseProgress:
+    """The lab's state alone; empty if there is none. Raises BadFile for a newer format."""
     try:
-        with _locked(paths):
-            changed = how(_read_or_reset(paths, lambda _: None))
-            document = changed.model_dump(mode="json", exclude=None if changed.cases else {"cases"})
-            files.write(paths.course, json.dumps(document, indent=1, ensure_ascii=False) + "\n")
-            return changed
+        found = students.read(paths.course, CourseProgress, FORMAT)
+    except students.DAMAGE:
+        with locked(paths) as state:  # another process may have replaced it already
+            return state
+    return found or CourseProgress(lab=paths.lab)
+
+
+def load(paths: LabPaths, student: str = "") -> CourseProgress:
+    """The lab's state with a student's record. The lab need not exist. Raises BadFile, UsageError.
+
+    student: by default the one who started the active exercise, or else student_of().
+    """
+    state = of_lab(paths)
+    student = student or _default_student(state)
+    return _joined(state, students.load(student), student)
+
+
+def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress], student: str = "") -> None:
+    """Update what load() returns, under the locks of both files. Raises UsageError if there is no lab."""
+    with locked(paths) as state:
+        name = student or _default_student(state)
+        changed = state
+
+        def apply(record: StudentRecord) -> StudentRecord:
+            nonlocal changed
+            changed = how(_joined(state, record, name))
+            return record.model_copy(update={"exercises": changed.exercises, "cases": changed.cases})
+
+        students.change(name, apply)
+        save(paths, with_attempt(changed).model_copy(update={"format": FORMAT}))
+
+
+def update(paths: LabPaths, **fields: object) -> None:
+    """Set fields of the lab's state. Raises UsageError if there is no lab."""
+    with locked(paths) as state:
+        save(paths, state.model_copy(update=fields))
+
+
+@contextmanager
+def locked(paths: LabPaths) -> Iterator[CourseProgress]:
+    """Lock and read the lab's state. Take this lock before a student's. Raises UsageError, BadFile."""
+    try:
+        paths.logs.mkdir(mode=0o700, exist_ok=True)  # no parents: `down` may have removed the lab
+        with students.locked(paths.course):
+            found = students.read_or_set_aside(paths.course, CourseProgress, FORMAT)
+            yield found or CourseProgress(lab=paths.lab)
     except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` races with it
         raise UsageError(
             Text("There is no lab {lab!r}.", lab=paths.lab),
@@ -139,32 +151,31 @@ def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress]) -> 
         ) from None
 
 
-def _read(paths: LabPaths) -> CourseProgress:
-    path = paths.course
-    try:
-        raw = json.loads(path.read_text(encoding="utf-8"))
-    except FileNotFoundError:
-        return CourseProgress(lab=paths.lab)
-    if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > WITH_CASES:
-        raise BadFile(
-            Text("The progress file {path} was written by a newer version of labctl.", path=path),
-            fix=Text("Upgrade labctl, or move the file away: mv {path} {path}.newer", path=path),
-        )
-    return CourseProgress.model_validate(raw)
+def save(paths: LabPaths, state: CourseProgress) -> None:
+    """Write the lab's part; an older format keeps its record. The caller must hold the lock."""
+    students.write(paths.course, state, exclude=OF_STUDENT if state.format == FORMAT else None)
 
 
-def _read_or_reset(paths: LabPaths, damaged: Callable[[Path], None]) -> CourseProgress:
-    """Read the progress, renaming a damaged file. The caller must hold the lock."""
-    try:
-        return _read(paths)
-    except DAMAGE:
-        aside = paths.course.with_name(f"course.damaged-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S}.json")
-        paths.course.replace(aside)
-        damaged(aside)
-        return CourseProgress(lab=paths.lab)
+def with_attempt(view: CourseProgress) -> CourseProgress:
+    """With the attempt taken from the record of the active exercise, if that is this student's."""
+    if not view.active or not view.belongs_to(view.student):
+        return view
+    record, case = view.of(view.active), view.cases.get(view.active, "")
+    attempt = Attempt(started=record.started, shown=record.shown, helped=record.helped, case=case)
+    return view.model_copy(update={"attempt": attempt, "owner": view.student})
 
 
-def _locked(paths: LabPaths) -> AbstractContextManager[object]:
-    paths.logs.mkdir(mode=0o700, exist_ok=True)  # no parents: `down` may have removed the lab
-    lock = paths.logs / f".{paths.course.name}.lock"
-    return files.locked(lock, Text("the progress file"), timeout=LOCK_SECONDS)
+def _default_student(state: CourseProgress) -> str:
+    return state.owner if state.active and state.owner else student_of(state)
+
+
+def _joined(state: CourseProgress, record: StudentRecord, student: str) -> CourseProgress:
+    if state.format < FORMAT:  # it could not be migrated, e.g. on a full disk
+        record = record.merged(state.exercises, state.cases)
+        state = with_attempt(state.model_copy(update={"student": student}))
+    view = state.model_copy(update={"student": student, "exercises": record.exercises, "cases": record.cases})
+    if not state.active or not state.belongs_to(student):
+        return view
+    attempt = state.attempt
+    view = view.with_record(state.active, finished="", **attempt.model_dump(exclude={"case"}))
+    return view.with_case(state.active, attempt.case)

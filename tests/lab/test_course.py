@@ -209,7 +209,7 @@ def test_an_exercise_that_needs_a_virtual_machine(lab: Driver, tmp_path: Path) -
     )
     (tmp_path / "gfs.yaml").write_text(text, encoding="utf-8")
     result = lab("exercise", "day3/gfs", "--course", str(tmp_path), check=False)
-    refused(result, USAGE, error="exercise.needs_unmet", fix="labctl up --lab vm --mode vm")
+    refused(result, USAGE, error="exercise.needs_unmet", fix="labctl up --lab t-course-vm --mode vm")
 
 
 @pytest.mark.timeout(900)

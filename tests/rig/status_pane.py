@@ -20,7 +20,7 @@ class Counting:
     def __init__(self) -> None:
         self._numbers = itertools.count()
 
-    def height(self, rows: int) -> int:
+    def height(self, columns: int, rows: int) -> int:
         return ROWS if rows > 2 * ROWS else 0
 
     def lines(self, columns: int, rows: int) -> Sequence[str]:
@@ -28,6 +28,9 @@ class Counting:
 
     def touched(self) -> None:
         pass
+
+    def pressed(self, keys: bytes) -> bool:
+        return False
 
 
 def main() -> None:

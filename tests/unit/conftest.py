@@ -9,6 +9,7 @@ import pytest
 
 from labctl.api import handle
 from labctl.bubble import start
+from labctl.course import student
 from labctl.description.load import load_lab
 from labctl.lab import engine, resolved
 from labctl.lab.options import Options
@@ -20,6 +21,14 @@ from tests.fakes.engine import FakeEngine
 def anybody(monkeypatch: pytest.MonkeyPatch) -> None:
     """labctl's commands want to be root's; unit tests make no lab, so whoever runs them will do."""
     monkeypatch.setattr(handle, "os", SimpleNamespace(geteuid=lambda: 0))
+
+
+@pytest.fixture(autouse=True)
+def plain_root(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The student is root, whoever runs the tests."""
+    for name in ("LABCTL_STUDENT", "SUDO_USER"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(student, "caller_account", lambda: None)
 
 
 @pytest.fixture

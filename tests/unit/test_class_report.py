@@ -33,7 +33,7 @@ def exported(
 ) -> None:
     """Write an export. changes: what it says of itself, "" for a key that it lacks."""
     known = CourseProgress(lab="x").with_record(exercise, **record)
-    document = {**gradebook.export(COURSE, known, student=student), **changes}
+    document = {**gradebook.export(COURSE.ids, known, student=student), **changes}
     gradebook.write({key: value for key, value in document.items() if value != ""}, folder / name)
 
 

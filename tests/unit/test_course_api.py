@@ -13,6 +13,7 @@ from labctl.api.course import environment, results
 from labctl.cli.main import run
 from labctl.cluster import pcs
 from labctl.course import attempt, catalog, progress
+from labctl.course.record import ExerciseRecord
 from labctl.errors import FAILED, OK, USAGE, Busy
 from labctl.lab import resolved
 from labctl.run import Result
@@ -155,7 +156,7 @@ def test_resetting_a_day_clears_its_progress_only_if_it_starts(course, host, dir
     assert progress.load(course.lab.paths).of("day2/acl").passed
 
 
-def test_marks_are_data_and_are_not_recorded(course):
+def test_marks_are_data_and_are_no_grade(course):
     marks = course.marks()
     assert (marks.ok, [task.status for task in marks.tasks]) == (False, ["failed", "skipped", None])
     point = marks.points[0]
@@ -170,7 +171,7 @@ def test_marks_are_data_and_are_not_recorded(course):
 def test_check_records_the_grade_and_keeps_the_released_keys(course):
     document = course.check().document()
     assert list(document) == ["passed", "failed", "skipped", "checks", "lab", "exercise", "done"]
-    assert list(document["checks"][0]) == ["id", "node", "status", "message", "hint"]
+    assert list(document["checks"][0]) == ["id", "node", "status", "message", "hint", "expected", "found"]
     assert (document["failed"], document["skipped"], document["done"]) == (1, 1, False)
     assert (record(course).checks, record(course).wrong, record(course).passed) == (1, 1, "")
     course.solve()
@@ -260,7 +261,7 @@ def test_next_steps_name_what_is_left(paths):
     course, day1 = Lab("x").course(), [each.id for each in catalog.load().of_day("day1")]
 
     def after(*names):
-        passed = {name: progress.ExerciseRecord(passed="2026-01-01") for name in names}
+        passed = {name: ExerciseRecord(passed="2026-01-01") for name in names}
         progress.change(paths, lambda now: now.model_copy(update={"exercises": passed}))
         steps = course.next_steps(names[-1])
         return steps.day_complete, bool(steps.skipped), [each.target for each in steps.suggestions]
@@ -275,7 +276,7 @@ def test_next_steps_name_what_is_left(paths):
 
 def test_the_list_keeps_the_released_keys_and_languages(course):
     document = course.exercises().document("ko")
-    assert list(document) == ["lab", "active", "exercises"]
+    assert list(document) == ["lab", "active", "exercises", "active_lab", "student"]
     gfs2 = next(each for each in document["exercises"] if each["id"] == "day3/gfs2")
     assert list(gfs2) == ["id", "title", "state", "hints", "solved", "needs", "path", "minutes"]
     assert (gfs2["title"].isascii(), gfs2["needs"].isascii()) == (False, True)
@@ -309,7 +310,7 @@ def test_the_commands_as_a_learner_reads_them(course, capsys, tmp_path):
         return capsys.readouterr().out
 
     assert "--reset" in output("exercise", NAME)
-    assert "Expected: It says yes. Found: " in output("check", code=FAILED)
+    assert "Expected: It says yes\n     Found:    node1: " in output("check", code=FAILED)
     refuses(capsys, ["work"], USAGE, "work.no_terminal")
     assert "all# solve node2.example.com\n  node1: solved\n" in output("solve")
     passed = output("check", "--watch")

@@ -97,7 +97,8 @@ def here(host: FakeHost) -> ExerciseEnv:
 
 
 @pytest.fixture
-def paths(tmp_path: Path) -> LabPaths:
+def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     return LabPaths("spike", tmp_path)
 
 
@@ -470,15 +471,15 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
 ) -> None:
     """The record cannot be written before the start has made room; then it is."""
     attempt.start(here, paths, made())
-    change = progress.change
+    save = progress.save
 
     def full(*words: Any) -> Any:
         if ("go_to", "nodes") not in host.calls:
             raise OSError(errno.ENOSPC, "No space left on device")
-        return change(*words)
+        return save(*words)
 
     host.calls.clear()
-    monkeypatch.setattr(progress, "change", full)
+    monkeypatch.setattr(progress, "save", full)
     attempt.start(here, paths, made(), reset=True)
     assert host.calls == [("go_to", "nodes")]
     assert progress.load(paths).active == "day1/small"

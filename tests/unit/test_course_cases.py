@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import pytest
 
 from labctl.api.course.environment import variable_names
-from labctl.course import cases, catalog, gradebook, next_exercise, progress
+from labctl.course import cases, catalog, next_exercise, progress
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.progress import CourseProgress
@@ -171,15 +170,8 @@ def test_what_follows_is_told_of_a_case_as_of_its_exercise() -> None:
 # -- the record -------------------------------------------------------------------------------------
 
 
-def test_the_record_knows_the_case_and_is_of_a_new_format_only_then(tmp_path: Path) -> None:
-    paths = LabPaths("x", tmp_path)
-    progress.change(paths, lambda now: now.with_record("day1/names", started="2026-01-01"))
-    written = json.loads(paths.course.read_text())
-    assert (written["format"], "cases" in written) == (progress.FORMAT, False), "an older labctl reads it"
+def test_the_record_knows_the_case(paths: LabPaths) -> None:
     progress.change(
         paths, lambda now: now.with_case(FAULTS.id, "ban").model_copy(update={"active": FAULTS.id})
     )
-    assert json.loads(paths.course.read_text())["format"] == progress.WITH_CASES
-    record = progress.load(paths)
-    assert cases.last_started(FAULTS, record).case == "ban"
-    assert gradebook.export(OWN, record, student="kim")["format"] == progress.FORMAT
+    assert cases.last_started(FAULTS, progress.load(paths)).case == "ban"

@@ -13,6 +13,7 @@ from labctl.cli import course_output
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
+from labctl.course.record import ExerciseRecord
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, FAILED, OK, USAGE
@@ -112,7 +113,7 @@ def known(tmp_path: Path) -> Callable[..., LabPaths]:
     def made(*ids: str, active: str = "") -> LabPaths:
         paths = lab_paths("default")
         paths.root.mkdir(parents=True)
-        passed_ones = {each: progress.ExerciseRecord(passed="2026-01-01") for each in ids}
+        passed_ones = {each: ExerciseRecord(passed="2026-01-01") for each in ids}
         progress.change(
             paths, lambda now: now.model_copy(update={"active": active, "exercises": passed_ones})
         )
@@ -133,12 +134,11 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
     assert run(["exercise", "day3", "--json"]) == OK
     result = json.loads(capsys.readouterr().out)
     assert result["exercise"] is None
-    assert {"id": "day3/gfs2", "needs": "virtual machines (dlm, lvm)", "command": command} in result[
-        "skipped"
-    ]
+    gfs2 = {"id": "day3/gfs2", "needs": "virtual machines (dlm, lvm)", "lab": "vm", "command": command}
+    assert gfs2 in result["skipped"]
     assert not {each["id"] for each in result["skipped"]}.intersection(IN_CONTAINERS)
     assert run(["exercise", "day3"]) == OK
-    assert command in capsys.readouterr().err
+    assert "labctl exercise day3 --yes" in capsys.readouterr().out
 
 
 def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
@@ -189,7 +189,7 @@ def test_the_language_of_one_call_is_not_remembered(
     paths = known()
     monkeypatch.setenv("LABCTL_LANG", "ko")
     assert run(["progress"]) == OK
-    assert "남음" in capsys.readouterr().out
+    assert "미완료" in capsys.readouterr().out
     assert progress.load(paths).lang == ""
     monkeypatch.setenv("LABCTL_LANG", "fr")  # as for all other commands: none, so the locale's
     assert run(["progress"]) == OK
@@ -265,7 +265,7 @@ def test_the_groups_accept_options_anywhere_and_have_a_default_command(known, ca
         ("exercise day1 --lab", "usage"),
         ("exercise --rest", "usage"),
         ("progress shw", "usage"),
-        ("progress report", "usage"),
+        ("progress report a b", "usage"),
         ("debrief day1/ssh", "exercise.not_passed"),
     ],
 )
@@ -305,7 +305,7 @@ def test_a_task_names_the_way_in_that_works(
     nodes = tuple(node.model_copy(update={"mode": mode}) for node in whole.nodes)
     lab = whole.model_copy(update={"nodes": nodes, "family": "debian"})
     env = ExerciseEnv(lab, FakeHost(FakeEngine()), {}, {})
-    course_output.assignment(convert.assignment(env, catalog.load(only=[id_]).find(id_)), lab.name)
+    course_output.assignment(convert.assignment(env, catalog.load(only=[id_]).find(id_)))
     assert f"{entered} --lab {lab.name}" in capsys.readouterr().out
 
 

@@ -6,22 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.course import convert
 from labctl.api.course.environment import variable_names
-from labctl.checks.result import Status
 from labctl.cli.main import run
-from labctl.cli.work import TaskPane
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
-from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import PointResult
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
 from labctl.errors import OK, USAGE, HostLacks
 from labctl.host import capacity
 from labctl.paths import lab_paths
-from tests.fakes.course import FakeHost
-from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 
 COURSE = catalog.load(variables=variable_names())
@@ -52,10 +45,6 @@ def record(*ids: str) -> CourseProgress:
     return known
 
 
-def place() -> ExerciseEnv:
-    return ExerciseEnv(LAB, FakeHost(FakeEngine()), {}, {})
-
-
 def test_the_commands_of_an_attempt_are_those_typed_since_its_begin() -> None:
     hosts = "cat >/etc/hosts <<EOF\n127.0.0.1 localhost\nEOF"
     assert shell_history.commands(HISTORY) == ["pcs status", hosts, "pcs cluster start --all"]
@@ -72,19 +61,19 @@ def test_the_path_is_one_for_an_afternoon_and_fits_a_lab_of_containers() -> None
 
 
 @pytest.mark.parametrize(
-    ("done", "next_ones"),
+    ("done", "target"),
     [
-        (BY_PATH[:1], (PATH, "day1")),  # it is the first of both
-        (BY_PATH[:2], (PATH,)),
-        (BY_PATH[:5], (PATH,)),
-        (BY_DAY[:3], ("day1",)),
-        (BY_DAY, ("day2",)),
-        ([*BY_PATH, "day1/network"], ("day1",)),
+        (BY_PATH[:1], PATH),  # it is the first of both
+        (BY_PATH[:2], PATH),
+        (BY_PATH[:5], PATH),
+        (BY_DAY[:3], "day1"),
+        (BY_DAY, "day2"),
+        ([*BY_PATH, "day1/network"], "day1"),
     ],
 )
-def test_what_comes_next_goes_by_the_learners_own_order(done: list[str], next_ones: tuple[str, ...]) -> None:
+def test_what_comes_next_goes_by_the_learners_own_order(done: list[str], target: str) -> None:
     chosen = COURSE.find(done[-1])
-    assert next_exercise.following(COURSE, record(*done), LAB, chosen) == next_ones
+    assert next_exercise.following(COURSE, record(*done), LAB, chosen) == target
 
 
 def test_the_path_is_listed_with_its_times(
@@ -98,26 +87,6 @@ def test_the_path_is_listed_with_its_times(
     assert [row.split()[1] for row in listed] == BY_PATH
     assert len({row.index(" min ") for row in listed}) == 1, "the times stand in one column"
     assert run(["exercise", PATH]) == USAGE, "there is no lab"
-
-
-def test_a_small_pane_shows_the_first_failed_task() -> None:
-    chosen = COURSE.find("day1/cluster")
-    ids = {check.task: check.id for check in chosen.checks}
-    results = [
-        PointResult(ids[1], "node1", Status.PASSED, "", task=1),
-        PointResult(ids[2], "node2", Status.FAILED, "", found=("no token",), task=2),
-        PointResult(ids[2], "node3", Status.FAILED, "", found=("no token",), task=2),
-        PointResult(ids[4], None, Status.SKIPPED, "", task=4),
-    ]
-    assignment = convert.assignment(place(), chosen)
-    assert [line[:4] for line in TaskPane(assignment).lines(70, 3)[1:]] == ["  1.", "  2."]
-    pane = TaskPane(assignment, convert.marks(place(), chosen, results))
-    whole = pane.lines(70, 9)
-    assert [line[:4] for line in whole[1:]] == ["✔ 1.", "✘ 2.", "    ", "  3.", "- 4."]
-    assert whole[3].strip() == "node2 (+1): no token"
-    assert max(map(len, whole)) <= 70
-    assert [line[:4] for line in pane.lines(70, 3)[1:]] == ["✘ 2.", "    "]
-    assert pane.lines(70, 1) == whole[:1]
 
 
 def test_machines_without_room_are_refused_before_anything_starts(

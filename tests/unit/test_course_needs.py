@@ -6,7 +6,8 @@ import shlex
 
 import pytest
 
-from labctl.api.course.environment import existing_labs
+from labctl.api.course.other_labs import candidates
+from labctl.api.handle import LabHandle, valid_lab_name
 from labctl.course import catalog, needs
 from labctl.errors import UsageError
 from labctl.image.family import families
@@ -59,23 +60,29 @@ def test_disks_are_not_left_to_the_choice_that_gave_none():
 
 
 def test_an_existing_lab_is_used_only_if_it_fits():
-    first = lab_with(family="debian")
+    first = lab_with("default", family="debian")
     existing = {"vm": lab_with("vm", family="centos", mode="vm"), "vm-2": None}
     assert advised(LVM, first, existing) == {"lab": "vm"}
     assert advised(DRBD, first, existing)["lab"] == "vm-3"
-    assert advised(LVM, lab_with("vm"))["lab"] == "vm-2"
+
+
+def test_students_on_one_host_are_never_offered_the_same_lab():
+    homes = ["default", "kim", "lee", "a" * 30 + "x", "a" * 30 + "y"]
+    names = [valid_lab_name(advised(LVM, lab_with(home))["lab"]) for home in homes]
+    assert names[:2] == ["vm", "kim-vm"]
+    assert len(set(names)) == len(homes)
 
 
 def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path_factory):
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
-    assert existing_labs() == {}
+    assert candidates(LabHandle(), "kim") == {}
     good, damaged = lab_paths("good"), lab_paths("damaged")
     for paths in (good, damaged):
         paths.root.mkdir(parents=True)
     record = resolved.known(good)
     resolved.save(good, record)
     damaged.record.write_text("{")
-    assert existing_labs() == {"good": record.lab, "damaged": None}
+    assert candidates(LabHandle(), "kim") == {"good": record.lab, "damaged": None}
 
 
 def test_the_highest_node_decides_the_size():

@@ -8,7 +8,6 @@ from labctl.api.course.environment import variable_names
 from labctl.course import catalog, next_exercise
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
-from labctl.errors import UsageError
 
 COURSE = catalog.load(variables=variable_names())
 CONTAINERS = load_lab("spike", environment={})
@@ -47,9 +46,15 @@ def test_a_day_of_which_only_the_rest_needs_another_lab() -> None:
     assert {each.id for each in choice.skipped} == {each.id for each in DAY3} - set(IN_CONTAINERS)
 
 
-def test_a_day_of_which_the_lab_can_hold_nothing_is_refused() -> None:
-    with pytest.raises(UsageError, match="day3/ha-lvm needs virtual machines"):
-        next_exercise.of_day(DAY3[:3], NOTHING, CONTAINERS)
+@pytest.mark.parametrize("track", ["path", "day1"])
+def test_the_track_that_was_asked_for_is_suggested(track: str) -> None:
+    known = passed(DAY1[0].id).model_copy(update={"track": track})
+    assert next_exercise.following(COURSE, known, CONTAINERS, DAY1[0]) == track
+
+
+def test_a_day_goes_on_in_the_second_lab() -> None:
+    known = passed(*IN_CONTAINERS, DAY3[0].id)
+    assert next_exercise.following(COURSE, known, CONTAINERS, DAY3[0]) == "day3"
 
 
 def test_what_is_under_way_comes_first_until_it_is_passed() -> None:

@@ -11,10 +11,13 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course.environment import variable_names
-from labctl.course import catalog, gradebook, progress
+from labctl.context import Context
+from labctl.course import catalog, gradebook, progress, student
 from labctl.course.bilingual import HANGUL
-from labctl.course.progress import CourseProgress, ExerciseRecord
+from labctl.course.progress import CourseProgress
+from labctl.course.record import ExerciseRecord, graded, helped, started
 from labctl.errors import BadFile, UsageError
+from labctl.events import Event
 from labctl.lab import down
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
@@ -26,18 +29,19 @@ COURSE = catalog.load(variables=variable_names())
 
 
 @pytest.fixture
-def paths(tmp_path: Path) -> LabPaths:
+def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     return LabPaths("t-progress", tmp_path)
 
 
 def test_there_is_none_at_first(paths: LabPaths) -> None:
-    assert progress.load(paths) == CourseProgress(lab="t-progress")
+    assert progress.load(paths) == CourseProgress(lab="t-progress", student="root")
     assert not paths.course.exists()
 
 
 def test_a_change_is_there_for_the_next_call(paths: LabPaths) -> None:
-    changed = progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
-    assert progress.load(paths) == changed
+    progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+    changed = progress.load(paths)
     assert changed.of("day1/names").hints == 2
     assert changed.of("day1/ssh") == ExerciseRecord()
 
@@ -98,14 +102,17 @@ def test_calls_at_once_lose_nothing(paths: LabPaths) -> None:
         "[" * 5000,
     ],
 )
-def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str) -> None:
-    path = paths.course
+@pytest.mark.parametrize("whose", ["lab", "student"])
+def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str, whose: str) -> None:
+    path = paths.course if whose == "lab" else student.path_of("root")
     path.parent.mkdir(parents=True)
     path.write_text(content)
-    told: list[Path] = []
-    assert progress.load(paths, damaged=told.append) == CourseProgress(lab="t-progress")
-    assert [one.read_text() for one in told] == [content]
-    assert not path.exists()
+    warnings: list[Event] = []
+    with Context(on_event=warnings.append).active():
+        assert progress.load(paths) == CourseProgress(lab="t-progress", student="root")
+    [aside] = path.parent.glob("*.damaged-*.json")
+    assert [str(aside) in one.message for one in warnings] == [True]
+    assert (aside.read_text(), path.exists(), student.names()) == (content, False, [])
 
 
 def test_a_damaged_record_is_put_aside_by_one_call_only(paths: LabPaths) -> None:
@@ -116,20 +123,21 @@ def test_a_damaged_record_is_put_aside_by_one_call_only(paths: LabPaths) -> None
         fcntl.flock(lock, fcntl.LOCK_EX)
         second = pool.submit(progress.load, paths)
         wait([second], timeout=0.5)
-        good = CourseProgress(lab="x").with_record("day1/names", passed="2026-01-01")
+        good = CourseProgress(lab="x", lang="ko", student="root")
         paths.course.write_text(good.model_dump_json(), encoding="utf-8")
         fcntl.flock(lock, fcntl.LOCK_UN)
         assert second.result(timeout=10) == good
     assert progress.load(paths) == good
 
 
-def test_a_record_of_a_newer_labctl_is_left_alone(paths: LabPaths) -> None:
-    path = paths.course
+@pytest.mark.parametrize(("whose", "content"), [("lab", '{"format": 4}'), ("student", '{"format": 2}')])
+def test_a_record_of_a_newer_labctl_is_left_alone(paths: LabPaths, whose: str, content: str) -> None:
+    path = paths.course if whose == "lab" else student.path_of("root")
     path.parent.mkdir(parents=True)
-    path.write_text('{"format": 3}')
+    path.write_text(content)
     with pytest.raises(BadFile, match="newer"):
         progress.load(paths)
-    assert path.read_text() == '{"format": 3}'
+    assert path.read_text() == content
 
 
 def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
@@ -138,21 +146,21 @@ def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
     def then(changes: dict[str, object]) -> ExerciseRecord:
         return ExerciseRecord.model_validate(record.model_dump() | changes)
 
-    record = then(progress.started(record))
-    record = then(progress.helped(record, hints=2))
-    record = then(progress.helped(record, solved=True))
-    record = then(progress.graded(record, right=1, wrong=1, done=False))
+    record = then(started(record))
+    record = then(helped(record, hints=2))
+    record = then(helped(record, solved=True))
+    record = then(graded(record, right=1, wrong=1, done=False))
     assert (record.passed, record.hints, record.solved) == ("", 2, True)
-    record = then(progress.graded(record, right=2, wrong=0, done=True))
+    record = then(graded(record, right=2, wrong=0, done=True))
     first = record.passed
     assert (record.hints, record.solved, record.checks) == (2, True, 2)
-    record = then(progress.started(record))
-    record = then(progress.helped(record, hints=1))
+    record = then(started(record))
+    record = then(helped(record, hints=1))
     assert (record.passed, record.hints, record.solved) == (first, 2, True)
-    record = then(progress.graded(record, right=2, wrong=0, done=True))
+    record = then(graded(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False)
-    record = then(progress.helped(then(progress.started(record)), solved=True))
-    record = then(progress.graded(record, right=2, wrong=0, done=True))
+    record = then(helped(then(started(record)), solved=True))
+    record = then(graded(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False), "help does not spoil what was reached without"
 
 
@@ -160,7 +168,9 @@ def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
 
 
 def test_an_export_names_its_host() -> None:
-    assert gradebook.export(COURSE, CourseProgress(lab="x"), student="kim")["host"] == socket.gethostname()
+    assert (
+        gradebook.export(COURSE.ids, CourseProgress(lab="x"), student="kim")["host"] == socket.gethostname()
+    )
 
 
 def test_an_export_goes_through_a_link_or_a_device_and_leaves_it(tmp_path: Path) -> None:
@@ -172,7 +182,7 @@ def test_an_export_goes_through_a_link_or_a_device_and_leaves_it(tmp_path: Path)
 
 def test_an_export_has_what_a_teachers_folder_had() -> None:
     known = CourseProgress(lab="x").with_record("extra/motd", passed="2026-01-01")
-    told = gradebook.export(COURSE, known, student="kim")["exercises"]
+    told = gradebook.export(COURSE.ids, known, student="kim")["exercises"]
     assert told["extra/motd"]["state"] == "done"
     assert next(iter(told)) == "day1/snapshot"
 

@@ -29,7 +29,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "packaged": (("labctl.packaged",), ("text", "errors")),
     "files": (("labctl.files",), ("text", "wait")),
     "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
-    "console": (("labctl.console", "labctl.streams"), ("text", "errors", "context")),
+    "console": (("labctl.console", "labctl.streams", "labctl.wrapping"), ("text", "errors", "context")),
     "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
     "cibfile": (("labctl.cibfile",), ("text", "errors", "run")),
     "twin": (("labctl.twin",), ("cibfile", "description", "facts", *GROUND)),
@@ -72,7 +72,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "exercises": (
         ("labctl.course",),
         ("cluster", "checks", "probe", "facts", "guest", "engine.base", "description", "yamlfile",
-         "scheduler", *GROUND),
+         "scheduler", "host", *GROUND),
     ),
     "drills": (
         ("labctl.drills",),
@@ -115,7 +115,7 @@ ONLY_IN = {
         "labctl.guest.scripts.run_agent",
         "labctl.guest.scripts.watch",
     ),
-    "rich": ("labctl.console", "labctl.streams"),
+    "rich": ("labctl.console", "labctl.streams", "labctl.wrapping"),
 }
 OTHER_WAYS_TO_START_A_PROGRAM = {
     "os.system", "os.popen", "os.posix_spawn", "os.posix_spawnp", "os.spawnv", "os.spawnl", "pty.spawn",

@@ -237,6 +237,6 @@ def test_an_old_snapshot_can_be_restored(monkeypatch: pytest.MonkeyPatch) -> Non
 
 @pytest.mark.usefixtures("old")
 def test_an_old_record_of_progress_is_read() -> None:
-    found = progress.load(lab_paths("course"), damaged=lambda path: pytest.fail(str(path)))
+    found = progress.load(lab_paths("course"))
     assert (found.active, found.lang) == ("day1/cluster", "ko")
     assert found.of("day1/ssh").passed == "2026-12-18T09:20:00+00:00"

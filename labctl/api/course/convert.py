@@ -13,7 +13,6 @@ from labctl.checks.result import CheckResult
 from labctl.course import catalog, guide, needs
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, SolutionStep
-from labctl.course.fact_checks import PointResult
 from labctl.course.progress import CourseProgress
 from labctl.description.model import Lab
 from labctl.text import InlineTranslation, Text
@@ -23,9 +22,9 @@ KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")
 
 
 def exercise_list(
-    course: catalog.Catalog, record: CourseProgress, description: Lab | None
+    lab: str, course: catalog.Catalog, record: CourseProgress, description: Lab | None
 ) -> results.ExerciseList:
-    """description: None if the lab does not exist yet."""
+    """record: that of the lab with the active exercise.  description: None if the lab does not exist."""
 
     def info(exercise: Exercise) -> results.ExerciseInfo:
         history = record.of(exercise.id)
@@ -49,8 +48,10 @@ def exercise_list(
         for day in course.days
     ]
     return results.ExerciseList(
-        lab=record.lab,
+        lab=lab,
         active=record.active,
+        active_lab=record.lab,
+        student=record.student,
         exercises=[exercise for day in days for exercise in day.exercises],
         days=days,
         beginners_path=[info(exercise) for exercise in course.of_day(catalog.PATH)],
@@ -64,6 +65,7 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
     console = exercise.enter == "exec" and workplace.mode == "vm"
     return results.Assignment(
         id=exercise.id,
+        lab=env.lab.name,
         title=exercise.title.text,
         aim=env.fill_text(exercise.aim.text),
         tasks=[env.fill_text(task.text) for task in exercise.tasks],
@@ -87,14 +89,22 @@ def slide(topic: str) -> Text:
 
 
 def unavailable(exercises: Iterable[Exercise], lab: Lab, existing: needs.Labs) -> list[results.Unavailable]:
-    return [
-        results.Unavailable(
-            id=exercise.id,
-            needs=needs.unmet(exercise, lab),
-            command=needs.second_lab(exercise, lab, existing),
-        )
-        for exercise in exercises
-    ]
+    def one(exercise: Exercise) -> results.Unavailable:
+        other, lacking = needs.other_lab(exercise, lab, existing), needs.unmet(exercise, lab)
+        command = other.command(exercise)
+        return results.Unavailable(id=exercise.id, needs=lacking, lab=other.name, command=command)
+
+    return [one(exercise) for exercise in exercises]
+
+
+def hints(env: ExerciseEnv, exercise: Exercise, count: int) -> results.Hints:
+    return results.Hints(
+        lab=env.lab.name,
+        exercise=exercise.id,
+        hints=[env.fill_text(hint.text) for hint in exercise.hints[:count]],
+        total=len(exercise.hints),
+        exhausted=count > len(exercise.hints),
+    )
 
 
 def solution_step(env: ExerciseEnv, exercise: Exercise, step: SolutionStep) -> results.SolutionStep:
@@ -125,27 +135,3 @@ def grade(lab: str, exercise: str | None, checks: Sequence[CheckResult], **extra
         done=counts["passed"] == len(checks),
         **extra,
     )
-
-
-def marks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult]) -> results.Marks:
-    points = [
-        results.Point(
-            id=check.id,
-            node=check.node,
-            task=check.task,
-            status=check.status.value,
-            expected=check.expected,
-            found=list(check.found),
-            hint=check.hint,
-        )
-        for check in checks
-    ]
-    # A skipped proof does not hide that the task's other checks have passed.
-    precedence: tuple[results.Status, ...] = ("failed", "passed", "skipped")
-    tasks = []
-    for number, task in enumerate(exercise.tasks, start=1):
-        statuses = {point.status for point in points if point.task == number}
-        status = next((each for each in precedence if each in statuses), None)
-        tasks.append(results.TaskMark(number=number, text=env.fill_text(task.text), status=status))
-    ok = not any(check.failed for check in checks)
-    return results.Marks(exercise=exercise.id, ok=ok, tasks=tasks, points=points)

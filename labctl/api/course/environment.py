@@ -4,23 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from pathlib import Path
 
 from labctl.api.handle import LabHandle
 from labctl.course import needs
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
 from labctl.course.variables import of_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
 from labctl.engine.pace import Pace
-from labctl.errors import BadFile, HostLacks, LabError
+from labctl.errors import BadFile
 from labctl.image.family import families, load_family
-from labctl.lab import engine, resolved
+from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap
-from labctl.paths import lab_paths, labs_root
 from labctl.storage import saveconfig
-from labctl.text import Joined, Text
 
 
 class LocalLab:
@@ -89,44 +85,6 @@ def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[Exercise
         yield env
     finally:
         env.disconnect()
-
-
-def existing_labs() -> dict[str, Lab | None]:
-    """The labs of this host by name; None for one whose description cannot be read."""
-
-    def described(directory: Path) -> Lab | None:
-        try:  # with a directory, load() does not migrate a record in an older format
-            found = resolved.load(lab_paths(directory.name), directory)
-        except (LabError, OSError):
-            return None
-        return found.lab if found else None
-
-    return {directory.name: described(directory) for directory in labs_root().glob("*/")}
-
-
-def require_capacity(lab: LabHandle, exercise: Exercise) -> None:
-    """Raises HostLacks if the exercise needs a second lab of VMs that would not fit next to this lab."""
-    from labctl.host import capacity
-
-    description = lab.description()
-    if not needs.unmet(exercise, description) or needs.NEED_VM.isdisjoint(exercise.needs):
-        return
-    guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in description.nodes]
-    if "block" in exercise.needs:
-        guests.append(capacity.target_guest())
-    try:
-        host = capacity.read_host(lab.paths.root)
-        capacity.fit(guests, host, "kvm", disk=lab.paths.root)  # a lower bound: emulated VMs need more
-    except HostLacks as error:
-        raise HostLacks(
-            Text(
-                "Exercise {id} needs virtual machines, but this host lacks the free resources for them.",
-                id=exercise.id,
-            ),
-            details=Joined(" ", filter(None, [error.message, error.details])),
-            fix=f"labctl down --keep{lab.flag} && {needs.second_lab(exercise, description, existing_labs())}",
-            code="exercise.no_capacity",
-        ) from None
 
 
 def variable_names() -> frozenset[str]:

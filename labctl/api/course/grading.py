@@ -2,26 +2,35 @@
 
 from __future__ import annotations
 
-from labctl.api.course import convert
+from collections.abc import Callable, Sequence
+
+from labctl.api.course import convert, marks
 from labctl.api.course.environment import connected
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
 from labctl.api.handle import LabHandle
-from labctl.course import progress
+from labctl.checks.result import Status
+from labctl.course import progress, record
 from labctl.course.exercise import Exercise
+from labctl.course.fact_checks import PointResult
 from labctl.course.grade import grade
 from labctl.course.progress import CourseProgress
+from labctl.course.record import ExerciseRecord
 from labctl.course.scheduler_checks import ineffective_constraints_on
 from labctl.errors import is_full
 from labctl.text import Text
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
-    """Grade once, without proofs, waiting or recording."""
+    """Grade once, without proofs or waiting. Only the set of failing checks is recorded."""
     with connected(lab) as env:
         checks = grade(env, exercise, proofs=False, wait=False)
-    require_active(lab, load_record(lab), exercise)
-    return convert.grade(lab.name, exercise.id, checks, marks=convert.marks(env, exercise, checks))
+    known = load_record(lab)
+    require_active(lab, known, exercise)
+    history = known.of(exercise.id)
+    if _failing(history, checks) != history.failing:
+        _record(lab, exercise, lambda now: {"failing": _failing(now, checks)})
+    return convert.grade(lab.name, exercise.id, checks, marks=marks.of_checks(env, exercise, checks))
 
 
 def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
@@ -30,24 +39,14 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
         failed = [one.message for one in checks if one.failed]
         constraints = ineffective_constraints_on(env.node(exercise.workplace)) if failed else []
     notes = [note for note in constraints if not any(note in message for message in failed)]
-    marks = convert.marks(env, exercise, checks)
-    result = convert.grade(lab.name, exercise.id, checks, marks=marks, notes=notes)
-    _record(lab, exercise, result)
-    return result
+    tasks = marks.of_checks(env, exercise, checks)
+    result = convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
 
+    def graded(history: ExerciseRecord) -> dict[str, object]:
+        changes = record.graded(history, right=result.passed, wrong=result.failed, done=result.done)
+        return changes | {"failing": _failing(history, checks)}
 
-def _record(lab: LabHandle, exercise: Exercise, result: Grade) -> None:
-    def graded(record: CourseProgress) -> CourseProgress:
-        require_active(lab, record, exercise)
-        history = record.of(exercise.id)
-        changes = progress.graded(history, right=result.passed, wrong=result.failed, done=result.done)
-        return record.with_record(exercise.id, **changes)
-
-    try:
-        progress.change(lab.paths, graded)
-    except OSError as error:
-        if not is_full(error):
-            raise
+    if not _record(lab, exercise, graded):
         lab.context.warn(
             Text(
                 "The disk is full, so this grade was not recorded. `{reset}` restarts the exercise and frees"
@@ -55,3 +54,25 @@ def _record(lab: LabHandle, exercise: Exercise, result: Grade) -> None:
                 reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
         )
+    return result
+
+
+def _failing(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, record.Failure]:
+    failed = {one.id: one.task for one in checks if one.failed}
+    return record.failing(history, failed, {one.id for one in checks if one.status is Status.SKIPPED})
+
+
+def _record(lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]) -> bool:
+    """Change the exercise's record. Returns False if the disk is full."""
+
+    def changed(known: CourseProgress) -> CourseProgress:
+        require_active(lab, known, exercise)
+        return known.with_record(exercise.id, **how(known.of(exercise.id)))
+
+    try:
+        progress.change(lab.paths, changed)
+    except OSError as error:
+        if not is_full(error):
+            raise
+        return False
+    return True

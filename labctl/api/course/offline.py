@@ -1,16 +1,13 @@
-"""The parts of the course that need neither a lab nor root: the guide, lint, and the class report."""
+"""The parts of the course that need no lab: the guide, lint, and the class report."""
 
 from __future__ import annotations
 
-import contextlib
-import os
-import pwd
-import socket
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.api.course import results
+from labctl.api.handle import require_root
 from labctl.context import Context, current
 from labctl.errors import UsageError
 from labctl.language import Code, known
@@ -30,14 +27,6 @@ def valid_language(name: str) -> Code:
             code="language.unknown",
         )
     return code
-
-
-def default_student(context: Context) -> str:
-    """The name of the context's owner, or else of the user who ran sudo, or else of the host."""
-    if context.owner is not None:
-        with contextlib.suppress(KeyError):
-            return pwd.getpwuid(context.owner).pw_name
-    return os.environ.get("SUDO_USER") or socket.gethostname()
 
 
 def guide(page: str = "day1", language: str = "en") -> results.GuidePage:
@@ -83,7 +72,7 @@ def _findings(mistakes: Iterable[Mistake]) -> list[results.Finding]:
 
 
 def class_report(
-    directory: Path | str,
+    directory: Path | str | None = None,
     *,
     student: str | None = None,
     courses: Iterable[Path | str] = (),
@@ -91,6 +80,7 @@ def class_report(
 ) -> results.ClassReport:
     """Merge the exports in a directory and its subdirectories. Raises UsageError.
 
+    directory: by default, report on the students' records on this host, which requires root.
     student: report only this one.  courses: directories with additional exercises.
     """
     from labctl.api.course.selection import load_catalog
@@ -99,7 +89,12 @@ def class_report(
 
     context = context or current()
     course = load_catalog(context, [*map(Path, courses)])
-    merged = exports.merge(Path(directory))
+    if directory is None:
+        require_root()
+        with context.active():
+            merged = exports.on_this_host(course)
+    else:
+        merged = exports.merge(Path(directory))
     for problem in merged.damaged:
         context.warn(problem)
     if student is not None:
@@ -140,10 +135,14 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
     unfinished = {
         name: one.started for name, one in record.exercises.items() if one.started and not one.passed
     }
+    latest = max(unfinished, key=unfinished.__getitem__, default=None)
+    failing = record.of(latest).failing if latest else {}
     return results.StudentSummary(
         student=student,
         overall=score(exercises),
         days={day: score(names) for day, names in days.items()},
         hints=sum(one.hints for one in record.exercises.values()),
-        current=max(unfinished, key=unfinished.__getitem__, default=None),
+        current=latest,
+        solved=[name for name, one in record.exercises.items() if one.solves or one.solved or one.helped],
+        failing={name: results.Failure(**one.model_dump()) for name, one in failing.items()},
     )

@@ -15,6 +15,7 @@ from labctl.text import translate
 
 State = Literal["todo", "open", "done"]
 Status = Literal["passed", "failed", "skipped"]
+TaskState = Literal["done", "failed", "blocked", "ready", "unchecked"]
 EnglishMessage = Annotated[Message, PlainSerializer(str, return_type=str)]
 """Translatable for display, but English in the document, as released."""
 
@@ -47,6 +48,8 @@ class ExerciseList(Result):
     lab: str
     active: str = Field(description="Id of the active exercise; empty if there is none.")
     exercises: list[ExerciseInfo]
+    active_lab: str = Field(description="The lab that holds the active exercise; `lab` if there is none.")
+    student: str = Field(description="Whose progress this is.")
     days: list[Day] = internal([])
     beginners_path: list[ExerciseInfo] = internal([])
 
@@ -58,6 +61,7 @@ class Assignment(Result):
     """An exercise as the learner reads it. It reveals neither the hints nor the case."""
 
     id: str
+    lab: str = Field(description="The lab in which it runs.")
     title: Message
     aim: Message
     tasks: list[Message]
@@ -78,14 +82,28 @@ class Unavailable(Result):
 
     id: str
     needs: Message
+    lab: str = Field(description="The name of the second lab.")
     command: str = Field(description="Creates a second lab and starts the exercise there.")
+
+
+class LabOffer(Result):
+    """A second lab for an exercise that this lab cannot run."""
+
+    exercise: str
+    needs: Message
+    lab: str = Field(description="Its name; pass it to start() as `other_lab`.")
+    exists: bool = Field(description="It exists already, and would be reset.")
+    machines: bool = Field(description="It is to be created with virtual machines.")
+    up: list[str] = Field(description="The arguments of labctl that create or start it.")
+    command: str = Field(description="Starts that lab and the exercise.")
 
 
 class Started(Result):
     """The result of starting or resuming an exercise."""
 
-    lab: str
+    lab: str = Field(description="The lab in which the exercise runs.")
     exercise: Assignment | None = Field(description="Null if the lab can run nothing more of the given day.")
+    student: str = Field(description="Whose record gets the grade.")
     resumed: bool = Field(default=False, description="It was active already; the lab was not changed.")
     backup: str | None = Field(default=None, description="Snapshot of the lab before its first exercise.")
     cleared: str | None = Field(default=None, description="The day whose progress was reset.")
@@ -129,10 +147,25 @@ class Point(Result):
     hint: Message = Field(description="A command that shows more, if it failed.")
 
 
+class Problem(Result):
+    """A failed check, on all nodes where it fails."""
+
+    id: str
+    nodes: list[str]
+    expected: Message
+    found: list[Message] = Field(description="Each finding once, after the nodes to which it applies.")
+    hint: Message = Field(description="A command that shows more; may be empty.")
+
+
 class TaskMark(Result):
     number: int
     text: Message
-    status: Status | None = Field(description="Null if no check belongs to the task.")
+    status: Status | None = Field(description="The worst result of its checks; null if it has none.")
+    state: TaskState = Field(
+        description="`blocked`: a check waits for another one. `ready`: only proofs are left, which a full"
+        " grading runs. `unchecked`: it has no check, and is `done` with the whole exercise."
+    )
+    problems: list[Problem]
 
 
 class Marks(Result):
@@ -140,7 +173,9 @@ class Marks(Result):
 
     exercise: str
     ok: bool = Field(description="No check failed; some may have been skipped.")
+    done: int = Field(description="Number of tasks that are done.")
     tasks: list[TaskMark]
+    problems: list[Problem] = Field(description="Failed checks that belong to no task.")
     points: list[Point]
 
 
@@ -263,6 +298,19 @@ class Record(Result):
     wrong: int
 
 
+class Failure(Result):
+    since: str
+    task: int | None
+
+
+class Activity(Result):
+    """What a teacher needs to see who is stuck."""
+
+    failing: dict[str, Failure] = Field(description="The checks that fail in the current attempt, by id.")
+    solves: int = Field(description="Number of attempts that used the reference solution.")
+    updated: str = Field(description="Time of the last start, hint, solution or grading.")
+
+
 class Export(Result):
     """One learner's progress."""
 
@@ -272,6 +320,7 @@ class Export(Result):
     lab: str
     exported: str
     exercises: dict[str, Record]
+    activity: dict[str, Activity] = Field(default={}, description="Only for exercises that were started.")
 
     def write(self, path: Path) -> None:
         """Save it for `labctl progress report`. Raises UsageError if path cannot be a file."""
@@ -291,6 +340,8 @@ class StudentSummary(Result):
     days: dict[str, Score]
     hints: int
     current: str | None = Field(description="The exercise started last and not yet passed.")
+    solved: list[str] = Field(description="The exercises in which the reference solution was ever used.")
+    failing: dict[str, Failure] = Field(description="The failing checks of the current exercise.")
 
 
 class ClassReport(Result):

@@ -5,26 +5,29 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from labctl.api.course import other_labs
 from labctl.api.handle import LabHandle
 from labctl.context import Context
-from labctl.course import cases, catalog, progress
+from labctl.course import cases, catalog, migration, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
-from labctl.errors import UsageError
+from labctl.errors import LabError, UsageError, is_full
 from labctl.text import Text
 
 
-def load_record(lab: LabHandle) -> CourseProgress:
-    """The lab's progress. A damaged file is renamed, with a warning. Raises UsageError, BadFile."""
+def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
+    """progress.load(), after migrating older formats. The lab need not exist. Raises UsageError, BadFile."""
+    try:
+        migration.migrate(lab.paths)
+    except OSError as error:
+        if not is_full(error):  # on a full disk the old record is read in place
+            raise
+    return progress.load(lab.paths, student).model_copy(update={"lab": lab.name})
 
-    def warn(path: Path) -> None:
-        lab.context.warn(
-            Text(
-                "The progress file was damaged and has been moved to {path}. Progress starts over.", path=path
-            )
-        )
 
-    return progress.load(lab.require_exists(), damaged=warn)
+def student_of(lab: LabHandle) -> str:
+    """Whose record the caller sees in this lab, even if the active exercise is another student's."""
+    return progress.student_of(load_record(lab))
 
 
 def load_catalog(context: Context, directories: Sequence[Path], only: Iterable[str] = ()) -> catalog.Catalog:
@@ -47,14 +50,20 @@ def directories_for(given: Sequence[Path], record: CourseProgress) -> Sequence[P
 
 def active_id(lab: LabHandle, record: CourseProgress) -> str:
     """Raises UsageError if no exercise is active."""
-    if not record.active:
-        raise UsageError(
-            Text("No exercise is active in lab {lab}.", lab=lab.name),
-            details=Text("`labctl exercise list` shows all exercises."),
-            fix=f"labctl exercise day1{lab.flag}",
-            code="exercise.none_active",
-        )
-    return record.active
+    if record.active:
+        return record.active
+    lab.require_exists()
+    details, fix = Text("`labctl exercise list` shows all exercises."), f"labctl exercise day1{lab.flag}"
+    for other, state in other_labs.states(lab):
+        if state.active and state.owner and state.belongs_to(record.student):
+            details = Text("Your exercise {id} is active in lab {lab}.", id=state.active, lab=other.name)
+            fix = f"labctl exercise {state.active} --lab {other.name}"
+    raise UsageError(
+        Text("No exercise is active in lab {lab}.", lab=lab.name),
+        details=details,
+        fix=fix,
+        code="exercise.none_active",
+    )
 
 
 def find_started(
@@ -64,6 +73,17 @@ def find_started(
     name = name or active_id(lab, record)
     course = load_catalog(lab.context, directories_for(directories, record), only=[name])
     return cases.last_started(course.find(name), record)
+
+
+def find_previous(directories: Sequence[Path], record: CourseProgress) -> Exercise | None:
+    """The active exercise, to clean up after it; None if there is none, or its file is gone."""
+    if not record.active:
+        return None
+    try:
+        course = catalog.load(directories_for(directories, record), only=[record.active])
+        return course.find(record.active)
+    except LabError:
+        return None
 
 
 def require_active(lab: LabHandle, record: CourseProgress, exercise: Exercise) -> None:

@@ -1,0 +1,100 @@
+"""Turns the results of an exercise's checks into one mark for each task."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.api.course import results
+from labctl.checks.result import Status
+from labctl.course.check_types import Proof
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import Exercise
+from labctl.course.fact_checks import PointResult
+from labctl.text import Joined
+
+PRECEDENCE: tuple[results.Status, ...] = ("failed", "skipped", "passed")
+
+
+def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult]) -> results.Marks:
+    deferred = _deferred_proofs(exercise, checks)
+    complete = all(check.status is Status.PASSED for check in checks)
+    tasks = []
+    for number, task in enumerate(exercise.tasks, start=1):
+        own = [check for check in checks if check.task == number]
+        status = next((each for each in PRECEDENCE if any(one.status.value == each for one in own)), None)
+        state: results.TaskState = "done"
+        if status == "failed":
+            state = "failed"
+        elif status == "skipped":
+            skipped = {one.id for one in own if one.status is Status.SKIPPED}
+            state = "ready" if skipped <= deferred else "blocked"
+        elif status is None and not complete:
+            state = "unchecked"
+        text = env.fill_text(task.text)
+        tasks.append(
+            results.TaskMark(number=number, text=text, status=status, state=state, problems=_problems(own))
+        )
+    return results.Marks(
+        exercise=exercise.id,
+        ok=not any(check.failed for check in checks),
+        done=sum(task.state == "done" for task in tasks),
+        tasks=tasks,
+        problems=_problems([check for check in checks if check.task is None]),
+        points=[_point(check) for check in checks],
+    )
+
+
+def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[str]:
+    """The proofs that wait for no failed check, so that a full grading would run them."""
+    unpassed = {check.id for check in checks if check.status is not Status.PASSED}
+    deferred: set[str] = set()
+    for check in exercise.checks:
+        if isinstance(check, Proof) and unpassed.intersection([*check.requires, *check.checks]) <= deferred:
+            deferred.add(check.id)
+    return deferred & {check.id for check in checks if check.status is Status.SKIPPED}
+
+
+def _problems(checks: Sequence[PointResult]) -> list[results.Problem]:
+    """One for each failed check, with its nodes merged."""
+    by_id: dict[str, list[PointResult]] = {}
+    for check in checks:
+        if check.failed:
+            by_id.setdefault(check.id, []).append(check)
+    return [
+        results.Problem(
+            id=name,
+            nodes=[one.node for one in failed if one.node],
+            expected=failed[0].expected or failed[0].message,
+            found=_found(failed),
+            hint=failed[0].hint,
+        )
+        for name, failed in by_id.items()
+    ]
+
+
+def _found(failed: Sequence[PointResult]) -> list[str]:
+    """Each finding once, after the nodes to which it applies."""
+    nodes: dict[str, list[str]] = {}
+    for one in failed:
+        for finding in one.found:
+            nodes.setdefault(finding, []).extend(filter(None, [one.node]))
+    return [
+        Joined(": ", [", ".join(names), finding]) if names and not _begins(finding, names) else finding
+        for finding, names in nodes.items()
+    ]
+
+
+def _begins(finding: str, names: Sequence[str]) -> bool:
+    return len(names) == 1 and finding.startswith((f"{names[0]} ", f"{names[0]}:"))
+
+
+def _point(check: PointResult) -> results.Point:
+    return results.Point(
+        id=check.id,
+        node=check.node,
+        task=check.task,
+        status=check.status.value,
+        expected=check.expected,
+        found=list(check.found),
+        hint=check.hint,
+    )

@@ -1,0 +1,160 @@
+"""Chooses an exercise and its lab, and starts or resumes it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.api.course import convert, other_labs, results, selection
+from labctl.api.course.environment import connected, environment_of
+from labctl.api.handle import LabHandle
+from labctl.course import attempt, cases, needs, next_exercise, progress
+from labctl.course import student as students
+from labctl.course.exercise import Exercise
+from labctl.course.progress import CourseProgress
+from labctl.text import Text
+
+
+@dataclass(frozen=True)
+class Choice:
+    """What a name stands for.
+
+    lab: the home lab, or the second lab if the exercise is active there.
+    exercise: None if the lab can run nothing more of the day.
+    track, day: the name and its exercises, if it is a day or the path.  skipped: those the lab cannot run.
+    """
+
+    home: LabHandle
+    lab: LabHandle
+    student: str
+    directories: tuple[Path, ...]
+    exercise: Exercise | None
+    track: str = ""
+    day: tuple[Exercise, ...] = ()
+    skipped: tuple[Exercise, ...] = ()
+
+    @property
+    def elsewhere(self) -> Exercise | None:
+        """The exercise that comes next, if it needs another lab."""
+        exercise = self.exercise or next(iter(self.skipped), None)
+        return exercise if exercise and needs.unmet(exercise, self.lab.description()) else None
+
+    def plan(self, exercise: Exercise, name: str | None = None) -> needs.OtherLab:
+        existing = other_labs.candidates(self.home, self.student)
+        return needs.other_lab(exercise, self.home.description(), existing, name or "")
+
+
+def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, reset: bool) -> Choice:
+    working = other_labs.working_lab(home)
+    working.require_exists()
+    student = selection.student_of(home if home.exists else working)
+    record = selection.load_record(working, student)
+    name = name or selection.active_id(working, record)
+    if name == record.active:
+        directories = tuple(selection.directories_for(directories, record))
+    course = selection.load_catalog(home.context, directories, only=[name])
+    if not course.is_day(name):
+        exercise = course.find(name)
+        return Choice(home, working if exercise.id == record.active else home, student, directories, exercise)
+
+    day = course.of_day(name)
+    active = next((each for each in day if each.id == record.active and not record.of(each.id).passed), None)
+    if active and not reset and working is not home:
+        return Choice(home, working, student, directories, active, name, day)
+    description = home.description()
+    basis = CourseProgress(lab=home.name) if reset else selection.load_record(home, student)
+    found = next_exercise.of_day(day, basis, description)
+    unfit = tuple(each for each in day if needs.unmet(each, description))
+    if found.skipped and unfit == day:
+        return Choice(home, home, student, directories, found.skipped[0], name, day)
+    skipped = tuple(each for each in unfit if not basis.of(each.id).passed)
+    return Choice(home, home, student, directories, found.exercise, name, day, skipped)
+
+
+def offer(choice: Choice, other_lab: str | None) -> results.LabOffer | None:
+    if (exercise := choice.elsewhere) is None:
+        return None
+    plan = choice.plan(exercise, other_lab)
+    other_labs.require_capacity(choice.home, exercise, plan)
+    return results.LabOffer(
+        exercise=exercise.id,
+        needs=needs.unmet(exercise, choice.lab.description()),
+        lab=plan.name,
+        exists=not plan.options,
+        machines=plan.options.get("mode") == "vm",
+        up=plan.up,
+        command=plan.command(exercise),
+    )
+
+
+def start(choice: Choice, *, reset: bool, other_lab: str | None, lock_timeout: float) -> results.Started:
+    home, lab, exercise, created = choice.home, choice.lab, choice.exercise, False
+    skipped = choice.skipped
+    if other_lab and (elsewhere := choice.elsewhere):
+        created = other_labs.provide(home, elsewhere, choice.student, other_lab, lock_timeout)
+        lab, exercise, skipped = LabHandle(other_lab, home.context), elsewhere, ()
+    existing = other_labs.candidates(home, choice.student) if skipped else {}
+    result = results.Started(
+        lab=lab.name,
+        exercise=None,
+        student=choice.student,
+        skipped=convert.unavailable(skipped, lab.description(), existing),
+    )
+    if exercise is None:
+        return result
+    if needs.unmet(exercise, lab.description()):
+        other_labs.require_capacity(lab, exercise, choice.plan(exercise))
+        needs.require(exercise, lab.description(), other_labs.candidates(home, choice.student))
+
+    record = selection.load_record(lab)
+    link = _link(choice, exercise, lab, record)
+    if not reset and cases.is_active(exercise, record):
+        lab.require_running()
+        if any(getattr(record, field) != value for field, value in link.items()):
+            progress.update(lab.paths, **link)
+        other_labs.release(home, keep=lab.name)
+        if not record.belongs_to(choice.student):
+            lab.context.warn(
+                Text(
+                    "{owner} started this exercise, and gets its grade. `{reset}` restarts it as yours.",
+                    owner=record.owner,
+                    reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
+                )
+            )
+        assignment = convert.assignment(environment_of(lab), cases.last_started(exercise, record))
+        return result.model_copy(update={"exercise": assignment, "resumed": True, "student": record.student})
+
+    exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))
+    with connected(lab, lock_timeout=lock_timeout) as env:
+        backup = attempt.start(
+            env,
+            lab.paths,
+            exercise,
+            previous=selection.find_previous(choice.directories, record),
+            reset=reset,
+            folders=choice.directories,
+            backup=not created,
+            student=choice.student,
+            lab_state={"assigned": record.assigned, **link}
+            | ({"assigned": True} if students.named() else {}),
+            say=lab.context.say,
+        )
+    other_labs.release(home, keep=lab.name)
+    cleared = {each.id for each in choice.day} if reset else set()
+    if cleared:  # only after the start: a locked lab must keep its progress
+        progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
+    changes = {"backup": backup or None, "cleared": choice.track if cleared else None}
+    return result.model_copy(update={"exercise": convert.assignment(env, exercise), **changes})
+
+
+def _link(choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProgress) -> dict[str, object]:
+    """The fields of the lab's state that say how the student got there."""
+    link: dict[str, object] = {
+        "track": choice.track or (record.track if exercise.id == record.active else "")
+    }
+    if lab.name != choice.home.name:
+        link["home"] = choice.home.name
+        if choice.home.exists:
+            home = progress.of_lab(choice.home.paths)
+            link |= {"lang": home.lang or record.lang, "assigned": home.assigned or record.assigned}
+    return link

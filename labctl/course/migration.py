@@ -1,0 +1,99 @@
+"""Moves the record in a lab's progress file (formats 1 and 2) into a student's record."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import pwd
+import re
+from collections.abc import Iterator
+
+from labctl.context import current
+from labctl.course import progress
+from labctl.course import student as students
+from labctl.course.needs import NEED_SCENARIO
+from labctl.course.progress import CourseProgress
+from labctl.errors import LabError, is_full
+from labctl.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
+from labctl.text import Text
+
+# The names that labctl suggested along with those formats.
+# A lab with another name may be that of a classmate who uses the same login.
+SUGGESTED = re.compile(rf"({'|'.join([DEFAULT_LAB, 'vm', 'disks', 'nodes', *NEED_SCENARIO])})(-\d+)?")
+
+
+def migrate(paths: LabPaths) -> None:
+    """Migrate this lab, and the caller's other labs with suggested names. Raises OSError, LabError."""
+    _migrate(paths, students.named())
+    if students.named():
+        return
+    for directory in labs_root().glob("*/"):
+        if SUGGESTED.fullmatch(directory.name) and directory.name != paths.lab:
+            with contextlib.suppress(LabError):  # it is reported when that lab is used
+                other = lab_paths(directory.name)
+                if progress.of_lab(other).format < progress.FORMAT and _creator(other) == students.login():
+                    _migrate(other, "")
+
+
+def _migrate(paths: LabPaths, named: str) -> None:
+    if progress.of_lab(paths).format == progress.FORMAT:
+        return
+    with progress.locked(paths) as old:
+        if old.format == progress.FORMAT:
+            return
+        student = named or _creator(paths)
+        _adopt(paths.lab, old, student)
+        owned = {"student": student, "owner": student if old.exercises else "", "assigned": bool(named)}
+        new = old.model_copy(update={**owned, "format": progress.FORMAT})
+        progress.save(paths, progress.with_attempt(new))
+
+
+@contextlib.contextmanager
+def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
+    """Save the lab's old record around a block that removes the lab; on a full disk, afterwards.
+
+    use_named: the student that the caller names is meant for this lab.
+    """
+    try:
+        old = students.read(paths.course, CourseProgress, progress.FORMAT)
+    except (*students.DAMAGE, LabError, OSError):  # nothing here may prevent the removal
+        old = None
+    if old is None or old.format == progress.FORMAT:
+        yield
+        return
+    student = (use_named and students.named()) or _creator(paths)
+    try:
+        _adopt(paths.lab, old, student)
+        postponed = False
+    except OSError as error:
+        if not (postponed := is_full(error)):
+            raise
+    yield
+    if postponed:
+        _adopt(paths.lab, old, student)
+
+
+def _adopt(lab: str, old: CourseProgress, student: str) -> None:
+    """Merge an old record into the student's, and keep a copy in case it was another person's. Idempotent."""
+    if not old.exercises:
+        return
+    counted = {
+        name: one.model_copy(update={"solves": int(one.solved or one.helped)})
+        for name, one in old.exercises.items()
+    }
+    students.change(student, lambda record: record.merged(counted, old.cases))
+    copies = students_root() / "migrated"
+    copies.mkdir(exist_ok=True)
+    students.write(copies / f"{lab}.json", old)
+    current().note(
+        Text("The progress in lab {lab} was added to the record of {student}.", lab=lab, student=student)
+    )
+
+
+def _creator(paths: LabPaths) -> str:
+    """The user who last started the lab through sudo (labctl.bubble.settings), or else the caller."""
+    with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
+        settings = json.loads((paths.conf / "bubble.json").read_text(encoding="utf-8"))
+        if uid := max(settings["callers"]):
+            return pwd.getpwuid(uid).pw_name
+    return students.login()

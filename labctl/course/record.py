@@ -1,0 +1,89 @@
+"""The history of one exercise, and how starting, help and grading change it."""
+
+from __future__ import annotations
+
+import datetime as dt
+from collections.abc import Collection, Mapping
+from typing import Annotated
+
+from pydantic import Field
+
+from labctl.description.sections import Frozen
+
+Count = Annotated[int, Field(ge=0)]
+
+
+class Failure(Frozen):
+    """since: when the check was first seen failing, without a pass in between."""
+
+    since: str
+    task: int | None = None
+
+
+class ExerciseRecord(Frozen):
+    """Times are UTC in ISO 8601, or "".
+
+    hints, solved: the help used in the attempt that passed, or else in the last one.
+    shown, helped: the help used in the current attempt.
+    checks: the number of gradings.  right, wrong: passed and failed checks of the last grading.
+    failing: by check id, in the current attempt.  solves: the attempts that used the solution.
+    updated: the last change of this record.
+    """
+
+    started: str = ""
+    passed: str = ""
+    finished: str = ""
+    hints: Count = 0
+    solved: bool = False
+    shown: Count = 0
+    helped: bool = False
+    checks: Count = 0
+    right: Count = 0
+    wrong: Count = 0
+    failing: Mapping[str, Failure] = Field(default_factory=dict)
+    solves: Count = 0
+    updated: str = ""
+
+
+def now() -> str:
+    return dt.datetime.now(dt.UTC).isoformat(timespec="seconds")
+
+
+def started(record: ExerciseRecord) -> dict[str, object]:
+    """The fields that change when an attempt starts."""
+    again = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
+    return again if record.passed else again | {"hints": 0, "solved": False}
+
+
+def helped(
+    record: ExerciseRecord, *, hints: int | None = None, solved: bool | None = None
+) -> dict[str, object]:
+    """The fields that change when a hint or the solution is shown."""
+    shown = record.shown if hints is None else hints
+    ran = record.helped if solved is None else solved
+    solves = record.solves + (ran and not record.helped)
+    changes: dict[str, object] = {"shown": shown, "helped": ran, "solves": solves, "updated": now()}
+    return changes if record.passed else changes | {"hints": shown, "solved": ran}
+
+
+def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
+    """The fields that change with a grading. Passing without the solution replaces passing with it."""
+    changes: dict[str, object] = {"checks": record.checks + 1, "updated": now()}
+    if wrong or right >= record.right or not record.passed:  # otherwise it only skipped the proofs
+        changes |= {"right": right, "wrong": wrong}
+    if done and (not record.passed or (record.solved and not record.helped)):
+        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped}
+    return changes
+
+
+def failing(
+    record: ExerciseRecord, failed: Mapping[str, int | None], skipped: Collection[str]
+) -> dict[str, Failure]:
+    """The failures after an evaluation. failed: each check's task. A skipped check keeps its entry."""
+    kept = {name: one for name, one in record.failing.items() if name in failed or name in skipped}
+    return {name: Failure(since=now(), task=task) for name, task in failed.items()} | kept
+
+
+def better(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
+    """Of two records of one exercise: the passed one, the one without the solution, else the later one."""
+    return max(first, second, key=lambda one: (bool(one.passed), bool(one.passed) > one.solved, one.started))

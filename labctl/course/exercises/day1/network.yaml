@@ -52,19 +52,19 @@ hints:
 notes:
   - text:
       en: >-
-        `labctl ssh` uses the internal network, in which the nodes have no address yet, so it cannot reach them.
+        `labctl ssh node1` uses the internal network, in which the nodes have no address yet, so it cannot reach them.
         The address of eth0 does not change that.
       ko: >-
-        `labctl ssh` 명령은 internal 네트워크로 접속하는데 노드에 아직 그 주소가 없어서 쓸 수 없습니다. eth0에
+        `labctl ssh node1` 명령은 internal 네트워크로 접속하는데 노드에 아직 그 주소가 없어서 쓸 수 없습니다. eth0에
         주소가 있어도 마찬가지입니다.
   - mode: container
     text:
       en: >-
-        Use `labctl exec` as the console of a node. A container normally gets its addresses from the container
+        Use `labctl exec node1` as the console of node1. A container normally gets its addresses from the container
         engine. In this exercise each node removes them at boot, like a machine without any configuration, so only
         NetworkManager sets them.
       ko: >-
-        `labctl exec` 명령을 노드의 콘솔로 쓰세요. 컨테이너는 원래 컨테이너 엔진에서 주소를 받습니다. 이
+        `labctl exec node1` 명령을 node1의 콘솔로 쓰세요. 컨테이너는 원래 컨테이너 엔진에서 주소를 받습니다. 이
         실습에서는 부팅할 때 그 주소를 지워서 아무 설정이 없는 서버처럼 만들고, NetworkManager만 주소를 설정하게
         합니다.
   - mode: vm

@@ -114,10 +114,10 @@ solution:
     timeout: 300
     why:
       en: >-
-        Switches the power off through the BMC of the node, like `labctl power off`. The downtime is the
+        Switches the power off through the BMC of the node, like `labctl power off NODE`. The downtime is the
         interruption in the log: what a client notices, not what the cluster reports.
       ko: >-
-        `labctl power off` 명령처럼 노드의 BMC로 전원을 끕니다. 로그에서 응답이 없던 구간이 중단 시간입니다.
+        `labctl power off NODE` 명령처럼 노드의 BMC로 전원을 끕니다. 로그에서 응답이 없던 구간이 중단 시간입니다.
         클러스터가 알려 주는 시간이 아니라 클라이언트가 겪은 시간입니다.
   - on: node4
     run: |

@@ -22,7 +22,7 @@ from labctl.engine.pace import EMULATED
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.image.build import BuiltImage
 from labctl.image.family import load_family
-from labctl.lab import lent_key, storage
+from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
 from labctl.lab.plan import Action, ClusterSetup, Do, Until
 from labctl.lab.resolved import ResolvedLab
@@ -296,6 +296,7 @@ def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: Conte
     """Create a node with all its files, powered off."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
+    files.append(prompt_advice.profile(lab.family))
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
         files += _cluster_files(context, node, setup, living)
     elif not node.is_member and context.until is not Until.NODES:

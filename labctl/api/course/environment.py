@@ -87,6 +87,13 @@ def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[Exercise
         env.disconnect()
 
 
+def refresh_advice(env: ExerciseEnv) -> None:
+    """Give the nodes' shells the advice for the slides' commands, in the context's language."""
+    from labctl.lab import prompt_advice
+
+    prompt_advice.refresh([env.node(node.name) for node in env.lab.nodes], env.lab.family)
+
+
 def variable_names() -> frozenset[str]:
     """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
     from labctl.description.load import load_lab

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import shlex
 import socket
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from labctl.api.course import convert, grading, other_labs, results, selection, starting
-from labctl.api.course.environment import connected, environment_of
+from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
 from labctl.api.handle import LabHandle, operation
@@ -17,7 +18,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.steps import run_step
 from labctl.course.student import ROOT, path_of
-from labctl.errors import UsageError
+from labctl.errors import LabError, UsageError
 from labctl.text import Text
 
 
@@ -243,8 +244,13 @@ class Course:
     def set_language(self, language: str) -> None:
         """Store the language, "en" or "ko", that the command line uses for this lab."""
         code = valid_language(language)
-        if progress.of_lab(self.lab.require_exists()).lang != code:
-            progress.update(self.lab.paths, lang=code)
+        if progress.of_lab(self.lab.require_exists()).lang == code:
+            return
+        progress.update(self.lab.paths, lang=code)
+        lab = other_labs.working_lab(self.lab).with_context(language=code)
+        if lab.running:
+            with contextlib.suppress(LabError), lab.context.active(), connected(lab) as env:
+                refresh_advice(env)
 
     def _active(self, name: str | None = None, *, running: bool = False) -> tuple[LabHandle, Exercise]:
         """The active exercise, or the named one, and the lab that holds the active one."""

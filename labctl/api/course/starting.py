@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.api.course import convert, other_labs, results, selection
-from labctl.api.course.environment import connected, environment_of
+from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
 from labctl.course import attempt, cases, needs, next_exercise, progress
 from labctl.course import student as students
@@ -139,6 +139,7 @@ def start(choice: Choice, *, reset: bool, other_lab: str | None, lock_timeout: f
             | ({"assigned": True} if students.named() else {}),
             say=lab.context.say,
         )
+        refresh_advice(env)
     other_labs.release(home, keep=lab.name)
     cleared = {each.id for each in choice.day} if reset else set()
     if cleared:  # only after the start: a locked lab must keep its progress

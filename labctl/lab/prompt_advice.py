@@ -1,0 +1,159 @@
+"""A shell profile that names the replacement when a command of the course's slides does not work in a node.
+
+The slides are written for CentOS Stream, so every path and unit that a family names differently gets a rule.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import shlex
+import textwrap
+from collections.abc import Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from labctl.context import current
+from labctl.engine.base import File, Node
+from labctl.errors import LabError
+from labctl.guest import scripts
+from labctl.image.family import Family, load_family
+from labctl.text import Text
+from labctl.threads import ThreadPool
+
+PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
+SLIDES = "centos"
+SECONDS = 15.0
+# Other families have these directories too, or their names for them are no replacement.
+NO_RULE = frozenset({"sysconfig", "postgresql_bin", "target", "target_userspace", "dbus"})
+
+
+class Rule(NamedTuple):
+    """condition, pattern: see guest/scripts/prompt_advice.sh.  command: shown below the advice."""
+
+    condition: str
+    pattern: str
+    advice: Text
+    command: str = ""
+
+
+def profile(family: str) -> File:
+    """The file for a node of this family, in the context's language."""
+    lines = [
+        shlex.join(["_labctl_rule", rule.condition, rule.pattern, _message(rule)])
+        for rule in rules(load_family(family))
+    ]
+    return File(PATH, "\n".join([scripts.source("prompt_advice.sh"), *lines, ""]).encode())
+
+
+def refresh(nodes: Iterable[Node], family: str) -> None:
+    """Rewrite the file in the nodes that answer: a snapshot may lack it, or hold another language."""
+    content = profile(family).content.decode()
+
+    def write(node: Node) -> None:
+        with contextlib.suppress(LabError):
+            node.run(["sh", "-c", 'cat >"$0"', PATH], stdin=content, timeout=SECONDS, check=False)
+
+    listed = list(nodes)
+    with ThreadPool(len(listed)) as pool:
+        list(pool.map(write, listed))
+
+
+def _message(rule: Rule) -> str:
+    advice = current().translate(rule.advice)
+    width = 70 if advice.isascii() else 36  # Hangul is two columns wide
+    rows = textwrap.wrap(advice, width, break_long_words=False, break_on_hyphens=False)
+    return "\n".join(
+        [*(f"labctl: {row}" for row in rows), *(f"    {one}" for one in rule.command.splitlines())]
+    )
+
+
+def rules(family: Family) -> Iterator[Rule]:
+    yield from _missing_programs(family)
+    yield from _failing_commands(family)
+    yield from _other_names(family, load_family(SLIDES))
+
+
+def _uses_apt(family: Family) -> bool:
+    return not {"debian", "ubuntu"}.isdisjoint(family.os_ids)
+
+
+def _missing_programs(family: Family) -> Iterator[Rule]:
+    install = "apt-get update && apt-get install PACKAGE" if _uses_apt(family) else "dnf install PACKAGE"
+    installed = Text("Everything that the course needs is installed, so skip this step. For other packages:")
+    yield Rule("missing", "dnf|yum|pip3", installed, install)
+    yield Rule("missing", "rpm", Text("On this node, use:"), "dpkg -l PACKAGE")
+    yield Rule(
+        "missing",
+        "virsh|virt-install|virt-builder",
+        Text("labctl creates the nodes, so skip this step. To manage them, run on the host:"),
+        "labctl power --help\nlabctl snapshot --help",
+    )
+    yield Rule(
+        "missing",
+        "vbmcd?",
+        Text("Each node already has a BMC, so skip this step. To practise with it, run on the host:"),
+        "labctl exercise day2/fence-ipmi",
+    )
+    yield Rule("missing", "corosync-cfgtools", Text("On this node, use:"), "corosync-cfgtool -s")
+    yield Rule("missing", "hexedit", Text("On this node, use:"), "od -A x -t x1z DEVICE | less")
+    yield Rule("missing", "httpd", Text("On this node, use:"), "apachectl")
+    on_host = Text(
+        "This command runs on the host. `exit` leaves the node; in `labctl work`, F2 shows a hint."
+    )
+    yield Rule("missing", "labctl|lab|hint|check", on_host)
+    yield Rule("failed", r"\./lab", on_host)
+
+
+def _failing_commands(family: Family) -> Iterator[Rule]:
+    firewall = family.units.get("firewalld", "firewalld.service")
+    yield Rule(
+        f"inactive:{firewall}",
+        "firewall-cmd",
+        Text("No firewall runs on this node, so skip this step. To start it with the cluster's ports open:"),
+        f"firewall-offline-cmd --add-service=high-availability\nsystemctl enable --now {firewall}",
+    )
+    yield Rule(
+        f"inactive:{family.units.get('network_manager', 'NetworkManager.service')}",
+        "nmcli",
+        Text(
+            "The lab has set this node's addresses without NetworkManager, so skip this step; exercise"
+            " day1/network practises it. To see them:"
+        ),
+        "ip -brief address",
+    )
+    use = Text("On this node, use:")
+    yield Rule("failed", "passwd +--stdin", use, "echo USER:PASSWORD | chpasswd")
+    yield Rule("failed", "systemctl +start +--enable", use, "systemctl enable --now UNIT")
+    if not _uses_apt(family):
+        yield Rule("failed", "--enablerepo=ha", use, "dnf --enablerepo=highavailability install PACKAGE")
+    yield Rule("failed", "pcs +cluster +auth", use, "pcs host auth -u hacluster NODE")
+
+
+def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
+    for theirs, ours in _differences(slides.paths, family.paths):
+        # Even on success: an editor creates the missing file, which nothing reads.
+        yield Rule("always", _literal(theirs), _renamed(theirs, ours))
+    theirs, ours = (f"/etc/{each.values.get('web_server', 'httpd')}" for each in (slides, family))
+    if theirs != ours:  # the directory itself; the files in it have rules of their own
+        yield Rule("always", f"{_literal(theirs)}(/conf)?/?([^[:alnum:]/._-].*)?$", _renamed(theirs, ours))
+    for theirs, ours in _differences(slides.units, family.units):
+        name = _literal(theirs.removesuffix(".service"))
+        yield Rule(
+            "failed", rf"(systemctl|journalctl) .* {name}(\.service)?|systemd:{name}", _renamed(theirs, ours)
+        )
+
+
+def _differences(slides: Mapping[str, str], own: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """A template unit, such as postgresql@.service, also has a plain one."""
+    for key, theirs in slides.items():
+        if key not in NO_RULE and own.get(key, theirs).replace("@.", ".") != theirs.replace("@.", "."):
+            yield theirs, own[key]
+
+
+def _renamed(theirs: str, ours: str) -> Text:
+    return Text("On this node, {name} of the slides is {replacement}", name=theirs, replacement=ours)
+
+
+def _literal(text: str) -> str:
+    """As an extended regular expression; re.escape() would also escape characters that POSIX leaves open."""
+    return re.sub(r"[.\[\\()*+?{|^$]", r"\\\g<0>", text)

@@ -1,0 +1,221 @@
+// Starting a drill, and its result.
+import { seconds, t } from "../state/language.js";
+import { lastOperation } from "../state/operations.js";
+import { labRuns, state } from "../state/store.js";
+import { Button, Field, Notice, Section } from "../ui/controls.js";
+import { html, useState } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Panel } from "../ui/panel.js";
+import { Problem } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { CommandPreview, confirm } from "./confirm.js";
+import { DrillChart, measures } from "./drill-chart.js";
+import { Progress } from "./progress.js";
+
+const drills = () => ({
+  failover: t("Powers off the node that runs the service."),
+  "split-brain": t("Isolates that node, and checks that the service never runs twice."),
+  cts: t("Runs scenarios of Pacemaker's Cluster Test Suite."),
+  random: t("Injects random faults for some minutes."),
+});
+
+export function DrillView() {
+  const operation = lastOperation("drill");
+  return html`
+    <${Panel} title=${t("Drill")}>
+      ${operation
+        ? html`
+            <${Outcome} operation=${operation} />
+          `
+        : html`
+            <p class="muted">
+              ${t(
+                "A drill injects faults while a client uses a service, and measures how long the service is gone.",
+              )}
+            </p>
+          `}
+      ${operation?.state !== "running" &&
+      html`
+        <${DrillForm} />
+      `}
+    <//>
+  `;
+}
+
+function services() {
+  const resources = state.live.clusters[0]?.sides[0]?.resources ?? [];
+  return [
+    ...new Set(resources.filter((one) => !one.fence_device).map((one) => one.clone || one.group || one.id)),
+  ];
+}
+
+function DrillForm() {
+  const [form, setForm] = useState({ name: "failover", resource: "", faults: "5", minutes: "5" });
+  const bound = (name) => ({
+    name,
+    value: form[name],
+    onInput: (event) => setForm({ ...form, [name]: event.target.value }),
+  });
+  const amount = (name, label, values) => html`
+    <${Field} label=${label}>
+      <select ...${bound(name)}>
+        ${values.map(
+          (value) => html`
+            <option value=${value}>${value}</option>
+          `,
+        )}
+      </select>
+    <//>
+  `;
+  const resource = services().includes(form.resource) ? form.resource : "";
+  const action = {
+    action: "drill",
+    name: form.name,
+    ...(resource && { resource }),
+    ...(form.name === "cts" && { faults: Number(form.faults) }),
+    ...(form.name === "random" && { minutes: Number(form.minutes) }),
+  };
+  function submit(event) {
+    event.preventDefault();
+    confirm(action, {
+      title: t("Start the drill {name}?", form),
+      text: t("Nodes will fail and be fenced. Unsaved work on them is lost."),
+      verb: t("Start the drill"),
+    });
+  }
+  return html`
+    <form class="stack loose" onSubmit=${submit}>
+      <fieldset class="stack">
+        <legend>${t("New drill")}</legend>
+        ${Object.entries(drills()).map(
+          ([name, about]) => html`
+            <label class="choice">
+              <input type="radio" ...${bound("name")} value=${name} checked=${form.name === name} />
+              <span class="grow">
+                <b>${name}</b>
+                <br />
+                <span class="muted">${about}</span>
+              </span>
+            </label>
+          `,
+        )}
+      </fieldset>
+      <div class="row">
+        <${Field} label=${t("Service")}>
+          <select ...${bound("resource")} value=${resource}>
+            <option value="">${t("Built-in test service")}</option>
+            ${services().map(
+              (name) => html`
+                <option value=${name}>${name}</option>
+              `,
+            )}
+          </select>
+        <//>
+        ${form.name === "cts" && amount("faults", t("Number of faults"), [1, 5, 17, 50])}
+        ${form.name === "random" && amount("minutes", t("Minutes"), [2, 5, 15, 30])}
+      </div>
+      <${Button} type="submit" kind="primary" icon="play" data-do="drill" disabled=${!labRuns()}>
+        ${t("Start the drill")}
+      <//>
+      <${CommandPreview} action=${action} />
+    </form>
+  `;
+}
+
+function Outcome({ operation }) {
+  const { result, error, log } = operation;
+  const faults = result?.faults ?? log.filter((line) => line.kind === "fault").map((line) => line.data);
+  return html`
+    ${operation.state === "running" &&
+    html`
+      <${Progress} operation=${operation} title=${t("The drill is running")} />
+    `}
+    ${operation.state === "failed" &&
+    html`
+      <${Problem} problem=${error} />
+    `}
+    ${result &&
+    html`
+      <${Verdict} result=${result} />
+    `}
+    ${faults.length > 0 &&
+    html`
+      <${DrillChart} faults=${faults} />
+    `}
+    ${result &&
+    html`
+      <${Figures} figures=${result.figures} />
+      <${Checks} checks=${result.checks} />
+    `}
+  `;
+}
+
+function Verdict({ result: { failed, interrupted, figures, seed } }) {
+  const [tone, text] = failed
+    ? ["bad", t("The cluster did not survive the drill.")]
+    : interrupted
+      ? ["warn", t("The drill was interrupted.")]
+      : ["good", t("The cluster survived the drill.")];
+  return html`
+    <${Notice} tone=${tone} role="status" data-verdict=${tone}>
+      <b>${text}</b>
+      ${figures.gap &&
+      html`
+        <p>${t("Longest outage: {time}", { time: seconds(figures.gap.max) })}</p>
+      `}
+      ${seed !== null &&
+      html`
+        <p class="small muted">${t("Seed: {seed}", { seed })}</p>
+      `}
+    <//>
+  `;
+}
+
+function Figures({ figures }) {
+  const rows = measures().filter(({ figure }) => figures[figure]);
+  if (!rows.length) return null;
+  return html`
+    <table>
+      <thead>
+        <tr>
+          <td />
+          <th>${t("Median")}</th>
+          <th>${t("Maximum")}</th>
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map(
+          ({ figure, name }) => html`
+            <tr data-figure=${figure}>
+              <th scope="row">${name}</th>
+              <td>${seconds(figures[figure].median)}</td>
+              <td>${seconds(figures[figure].max)}</td>
+            </tr>
+          `,
+        )}
+      </tbody>
+    </table>
+  `;
+}
+
+function Checks({ checks }) {
+  const marks = {
+    passed: { name: "done", tone: "good", label: t("passed") },
+    failed: { name: "failed", tone: "bad", label: t("failed") },
+    skipped: { name: "ring", tone: "neutral", label: t("skipped") },
+  };
+  return html`
+    <${Section} title=${t("Checks")}>
+      <ul class="stack small">
+        ${checks.map(
+          (check) => html`
+            <li class="row top">
+              <${Icon} ...${marks[check.status]} />
+              <span class="grow"><${Prose} text=${check.message} /></span>
+            </li>
+          `,
+        )}
+      </ul>
+    <//>
+  `;
+}

@@ -1,0 +1,153 @@
+// The options of a fault. Each kind lists those that it accepts.
+import { t } from "../state/language.js";
+import { state } from "../state/store.js";
+import { Field } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+
+const DAEMONS = ["corosync", "pacemakerd", "pacemaker-controld", "pacemaker-execd", "pacemaker-fenced"];
+const DURATIONS = ["30s", "1m", "5m", "15m"];
+
+export const blankFault = () => ({
+  nodes: [],
+  split: false,
+  one_way: false,
+  networks: [],
+  daemon: DAEMONS[0],
+  disk: "",
+  amount: "",
+  duration: "",
+});
+
+const nodeNames = () => state.live.nodes.map((node) => node.name);
+const diskNames = () => state.live.storage?.disks.map((disk) => disk.name) ?? [];
+
+/** The request for the form's values; null while a required one is missing. */
+export function faultAction(kind, form) {
+  const takes = (option) => kind.options.includes(option);
+  const nodes = nodeNames().filter((name) => form.nodes.includes(name));
+  const others = nodeNames().filter((name) => !nodes.includes(name));
+  const split = takes("between") && form.split;
+  const disk = form.disk || diskNames()[0];
+  const missing = [takes("nodes") && !nodes.length, split && !others.length, takes("daemon") && !form.daemon];
+  if (missing.includes(true) || (takes("disk") && !disk)) return null;
+  const values = { ...form, nodes: split ? [] : nodes, between: split ? `${nodes}/${others}` : "", disk };
+  const options = kind.options.filter((option) => values[option]).map((option) => [option, values[option]]);
+  const duration = kind.lasts && form.duration && { duration: form.duration };
+  return { action: "fault.inject", kind: kind.kind, ...Object.fromEntries(options), ...duration };
+}
+
+function Choices({ legend, name, all, chosen, onChange }) {
+  const toggle = (one) => onChange(all.filter((each) => (each === one) !== chosen.includes(each)));
+  return html`
+    <fieldset>
+      <legend>${legend}</legend>
+      <div class="row wrap">
+        ${all.map(
+          (one) => html`
+            <label class="choice">
+              <input
+                type="checkbox"
+                name=${name}
+                value=${one}
+                checked=${chosen.includes(one)}
+                onChange=${() => toggle(one)}
+              />
+              ${one}
+            </label>
+          `,
+        )}
+      </div>
+    </fieldset>
+  `;
+}
+
+export function FaultFields({ kind, form, change }) {
+  const takes = (option) => kind.options.includes(option);
+  const bound = (name) => ({
+    name,
+    value: form[name],
+    onInput: (event) => change({ [name]: event.target.value }),
+  });
+  const flag = (name, label) => html`
+    <label class="row top small">
+      <input
+        type="checkbox"
+        name=${name}
+        checked=${form[name]}
+        onChange=${() => change({ [name]: !form[name] })}
+      />
+      ${label}
+    </label>
+  `;
+  return html`
+    ${takes("nodes") &&
+    html`
+      <div class="stack">
+        <${Choices}
+          legend=${t("Nodes")}
+          name="nodes"
+          all=${nodeNames()}
+          chosen=${form.nodes}
+          onChange=${(nodes) => change({ nodes })}
+        />
+        ${takes("between") &&
+        flag("split", t("Only between these nodes and the others, which splits the cluster"))}
+        ${takes("one_way") && flag("one_way", t("Only the packets that these nodes send"))}
+      </div>
+    `}
+    ${takes("networks") &&
+    html`
+      <${Choices}
+        legend=${t("Networks (all, if none is selected)")}
+        name="networks"
+        chosen=${form.networks}
+        all=${state.live.networks.map((network) => network.name)}
+        onChange=${(networks) => change({ networks })}
+      />
+    `}
+    ${takes("daemon") &&
+    html`
+      <${Field} label=${t("Process")}>
+        <input type="text" list="daemons" ...${bound("daemon")} />
+        <datalist id="daemons">
+          ${DAEMONS.map(
+            (name) => html`
+              <option value=${name} />
+            `,
+          )}
+        </datalist>
+      <//>
+    `}
+    ${takes("disk") &&
+    html`
+      <${Field} label=${t("Disk")}>
+        <select ...${bound("disk")} value=${form.disk || diskNames()[0]}>
+          ${diskNames().map(
+            (name) => html`
+              <option value=${name}>${name}</option>
+            `,
+          )}
+        </select>
+      <//>
+    `}
+    ${takes("amount") &&
+    html`
+      <${Field} label=${t("Amount")}>
+        <input type="text" placeholder=${kind.example.match(/--amount (\S+)/)?.[1]} ...${bound("amount")} />
+      <//>
+    `}
+    ${kind.lasts &&
+    html`
+      <${Field} label=${t("Duration")}>
+        <select ...${bound("duration")}>
+          <option value="">${t("Stays until you heal it")}</option>
+          ${DURATIONS.map(
+            (duration) => html`
+              <option value=${duration}>${duration}</option>
+            `,
+          )}
+        </select>
+      <//>
+    `}
+  `;
+}

@@ -1,0 +1,127 @@
+// The active faults, and the form for a new one.
+import { t, timeOfDay } from "../state/language.js";
+import { run, runningOperation } from "../state/operations.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { labRuns, state } from "../state/store.js";
+import { Button, Field, Notice, Section } from "../ui/controls.js";
+import { html, useState } from "../ui/html.js";
+import { Panel } from "../ui/panel.js";
+import { Loaded } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { CommandPreview, confirm } from "./confirm.js";
+import { FaultFields, blankFault, faultAction } from "./fault-fields.js";
+
+export function FaultsView() {
+  const list = useQuery(ofLab("faults"), { revision: state.live.phase });
+  const { faults } = state.live;
+  return html`
+    <${Panel} title=${t("Faults")}>
+      <p class="muted">
+        ${t("Break something on purpose, and watch in the picture how the cluster responds.")}
+      </p>
+      ${faults.length > 0 &&
+      html`
+        <${ActiveFaults} faults=${faults} />
+      `}
+      <${Section} title=${t("New fault")}>
+        <${Loaded} query=${list}>
+          ${({ kinds }) => html`
+            <${FaultForm} kinds=${kinds} />
+          `}
+        <//>
+      <//>
+    <//>
+  `;
+}
+
+function ActiveFaults({ faults }) {
+  const heal = (ids) => run({ action: "fault.heal", ids });
+  const healing = Boolean(runningOperation("fault.heal"));
+  return html`
+    <${Section} title=${t("Active faults")}>
+      ${faults.map(
+        (fault) => html`
+          <${Notice} key=${fault.id} tone="warn" icon="bolt" data-fault=${fault.id}>
+            <div class="row top">
+              <div class="grow">
+                <b>${fault.arguments}</b>
+                <p class="small muted">
+                  ${fault.until
+                    ? t("Ends at {time}", { time: timeOfDay(fault.until) })
+                    : t("Stays until you heal it")}
+                </p>
+              </div>
+              <${Button} icon="wrench" data-do="heal" disabled=${healing} onClick=${() => heal([fault.id])}>
+                ${t("Heal")}
+              <//>
+            </div>
+            ${fault.trouble &&
+            html`
+              <p class="small">${fault.trouble}</p>
+            `}
+          <//>
+        `,
+      )}
+      ${faults.length > 1 &&
+      html`
+        <${Button} icon="wrench" disabled=${healing} onClick=${() => heal([])}>${t("Heal all")}<//>
+      `}
+    <//>
+  `;
+}
+
+function FaultForm({ kinds }) {
+  const [form, setForm] = useState({ ...blankFault(), kind: kinds[0].kind });
+  const kind = kinds.find((one) => one.kind === form.kind);
+  const action = faultAction(kind, form);
+  const change = (changes) => setForm({ ...form, ...changes });
+
+  function submit(event) {
+    event.preventDefault();
+    confirm(action, { title: t("Inject the fault {kind}?", kind), text: kind.about, verb: t("Inject") });
+  }
+
+  return html`
+    <form class="stack loose" onSubmit=${submit}>
+      <div class="stack">
+        <${Field} label=${t("Kind")}>
+          <select
+            name="kind"
+            value=${form.kind}
+            onChange=${(event) => change({ kind: event.target.value, amount: "" })}
+          >
+            ${kinds.map(
+              (one) => html`
+                <option value=${one.kind}>${one.kind}</option>
+              `,
+            )}
+          </select>
+        <//>
+        <p class="small"><${Prose} text=${kind.about} /></p>
+      </div>
+      ${kind.lacks
+        ? html`
+            <${Notice} tone="warn">
+              <p><${Prose} text=${kind.lacks} /></p>
+            <//>
+          `
+        : html`
+            <${FaultFields} kind=${kind} form=${form} change=${change} />
+            <${Button}
+              type="submit"
+              kind="primary"
+              icon="bolt"
+              data-do="inject"
+              disabled=${!action || !labRuns()}
+            >
+              ${t("Inject")}
+            <//>
+            ${action &&
+            html`
+              <${CommandPreview} action=${action} />
+            `}
+          `}
+    </form>
+  `;
+}

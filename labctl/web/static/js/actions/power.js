@@ -1,0 +1,39 @@
+// The power buttons of a node.
+import { t } from "../state/language.js";
+import { run } from "../state/operations.js";
+import { update } from "../state/store.js";
+import { Button } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { confirm } from "./confirm.js";
+
+export function PowerButtons({ node: { name, power } }) {
+  const action = (to) => ({ action: "power", node: name, switch: to });
+  const onAgree = () => update({ selection: null }); // makes room for the timeline
+  const off = () =>
+    confirm(action("off"), {
+      title: t("Cut the power of {name}?", { name }),
+      text: t(
+        "The node stops at once, without a shutdown. A cluster with fencing then switches it on again.",
+      ),
+      verb: t("Cut the power"),
+      onAgree,
+    });
+  const cycle = () =>
+    confirm(action("cycle"), {
+      title: t("Reset {name}?", { name }),
+      text: t("The node loses power without a shutdown, and boots again."),
+      verb: t("Reset"),
+      onAgree,
+    });
+  if (power === "off" || power === "missing") {
+    return html`
+      <${Button} kind="primary" icon="power" data-do="power-on" onClick=${() => run(action("on"))}>
+        ${t("Switch on")}
+      <//>
+    `;
+  }
+  return html`
+    <${Button} icon="power" data-do="power-off" onClick=${off}>${t("Cut the power")}<//>
+    <${Button} icon="restart" data-do="power-cycle" onClick=${cycle}>${t("Reset")}<//>
+  `;
+}

@@ -1,0 +1,169 @@
+// Creating, restoring and deleting snapshots.
+import { bytes, language, t } from "../state/language.js";
+import { lastOperation, run, runningOperation } from "../state/operations.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { labRuns, state } from "../state/store.js";
+import { Button, Field, IconButton, Notice, Section } from "../ui/controls.js";
+import { html, useState } from "../ui/html.js";
+import { Panel } from "../ui/panel.js";
+import { Loaded } from "../ui/problem.js";
+import { CommandPreview, confirm } from "./confirm.js";
+import { Progress } from "./progress.js";
+
+const ACTIONS = ["snapshot.create", "snapshot.restore", "snapshot.delete"];
+
+export function SnapshotsView() {
+  const { snapshots, phase } = state.live;
+  const revision = [snapshots, lastOperation(...ACTIONS)?.ended];
+  const list = useQuery(phase !== "absent" && ofLab("snapshots"), { revision });
+  const running = runningOperation(...ACTIONS);
+  return html`
+    <${Panel} title=${t("Snapshots")}>
+      <p class="muted">
+        ${t(
+          "A snapshot saves the nodes, the cluster and the disks. Take one before you try something risky.",
+        )}
+      </p>
+      ${running
+        ? html`
+            <${Progress} operation=${running} title=${running.command} />
+          `
+        : html`
+            <${NewSnapshot} />
+          `}
+      <${Section} title=${t("Saved snapshots")}>
+        ${phase === "absent"
+          ? html`
+              <${None} />
+            `
+          : html`
+              <${Loaded} query=${list}>
+                ${(data) => html`
+                  <${Saved} ...${data} />
+                `}
+              <//>
+            `}
+      <//>
+    <//>
+  `;
+}
+
+const None = () => html`
+  <p class="muted">${t("There are no snapshots.")}</p>
+`;
+
+function NewSnapshot() {
+  const [name, setName] = useState("");
+  const [note, setNote] = useState("");
+  const action = name.trim() && { action: "snapshot.create", name: name.trim(), note };
+  function submit(event) {
+    event.preventDefault();
+    run(action);
+  }
+  return html`
+    <form class="stack" onSubmit=${submit}>
+      <div class="row">
+        <${Field} label=${t("Name")}>
+          <input
+            type="text"
+            name="name"
+            value=${name}
+            autocomplete="off"
+            onInput=${(event) => setName(event.target.value)}
+          />
+        <//>
+        <${Field} label=${t("Note (optional)")}>
+          <input
+            type="text"
+            name="note"
+            value=${note}
+            autocomplete="off"
+            onInput=${(event) => setNote(event.target.value)}
+          />
+        <//>
+      </div>
+      <${Button}
+        type="submit"
+        kind="primary"
+        icon="camera"
+        data-do="create"
+        disabled=${!action || !labRuns()}
+      >
+        ${t("Take a snapshot")}
+      <//>
+      ${action &&
+      html`
+        <${CommandPreview} action=${action} />
+      `}
+    </form>
+  `;
+}
+
+const restore = (name) =>
+  confirm(
+    { action: "snapshot.restore", name },
+    {
+      title: t("Restore the snapshot {name}?", { name }),
+      text: t("The current state of the nodes, the cluster and the disks is discarded."),
+      verb: t("Restore"),
+    },
+  );
+
+const remove = (name) =>
+  confirm(
+    { action: "snapshot.delete", name },
+    {
+      title: t("Delete the snapshot {name}?", { name }),
+      text: t("It cannot be recovered. The running lab does not change."),
+      verb: t("Delete"),
+    },
+  );
+
+function Saved({ snapshots, damaged }) {
+  if (!snapshots.length && !damaged.length)
+    return html`
+      <${None} />
+    `;
+  const deleteButton = (name) => html`
+    <${IconButton}
+      icon="trash"
+      data-do="delete"
+      label=${t("Delete {name}", { name })}
+      onClick=${() => remove(name)}
+    />
+  `;
+  const date = (created) =>
+    new Date(created).toLocaleString(language(), { dateStyle: "medium", timeStyle: "short" });
+  return html`
+    ${snapshots.map(
+      ({ name, created, size, note }) => html`
+        <div class="card row" key=${name} data-snapshot=${name}>
+          <div class="grow">
+            <b>${name}</b>
+            <p class="small muted">${date(created)} · ${bytes(size)}</p>
+            ${note &&
+            html`
+              <p class="small">${note}</p>
+            `}
+          </div>
+          <${Button} data-do="restore" onClick=${() => restore(name)}>${t("Restore")}<//>
+          ${deleteButton(name)}
+        </div>
+      `,
+    )}
+    ${damaged.map(
+      ({ name, problem }) => html`
+        <${Notice} tone="bad">
+          <div class="row top">
+            <p class="grow">
+              <b>${name}</b>
+              : ${problem}
+            </p>
+            ${deleteButton(name)}
+          </div>
+        <//>
+      `,
+    )}
+  `;
+}

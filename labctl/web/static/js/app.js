@@ -1,0 +1,91 @@
+// The page: navigation and side panel on the left, the picture above the terminals on the right.
+import { DrillView } from "./actions/drill.js";
+import { FaultsView } from "./actions/faults.js";
+import { SnapshotsView } from "./actions/snapshots.js";
+import { ExerciseView } from "./course/exercise.js";
+import { GuideView } from "./course/guide.js";
+import { CourseView } from "./course/listing.js";
+import { ConnectionBanner, Gate } from "./frame/gate.js";
+import { Rail } from "./frame/rail.js";
+import { StatusBar } from "./frame/status.js";
+import { PicturePane } from "./picture/pane.js";
+import { t } from "./state/language.js";
+import { prefer, preferences } from "./state/preferences.js";
+import { useQuery } from "./state/query.js";
+import { ofLab } from "./state/server.js";
+import { isLarge, state } from "./state/store.js";
+import { TerminalPane } from "./terminal/pane.js";
+import { html } from "./ui/html.js";
+import { Splitter } from "./ui/splitter.js";
+
+const VIEWS = {
+  course: CourseView,
+  exercise: ExerciseView,
+  guide: GuideView,
+  faults: FaultsView,
+  snapshots: SnapshotsView,
+  drill: DrillView,
+};
+
+export function App() {
+  if (state.connection === "unauthorized" || !state.live)
+    return html`
+      <${Gate} />
+    `;
+  return html`
+    <${Workspace} />
+  `;
+}
+
+function Workspace() {
+  const view = state.view ?? "course";
+  const { course, live } = state;
+  const listing = useQuery(course && ofLab("course/exercises"), { revision: [course?.revision, live.phase] });
+  const pictureHeight = preferences.pictureHeight ?? (isLarge() ? 58 : 50);
+  return html`
+    <div class="app" data-connection=${state.connection}>
+      <${Rail} view=${preferences.panel && view} />
+      <div class="body">
+        <${ConnectionBanner} />
+        <main>
+          <section
+            class="panel"
+            data-view=${view}
+            hidden=${!preferences.panel}
+            style=${{ "--size": `${preferences.panelWidth}%` }}
+          >
+            <${VIEWS[view]} listing=${listing} />
+          </section>
+          ${preferences.panel &&
+          html`
+            <${Splitter}
+              label=${t("Width of the side panel")}
+              orientation="vertical"
+              min=${20}
+              max=${60}
+              value=${preferences.panelWidth}
+              onChange=${(panelWidth) => prefer({ panelWidth })}
+            />
+          `}
+          <div class="work" style=${{ "--size": `${pictureHeight}%` }}>
+            <${PicturePane} />
+            <${Splitter}
+              label=${t("Height of the picture")}
+              orientation="horizontal"
+              min=${15}
+              max=${85}
+              value=${pictureHeight}
+              onChange=${(percent) => prefer({ pictureHeight: percent })}
+            />
+            <${TerminalPane} />
+          </div>
+        </main>
+        <${StatusBar} />
+      </div>
+      ${state.dialog &&
+      html`
+        <${state.dialog} />
+      `}
+    </div>
+  `;
+}

@@ -1,0 +1,79 @@
+// After a passed exercise: what to remember, and what comes next.
+import { t } from "../state/language.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { state } from "../state/store.js";
+import { showView } from "../state/views.js";
+import { Button, Notice, Section } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Loaded } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { Revealed, Steps } from "./help.js";
+import { nextOf, startExercise } from "./start.js";
+
+export function Debrief({ exercise, listing }) {
+  const query = { name: exercise.id };
+  const debrief = useQuery(ofLab("course/debrief"), { query });
+  const steps = useQuery(ofLab("course/next"), { query });
+  const candidates = listing.data
+    ? (steps.data?.suggestions ?? []).map(({ target }) => nextOf(listing.data, target))
+    : [];
+  const next = candidates.find((one) => one && one.id !== exercise.id);
+  return html`
+    <${Revealed} cause=${`pass of ${state.course.started}`} block="end">
+      <${Notice} tone="good" role="status" data-grade="passed"><b>${t("Passed. Well done!")}</b><//>
+    <//>
+    <${Loaded} query=${debrief}>
+      ${(data) => html`
+        <${Review} ...${data} />
+      `}
+    <//>
+    ${next
+      ? html`
+          <div class="hero stack">
+            <span class="eyebrow">${t("Next exercise")}</span>
+            <h3>${next.title}</h3>
+            <${Button} kind="primary" icon="play" data-do="start-next" onClick=${() => startExercise(next)}>
+              ${t("Start")}
+            <//>
+          </div>
+        `
+      : html`
+          <${Button} icon="list" onClick=${() => showView("course")}>${t("Choose the next exercise")}<//>
+        `}
+  `;
+}
+
+function Review({ lesson, history, solution }) {
+  const typed = Object.entries(history).filter(([, commands]) => commands.length);
+  return html`
+    <div class="stack loose" data-debrief>
+      ${lesson &&
+      html`
+        <${Section} title=${t("Remember")}>
+          <p><${Prose} text=${lesson.remember} /></p>
+        <//>
+        <${Section} title=${t("A question for you")}>
+          <p><${Prose} text=${lesson.question} /></p>
+          <details>
+            <summary class="toned info">${t("Show the answer")}</summary>
+            <p><${Prose} text=${lesson.answer} /></p>
+          </details>
+        <//>
+      `}
+      <details class="card">
+        <summary>${t("Compare your commands with the reference solution")}</summary>
+        <div class="stack loose">
+          ${typed.map(
+            ([node, commands]) => html`
+              <${Section} title=${t("Your commands on {node}", { node })}>
+                <pre>${commands.join("\n")}</pre>
+              <//>
+            `,
+          )}
+          <${Section} title=${t("Reference solution")}><${Steps} steps=${solution} /><//>
+        </div>
+      </details>
+    </div>
+  `;
+}

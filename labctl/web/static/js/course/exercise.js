@@ -1,0 +1,233 @@
+// The active exercise.
+import { Progress } from "../actions/progress.js";
+import { openLab } from "../state/connection.js";
+import { t } from "../state/language.js";
+import { lastOperation, run, runningOperation } from "../state/operations.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { labRuns, state } from "../state/store.js";
+import { showView } from "../state/views.js";
+import { Button, IconButton, Notice, Section } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Panel } from "../ui/panel.js";
+import { Loaded } from "../ui/problem.js";
+import { ExternalLink, Prose } from "../ui/prose.js";
+import { Debrief } from "./debrief.js";
+import { Hints, Revealed, Solution, showSolution } from "./help.js";
+import { NextUp } from "./listing.js";
+import { STARTING, finishExercise, restartExercise } from "./start.js";
+import { Tasks } from "./tasks.js";
+
+export function ExerciseView({ listing }) {
+  const { active, revision } = state.course ?? {};
+  const changing = runningOperation(...STARTING, "course.finish");
+  const current = useQuery(active && !changing && ofLab("course/current"), { revision: [active, revision] });
+  if (current.data && current.data.id === active)
+    return html`
+      <${Exercise} exercise=${current.data} listing=${listing} />
+    `;
+  const title =
+    changing?.action === "course.finish" ? t("Ending the exercise") : t("Preparing the lab for the exercise");
+  return html`
+    <${Panel} title=${t("Exercise")}>
+      ${changing
+        ? html`
+            <${Progress} operation=${changing} title=${title} />
+          `
+        : active
+          ? html`
+              <${Loaded} query=${{ ...current, data: null }} />
+            `
+          : html`
+              <p class="muted">${t("No exercise is in progress.")}</p>
+              <${Loaded} query=${listing}>
+                ${(data) => html`
+                  <${NextUp} listing=${data} />
+                `}
+              <//>
+            `}
+    <//>
+  `;
+}
+
+/** The newest result of an action, if it belongs to the current attempt. */
+function ofAttempt(action) {
+  const operation = lastOperation(action);
+  const current =
+    operation?.result?.exercise === state.course.active && operation.started >= state.course.started;
+  return current ? operation : null;
+}
+
+function Exercise({ exercise, listing }) {
+  const { passed, revision } = state.course;
+  const hints = useQuery(ofLab("course/hints"), { revision });
+  const hint = ofAttempt("course.hint");
+  // The operation's result arrives first, but lacks hints that the command line reveals later.
+  const shownHints = [hint?.result.hints ?? [], hints.data?.hints ?? []].reduce((a, b) =>
+    b.length > a.length ? b : a,
+  );
+  const check = ofAttempt("course.check");
+  const solution = ofAttempt("course.solve");
+  const checking = runningOperation("course.check");
+  const solving = runningOperation("course.solve");
+  const unavailable = !labRuns() || Boolean(checking || solving);
+
+  const tools = html`
+    <${IconButton}
+      icon="restart"
+      label=${t("Restart the exercise")}
+      data-do="restart"
+      disabled=${unavailable}
+      onClick=${() => restartExercise(exercise)}
+    />
+    <${IconButton}
+      icon="stop"
+      label=${t("End the exercise")}
+      data-do="finish"
+      disabled=${unavailable}
+      onClick=${() => finishExercise(exercise)}
+    />
+  `;
+  const footer =
+    !passed &&
+    html`
+      <${Button}
+        kind="primary grow"
+        icon="check"
+        data-do="check"
+        disabled=${unavailable}
+        onClick=${() => run({ action: "course.check" })}
+      >
+        ${t("Check my work")}
+      <//>
+      <${Button}
+        icon="bulb"
+        data-do="hint"
+        onClick=${() => run({ action: "course.hint" })}
+        disabled=${shownHints.length >= exercise.hints || Boolean(runningOperation("course.hint"))}
+      >
+        ${t("Hint")} ${shownHints.length}/${exercise.hints}
+      <//>
+      <${Button} data-do="solution" disabled=${unavailable} onClick=${showSolution}>${t("Solution")}<//>
+    `;
+
+  return html`
+    <${Panel} title=${t("Exercise")} tools=${tools} footer=${footer}>
+      <${Heading} exercise=${exercise} />
+      ${passed &&
+      html`
+        <${Debrief} exercise=${exercise} listing=${listing} />
+      `}
+      <${Tasks} exercise=${exercise} graded=${check?.result.marks} checking=${Boolean(checking)} />
+      ${checking &&
+      html`
+        <${Revealed} cause=${checking.id}>
+          <${Progress} operation=${checking} title=${t("Checking your work")} />
+        <//>
+      `}
+      ${check &&
+      !check.result.done &&
+      !passed &&
+      html`
+        <${NotPassed} operation=${check} />
+      `}
+      ${exercise.notes.map(
+        (note) => html`
+          <${Notice} tone="neutral">
+            <p class="small"><${Prose} text=${note} /></p>
+          <//>
+        `,
+      )}
+      ${!passed &&
+      shownHints.length > 0 &&
+      html`
+        <${Hints} hints=${shownHints} cause=${hint?.id} />
+      `}
+      ${solving?.request.run &&
+      html`
+        <${Revealed} cause=${solving.id}>
+          <${Progress} operation=${solving} title=${t("Running the solution")} />
+        <//>
+      `}
+      ${!passed &&
+      solution &&
+      html`
+        <${Solution} operation=${solution} />
+      `}
+      <${Reading} exercise=${exercise} />
+    <//>
+  `;
+}
+
+function Heading({ exercise }) {
+  const elsewhere = exercise.lab !== state.lab;
+  const facts = [
+    exercise.id,
+    exercise.minutes && t("{minutes} min", exercise),
+    t("Terminal: {name}", { name: exercise.on_host ? "labctl" : exercise.node }),
+  ];
+  return html`
+    <div class="stack" data-assignment=${exercise.id}>
+      <div>
+        <h2>${exercise.title}</h2>
+        <p class="small muted">${facts.filter(Boolean).join(" · ")}</p>
+      </div>
+      ${elsewhere &&
+      html`
+        <${Notice} tone="warn">
+          ${t("This exercise runs in the lab {lab}.", exercise)}
+          <div>
+            <${Button} data-do="open-lab" onClick=${() => openLab(exercise.lab)}>${t("Open that lab")}<//>
+          </div>
+        <//>
+      `}
+      ${!state.course.passed &&
+      html`
+        <p class="aim"><${Prose} text=${exercise.aim} /></p>
+      `}
+    </div>
+  `;
+}
+
+function NotPassed({ operation: { id, result: grade } }) {
+  return html`
+    <${Revealed} cause=${`result of ${id}`}>
+      <${Notice} tone="warn" role="status" data-grade="failed">
+        <b>${t("The last check did not pass.")}</b>
+        <p>${t("Under each open task, compare what was expected with what was found.")}</p>
+        ${grade.notes.map(
+          (note) => html`
+            <p class="small"><${Prose} text=${note} /></p>
+          `,
+        )}
+      <//>
+    <//>
+  `;
+}
+
+function Reading({ exercise: { guide, links, slide, id } }) {
+  if (!guide && !links.length && !slide) return null;
+  return html`
+    <${Section} title=${t("Background")}>
+      ${guide &&
+      html`
+        <${Button}
+          icon="book"
+          data-do="guide"
+          onClick=${() => showView("guide", { guidePage: { page: guide, exercise: id } })}
+        >
+          ${t("Read the guide")}
+        <//>
+      `}
+      ${slide &&
+      html`
+        <p class="small muted">${t("Slides: {slide}", { slide })}</p>
+      `}
+      ${links.map(
+        (href) => html`
+          <p class="small"><${ExternalLink} href=${href}>${href}<//></p>
+        `,
+      )}
+    <//>
+  `;
+}

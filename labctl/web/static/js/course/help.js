@@ -1,0 +1,124 @@
+// Hints and the reference solution.
+import { confirm } from "../actions/confirm.js";
+import { t } from "../state/language.js";
+import { runningOperation } from "../state/operations.js";
+import { Command } from "../ui/command.js";
+import { Button, Notice, Section } from "../ui/controls.js";
+import { html, useEffect, useRef } from "../ui/html.js";
+import { Prose } from "../ui/prose.js";
+
+const revealed = new Set();
+
+/** Scrolls its content into view, once for each `cause`: the operation or event that produced it. */
+export function Revealed({ cause, block = "nearest", children }) {
+  const element = useRef();
+  useEffect(() => {
+    if (cause && !revealed.has(cause)) element.current.scrollIntoView({ block });
+    revealed.add(cause);
+  }, [cause]);
+  return html`
+    <div class="revealed" ref=${element}>${children}</div>
+  `;
+}
+
+export function Hints({ hints, cause }) {
+  return html`
+    <${Section} title=${t("Hints")} aria-live="polite">
+      ${hints.map(
+        (text, index) => html`
+          <${Revealed} key=${index} cause=${index === hints.length - 1 && cause}>
+            <${Notice} icon="bulb" data-hint=${index + 1}>
+              <p><${Prose} text=${text} /></p>
+            <//>
+          <//>
+        `,
+      )}
+    <//>
+  `;
+}
+
+export const showSolution = () =>
+  confirm(
+    { action: "course.solve", run: false },
+    {
+      title: t("Show the reference solution?"),
+      text: t("Your progress will record that you used it. A hint may be enough."),
+      verb: t("Show the solution"),
+      kind: "primary",
+    },
+  );
+
+const runSolution = () =>
+  confirm(
+    { action: "course.solve", run: true },
+    {
+      title: t("Run the reference solution?"),
+      text: t("Its commands run on the nodes, on top of your own work."),
+      verb: t("Run the solution"),
+    },
+  );
+
+export function Solution({
+  operation: {
+    id,
+    result: { steps, executed },
+  },
+}) {
+  return html`
+    <${Revealed} cause=${`result of ${id}`} block="start">
+      <${Section} title=${t("Reference solution")} data-solution>
+        <${Steps} steps=${steps} />
+        ${!executed &&
+        html`
+          <${Button}
+            icon="play"
+            data-do="solve"
+            disabled=${Boolean(runningOperation("course.solve"))}
+            onClick=${runSolution}
+          >
+            ${t("Run the solution")}
+          <//>
+        `}
+      <//>
+    <//>
+  `;
+}
+
+export function Steps({ steps }) {
+  return html`
+    <ol class="stack loose">
+      ${steps.map(
+        ({ why, nodes, command, outputs }) => html`
+          <li class="stack">
+            <p class="small">
+              <b>${`${nodes.join(", ")}: `}</b>
+              <${Prose} text=${why} />
+            </p>
+            <${Command}
+              text=${command}
+              target=${nodes[0] === "host" ? undefined : nodes.length === 1 ? nodes[0] : null}
+            />
+            ${outputs.map(
+              (output) => html`
+                <${Output} ...${output} />
+              `,
+            )}
+          </li>
+        `,
+      )}
+    </ol>
+  `;
+}
+
+function Output({ node, stdout, stderr }) {
+  const text = (stdout + stderr).trim();
+  return (
+    text &&
+    html`
+      <details>
+        <summary class="small muted">${t("Output on {node}", { node })}</summary>
+        <pre>${text}</pre>
+      </details>
+    `
+  );
+}

@@ -1,0 +1,151 @@
+// The course: what to do next, the beginners' path, and the days.
+import { t } from "../state/language.js";
+import { runningOperation } from "../state/operations.js";
+import { labRuns, state } from "../state/store.js";
+import { showView } from "../state/views.js";
+import { Badge, Button, Notice, Section } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Panel } from "../ui/panel.js";
+import { Loaded } from "../ui/problem.js";
+import { STARTING, nextOf, startExercise } from "./start.js";
+
+const passed = (exercises) => exercises.filter((one) => one.state === "done").length;
+const canStart = () => labRuns() && !runningOperation(...STARTING);
+
+export function CourseView({ listing }) {
+  return html`
+    <${Panel} title=${t("Course")}>
+      <${Loaded} query=${listing}>
+        ${(data) => html`
+          <${NextUp} listing=${data} />
+          ${data.beginners_path.length > 0 &&
+          html`
+            <${Group} id="path" title=${t("Beginners' path")} exercises=${data.beginners_path} open />
+          `}
+          <${Section} title=${t("All exercises")}>
+            ${data.days.map(
+              (day) => html`
+                <${Group} key=${day.id} ...${day} />
+              `,
+            )}
+          <//>
+        `}
+      <//>
+    <//>
+  `;
+}
+
+export function NextUp({ listing }) {
+  const active = listing.exercises.find((one) => one.id === listing.active);
+  const next = [nextOf(listing, "path"), ...listing.days.map((day) => nextOf(listing, day.id))].find(Boolean);
+  if (active) {
+    return html`
+      <div class="hero stack">
+        <span class="eyebrow">${t("In progress")}</span>
+        <h2>${active.title}</h2>
+        <${Button} kind="primary large" icon="forward" onClick=${() => showView("exercise")}>
+          ${t("Continue")}
+        <//>
+      </div>
+    `;
+  }
+  if (!next)
+    return html`
+      <${Notice} tone="good">${t("You have passed every exercise of the course.")}<//>
+    `;
+  const first = passed(listing.exercises) === 0;
+  return html`
+    <div class="hero stack">
+      ${first
+        ? html`
+            <h2>${t("Learn high availability on a real cluster")}</h2>
+            <p>
+              ${t(
+                "A cluster keeps a service running when one of its machines fails. You need no experience with clusters.",
+              )}
+            </p>
+            <ol class="steps">
+              <li>${t("Read a task here.")}</li>
+              <li>${t("Type commands into the terminal.")}</li>
+              <li>${t("Watch the picture change, and the task turn green.")}</li>
+            </ol>
+          `
+        : html`
+            <span class="eyebrow">${t("Next exercise")}</span>
+            <h2>${next.title}</h2>
+          `}
+      <${Button}
+        kind="primary large"
+        icon="play"
+        data-do="start-next"
+        disabled=${!canStart()}
+        onClick=${() => startExercise(next)}
+      >
+        ${first ? t("Start the first exercise") : t("Start")}
+      <//>
+      ${!labRuns() &&
+      html`
+        <p class="small muted">${t("The lab must be running first.")}</p>
+      `}
+    </div>
+  `;
+}
+
+function Group({ id, title, exercises, open }) {
+  const count = { done: passed(exercises), total: exercises.length };
+  return html`
+    <details class="group" data-group=${id} open=${open}>
+      <summary>
+        <span class="grow">${title}</span>
+        <span class="small muted">${t("{done} of {total}", count)}</span>
+        <progress aria-hidden="true" value=${count.done} max=${count.total} />
+      </summary>
+      <ol>
+        ${exercises.map(
+          (one) => html`
+            <li key=${one.id}><${Entry} exercise=${one} /></li>
+          `,
+        )}
+      </ol>
+    </details>
+  `;
+}
+
+function Entry({ exercise }) {
+  const active = exercise.id === state.course?.active;
+  const mark =
+    exercise.state === "done"
+      ? { name: "done", tone: "good", label: t("passed") }
+      : active
+        ? { name: "play", tone: "info", label: t("In progress") }
+        : { name: "ring", tone: "neutral", label: t("not passed yet") };
+  const facts = [
+    exercise.id,
+    exercise.minutes && t("{minutes} min", exercise),
+    exercise.hints > 0 && t("hints used: {hints}", exercise),
+    exercise.solved && t("solution used"),
+  ];
+  return html`
+    <button
+      type="button"
+      class="entry row top"
+      data-exercise=${exercise.id}
+      data-state=${exercise.state}
+      aria-current=${active ? "step" : undefined}
+      disabled=${!active && !canStart()}
+      onClick=${() => startExercise(exercise)}
+    >
+      <${Icon} ...${mark} />
+      <span class="grow">
+        ${exercise.title}
+        <br />
+        <span class="small muted">${facts.filter(Boolean).join(" · ")}</span>
+      </span>
+      ${exercise.needs &&
+      html`
+        <${Badge} title=${exercise.needs}>${t("other lab")}<//>
+      `}
+    </button>
+  `;
+}

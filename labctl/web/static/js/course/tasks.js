@@ -1,0 +1,151 @@
+// The tasks with their marks, and what the checks expected and found.
+import { t } from "../state/language.js";
+import { state } from "../state/store.js";
+import { Command } from "../ui/command.js";
+import { Notice } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Prose } from "../ui/prose.js";
+
+/** Live grading skips the checks that disturb the lab. For those tasks, the last full check counts. */
+function markOf(number, live, graded) {
+  if (state.course.passed) return { state: "done", problems: [] };
+  const [now, last] = [live, graded].map((marks) => marks?.tasks.find((task) => task.number === number));
+  if (now && now.state !== "ready") return now;
+  return last?.state === "done" || last?.problems.some((problem) => skipped(live, problem))
+    ? last
+    : (now ?? last);
+}
+
+const skipped = (live, { id }) => live?.points.some((point) => point.id === id && point.status === "skipped");
+
+/** graded: the marks of the attempt's last full check, if there was one. */
+export function Tasks({ exercise, graded, checking }) {
+  const { marks, problem, passed } = state.course;
+  const live = marks?.exercise === exercise.id ? marks : null;
+  const tasks = exercise.tasks.map((text, index) => ({
+    state: "unknown",
+    problems: [],
+    ...markOf(index + 1, live, graded),
+    text,
+    number: index + 1,
+  }));
+  const count = { done: tasks.filter((task) => task.state === "done").length, total: tasks.length };
+  const current = tasks.find((task) => task.state === "failed");
+  const others = passed ? [] : ((live ?? graded)?.problems ?? []);
+  return html`
+    <section class="stack">
+      <div class="row">
+        <h3 class="eyebrow grow">${t("Tasks")}</h3>
+        <span class="small muted" role="status">${t("{done} of {total} done", count)}</span>
+      </div>
+      <ol class="stack">
+        ${tasks.map(
+          (task) => html`
+            <${Task} key=${task.number} task=${task} current=${task === current} />
+          `,
+        )}
+      </ol>
+      ${others.length > 0 &&
+      html`
+        <details class="card" open=${!current}>
+          <summary class="small">${t("Further requirements")}</summary>
+          ${others.map(
+            (one) => html`
+              <${Finding} problem=${one} />
+            `,
+          )}
+        </details>
+      `}
+      ${problem &&
+      !passed &&
+      html`
+        <${Notice} tone="neutral" icon="pause">
+          <p class="small">${t("The marks are not up to date.")}</p>
+          <p class="small muted"><${Prose} text=${problem.message} /></p>
+        <//>
+      `}
+      ${live?.ok &&
+      !passed &&
+      !checking &&
+      !current &&
+      html`
+        <${Notice} data-ready>${t("Nothing is missing. Select “Check my work” to complete the exercise.")}<//>
+      `}
+    </section>
+  `;
+}
+
+function Task({ task: { number, text, state: mark, problems }, current }) {
+  const remark = {
+    blocked: t("Depends on another task."),
+    unchecked: t("This task has no check of its own."),
+    ready: t("Looks right. “Check my work” tests it."),
+  }[mark];
+  return html`
+    <li class="task" data-task=${number} data-state=${mark} aria-current=${current ? "step" : undefined}>
+      <span class="number">
+        ${mark === "done"
+          ? html`
+              <${Icon} name="check" label=${t("Done")} />
+            `
+          : number}
+      </span>
+      <div class="stack grow">
+        <p><${Prose} text=${text} /></p>
+        ${remark &&
+        html`
+          <p class="small muted">${remark}</p>
+        `}
+        ${problems.length > 0 &&
+        html`
+          <details open=${current}>
+            <summary class="small muted">${t("What is missing")}</summary>
+            ${problems.map(
+              (problem) => html`
+                <${Finding} key=${problem.id} problem=${problem} />
+              `,
+            )}
+          </details>
+        `}
+      </div>
+    </li>
+  `;
+}
+
+function Finding({ problem: { id, expected, found, hint } }) {
+  return html`
+    <div class="finding stack" data-check=${id}>
+      <dl class="facts">
+        <dt>${t("Expected")}</dt>
+        <dd><${Prose} text=${expected} /></dd>
+        <dt>${t("Found")}</dt>
+        <dd>
+          ${found.map(
+            (line) => html`
+              <p><${Prose} text=${line} /></p>
+            `,
+          )}
+        </dd>
+      </dl>
+      ${hint &&
+      html`
+        <${Look} command=${hint} />
+      `}
+    </div>
+  `;
+}
+
+/** A command that shows more. The page has a terminal on each node, so it needs no `labctl exec`. */
+function Look({ command }) {
+  const [, node, inside] = command.match(/^\S+ exec (\S+)(?: --lab \S+)? -- (.+)$/s) ?? [];
+  const target = state.live.nodes.find(({ name }) => name === node)?.name;
+  return html`
+    <div class="stack preview">
+      <span class="small muted">
+        ${target ? t("See for yourself on {node}:", { node }) : t("See for yourself:")}
+      </span>
+      <${Command} text=${target ? inside : command} target=${target} />
+    </div>
+  `;
+}

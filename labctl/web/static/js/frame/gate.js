@@ -1,0 +1,62 @@
+// What the page shows without a connection to its server.
+import { t } from "../state/language.js";
+import { state } from "../state/store.js";
+import { Command } from "../ui/command.js";
+import { Empty, Notice } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Prose } from "../ui/prose.js";
+import { LanguageSwitch } from "./rail.js";
+
+const webCommand = () => `${state.session?.program ?? "./lab"} web`;
+
+/** Takes the place of the whole page. */
+export function Gate() {
+  return html`
+    <main class="gate" data-connection=${state.connection}>
+      <header class="row">
+        <img src="favicon.svg" alt="" width="28" height="28" />
+        <h1 class="grow">labctl</h1>
+        <${LanguageSwitch} />
+      </header>
+      <${Reason} />
+    </main>
+  `;
+}
+
+function Reason() {
+  const command = html`
+    <${Command} text=${webCommand()} target=${null} />
+  `;
+  if (state.connection === "unauthorized") {
+    return html`
+      <${Empty} icon="key" tone="warn" title=${t("This page needs its access link")}>
+        <p>${t("The page has root shells, so it opens only with the full link that this command prints.")}</p>
+        ${command}
+      <//>
+    `;
+  }
+  if (state.connection === "lost") {
+    return html`
+      <${Empty} icon="split" tone="bad" title=${t("The server does not answer.")}>
+        <p>${t("Start it with this command. The page connects by itself.")}</p>
+        ${command}
+      <//>
+    `;
+  }
+  return html`
+    <${Empty} icon="spinner" title=${t("Connecting to the lab…")} />
+  `;
+}
+
+export function ConnectionBanner() {
+  if (state.connection !== "lost") return null;
+  const text = t(
+    "The server does not answer, so this page is out of date. If it was stopped, run `{command}` again; the page reconnects by itself.",
+    { command: webCommand() },
+  );
+  return html`
+    <${Notice} tone="bad" icon="split" role="alert">
+      <p><${Prose} text=${text} /></p>
+    <//>
+  `;
+}

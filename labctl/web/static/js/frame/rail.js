@@ -1,0 +1,76 @@
+// The navigation at the left edge.
+import { setLanguage } from "../state/connection.js";
+import { language, t } from "../state/language.js";
+import { prefer, preferences } from "../state/preferences.js";
+import { state } from "../state/store.js";
+import { showDialog, showView } from "../state/views.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Help } from "./help.js";
+
+function Item({ icon, count, children, ...attributes }) {
+  return html`
+    <button type="button" ...${attributes}>
+      <${Icon} name=${icon} />
+      ${children}${count > 0 &&
+      html`
+        <span class="count">${count}</span>
+      `}
+    </button>
+  `;
+}
+
+export function Rail({ view }) {
+  const link = (id, icon, title, count) => html`
+    <${Item}
+      icon=${icon}
+      count=${count}
+      data-go=${id}
+      aria-current=${id === view ? "page" : undefined}
+      onClick=${() => showView(id)}
+    >
+      ${title}
+    <//>
+  `;
+  const learning = [
+    link("course", "list", t("Course")),
+    link("exercise", "done", t("Exercise")),
+    link("guide", "book", t("Guide")),
+  ];
+  const actions = [
+    link("faults", "bolt", t("Faults"), state.live.faults.length),
+    link("snapshots", "camera", t("Snapshots")),
+    link("drill", "chart", t("Drill")),
+  ];
+  return html`
+    <nav class="rail" aria-label="labctl">
+      <img src="favicon.svg" alt="labctl" width="28" height="28" />
+      ${learning}
+      <hr />
+      ${actions}
+      <div class="grow" />
+      <${LanguageSwitch} />
+      <${ThemeSwitch} />
+      <${Item} icon="help" data-do="help" onClick=${() => showDialog(Help)}>${t("Help")}<//>
+    </nav>
+  `;
+}
+
+export function LanguageSwitch() {
+  const [other, name] = language() === "ko" ? ["en", "English"] : ["ko", "한국어"];
+  return html`
+    <${Item} icon="globe" lang=${other} data-do="language" onClick=${() => setLanguage(other)}>${name}<//>
+  `;
+}
+
+function ThemeSwitch() {
+  const systemIsDark = matchMedia("(prefers-color-scheme: dark)").matches;
+  const dark = preferences.theme === "system" ? systemIsDark : preferences.theme === "dark";
+  // Switching back to the system's theme follows the system again.
+  const theme = dark !== systemIsDark ? "system" : dark ? "light" : "dark";
+  return html`
+    <${Item} icon=${dark ? "sun" : "moon"} data-do="theme" onClick=${() => prefer({ theme })}>
+      ${dark ? t("Light") : t("Dark")}
+    <//>
+  `;
+}

@@ -1,0 +1,84 @@
+// The line at the bottom, with the last action and its command, and the message that may float above it.
+import { t } from "../state/language.js";
+import { cancel, lastOperation, runningOperation } from "../state/operations.js";
+import { state, update } from "../state/store.js";
+import { Button, IconButton, Notice } from "../ui/controls.js";
+import { html, useEffect } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Problem } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+
+const TOAST_MILLISECONDS = 15000;
+
+const outcomes = () => ({
+  running: ["spinner", "info", t("Running")],
+  succeeded: ["done", "good", t("Done")],
+  failed: ["failed", "bad", t("Failed")],
+  cancelled: ["stop", "neutral", t("Cancelled")],
+});
+
+export function StatusBar() {
+  const operation = runningOperation() ?? lastOperation();
+  return html`
+    <footer class="status row">
+      ${operation
+        ? html`
+            <${LastAction} operation=${operation} />
+          `
+        : html`
+            <span class="grow muted">${t("Each action on this page shows its command here.")}</span>
+          `}
+      <span class="muted">labctl ${state.session.version}</span>
+      <div class="toast" role="status">
+        ${state.toast &&
+        html`
+          <${Toast} toast=${state.toast} />
+        `}
+      </div>
+    </footer>
+  `;
+}
+
+function LastAction({ operation }) {
+  const [icon, tone, word] = outcomes()[operation.state];
+  const running = operation.state === "running";
+  return html`
+    <span class="row" role="status" data-action=${operation.action} data-state=${operation.state}>
+      <${Icon} name=${icon} tone=${tone} />
+      <b>${word}</b>
+      <code>${operation.command}</code>
+    </span>
+    <span class="grow muted">${running && (operation.progress?.message ?? operation.stage)}</span>
+    ${running &&
+    html`
+      <${Button} kind="quiet" icon="stop" onClick=${() => cancel(operation)}>${t("Cancel")}<//>
+    `}
+    ${operation.state === "failed" &&
+    html`
+      <${Button} kind="quiet" onClick=${() => update({ toast: { problem: operation.error } })}>
+        ${t("Details")}
+      <//>
+    `}
+  `;
+}
+
+function Toast({ toast }) {
+  const dismiss = () => update({ toast: null });
+  useEffect(() => {
+    if (toast.problem) return undefined; // an error stays until it is dismissed
+    const timer = setTimeout(dismiss, TOAST_MILLISECONDS);
+    return () => clearTimeout(timer);
+  }, [toast]);
+  return html`
+    ${toast.problem
+      ? html`
+          <${Problem} problem=${toast.problem} />
+        `
+      : html`
+          <${Notice} data-toast=${toast.code}>
+            <p><${Prose} text=${toast.text} /></p>
+          <//>
+        `}
+    <${IconButton} icon="close" label=${t("Close")} data-do="dismiss" onClick=${dismiss} />
+  `;
+}

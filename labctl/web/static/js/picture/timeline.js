@@ -1,0 +1,189 @@
+// The phases of the last failovers, and the cluster's events.
+import { seconds, t, timeOfDay } from "../state/language.js";
+import { serverTime, state } from "../state/store.js";
+import { Axis, timeScale } from "../ui/axis.js";
+import { Notice, Section } from "../ui/controls.js";
+import { html, useEffect, useState } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { useSize } from "../ui/size.js";
+import { Beliefs } from "./beliefs.js";
+
+const SHOWN_EVENTS = 60;
+const ROW = 20;
+const COUNT_UP_SECONDS = 600; // a blocked failover never ends, and must not keep a timer running
+
+const EVENT_ICONS = {
+  started: ["play", "good"],
+  stopped: ["stop", "neutral"],
+  promoted: ["star", "good"],
+  demoted: ["stop", "neutral"],
+  failed: ["failed", "bad"],
+  joined: ["done", "good"],
+  left: ["alert", "warn"],
+  "quorum-lost": ["alert", "bad"],
+  "to-fence": ["shield", "warn"],
+  fenced: ["shield", "bad"],
+  "not-fenced": ["failed", "bad"],
+  "power-off": ["power", "bad"],
+  "power-on": ["power", "good"],
+  frozen: ["pause", "bad"],
+  thawed: ["play", "good"],
+  fault: ["bolt", "warn"],
+  healed: ["wrench", "good"],
+};
+
+export function Timeline() {
+  const { events = [], failovers = [] } = state.timeline ?? {};
+  const [last, ...earlier] = failovers.toReversed();
+  return html`
+    <aside
+      class="details scroll stack loose"
+      tabindex="0"
+      aria-label=${t("Timeline")}
+      data-details="timeline"
+    >
+      ${state.live.clusters
+        .filter((cluster) => cluster.sides.length > 1)
+        .map(
+          (cluster) => html`
+            <${Beliefs} cluster=${cluster} />
+          `,
+        )}
+      ${!last &&
+      html`
+        <${Notice}>
+          <p class="small">${t("Select a node or a resource in the picture for details and actions.")}</p>
+        <//>
+      `}
+      <${Section} title=${t("Last failover")}>
+        ${last
+          ? html`
+              <${Failover} failover=${last} />
+            `
+          : html`
+              <p class="small muted">
+                ${t(
+                  "None yet. When a node or a resource fails, this shows how long each step of the recovery takes.",
+                )}
+              </p>
+            `}
+        ${earlier.length > 0 &&
+        html`
+          <details>
+            <summary class="small muted">${t("Earlier failovers")}</summary>
+            <div class="stack loose">
+              ${earlier.map(
+                (one) => html`
+                  <${Failover} key=${one.start} failover=${one} />
+                `,
+              )}
+            </div>
+          </details>
+        `}
+      <//>
+      ${events.length > 0 &&
+      html`
+        <${Section} title=${t("Events")}><${Events} events=${events} /><//>
+      `}
+    </aside>
+  `;
+}
+
+/** events: oldest first, with `at` in epoch seconds. */
+export function Events({ events }) {
+  return html`
+    <ol class="events">
+      ${events
+        .slice(-SHOWN_EVENTS)
+        .toReversed()
+        .map(({ at, kind, message }) => {
+          const [name, tone] = EVENT_ICONS[kind] ?? ["info", "neutral"];
+          return html`
+            <li class="row top" data-event=${kind}>
+              <${Icon} name=${name} tone=${tone} />
+              <span class="grow">
+                ${message}
+                <time class="muted">${timeOfDay(at)}</time>
+              </span>
+            </li>
+          `;
+        })}
+    </ol>
+  `;
+}
+
+/** Seconds since the failover began; the component is drawn again each second while it lasts. */
+function useElapsed({ start, done, seconds: total }) {
+  const [, setTick] = useState(0);
+  const elapsed = done ? total : Math.max(0, Math.min(serverTime() - start, COUNT_UP_SECONDS));
+  useEffect(() => {
+    if (done || elapsed >= COUNT_UP_SECONDS) return undefined;
+    const timer = setTimeout(() => setTick(elapsed), 1000);
+    return () => clearTimeout(timer);
+  });
+  return elapsed;
+}
+
+function Failover({ failover }) {
+  const [element, { width }] = useSize();
+  const elapsed = useElapsed(failover);
+  const names = {
+    detect: t("Detect"),
+    fence: t("Fence"),
+    stop: t("Stop"),
+    start: t("Start up"),
+    promote: t("Promote"),
+  };
+  const phases = failover.phases.map((phase) => ({
+    ...phase,
+    until: Math.max(phase.start, phase.end ?? elapsed),
+  }));
+  const scale = timeScale(Math.max(elapsed, ...phases.map((phase) => phase.until)), 60, width - 50);
+  const bottom = phases.length * ROW + 2;
+  return html`
+    <figure
+      class="stack"
+      ref=${element}
+      data-failover
+      data-done=${failover.done}
+      data-seconds=${failover.seconds}
+    >
+      <figcaption class="small">
+        <b class="total">
+          ${elapsed >= COUNT_UP_SECONDS && !failover.done && "> "}${seconds(elapsed)}${!failover.done && "…"}
+        </b>
+        <time class="muted">${timeOfDay(failover.start)}</time>
+        <p>${failover.cause}</p>
+      </figcaption>
+      ${width > 0 &&
+      html`
+        <svg class="chart" width=${width} height=${bottom + 15} role="list">
+          <g aria-hidden="true"><${Axis} scale=${scale} bottom=${bottom} /></g>
+          ${phases.map(({ kind, start, end, until, message }, index) => {
+            const description = `${message}: ${seconds(until - start)}`;
+            return html`
+              <g
+                transform="translate(0 ${index * ROW})"
+                role="listitem"
+                aria-label=${description}
+                data-phase=${kind}
+              >
+                <title>${description}</title>
+                <text class="label" y="15">${names[kind]}</text>
+                <rect
+                  class="phase ${kind} ${end === null ? "open" : ""}"
+                  x=${scale.x(start)}
+                  y="4"
+                  height="14"
+                  rx="3"
+                  width=${Math.max(3, scale.x(until) - scale.x(start))}
+                />
+                <text class="value" x=${width} y="15">${seconds(until - start)}</text>
+              </g>
+            `;
+          })}
+        </svg>
+      `}
+    </figure>
+  `;
+}

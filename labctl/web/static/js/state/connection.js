@@ -1,0 +1,100 @@
+// The event socket: it fills the state, and reconnects when it is lost.
+import { language, t } from "./language.js";
+import { forgetOperations, receiveOperation, runningOperation } from "./operations.js";
+import { prefer, stored } from "./preferences.js";
+import { ofLab, openSocket, request, retryDelay } from "./server.js";
+import { labDefaults, state, update } from "./store.js";
+
+const chosenLab = stored("sessionStorage", "lab");
+let socket = null;
+let timer = 0;
+let failures = 0;
+let attempt = 0;
+
+export async function connect() {
+  const mine = ++attempt;
+  clearTimeout(timer);
+  socket?.close();
+  socket = null;
+  const answer = await request("GET", "api/session").then(
+    (session) => ({ session }),
+    (error) => ({ error }),
+  );
+  if (mine !== attempt) return;
+  if (answer.error) {
+    if (answer.error.status === 401) update({ connection: "unauthorized" });
+    else retry();
+    return;
+  }
+  const { session } = answer;
+  const lab = session.labs.includes(chosenLab.get()) ? chosenLab.get() : session.lab;
+  if (lab !== state.lab) {
+    forgetOperations();
+    update(labDefaults());
+  }
+  update({ session, lab });
+  socket = openSocket(ofLab("events"));
+  socket.onmessage = ({ data }) => mine === attempt && receive(JSON.parse(data));
+  socket.onclose = () => mine === attempt && retry();
+}
+
+function retry() {
+  if (state.connection !== "lost") update({ connection: "lost" });
+  timer = setTimeout(connect, retryDelay(failures++));
+}
+
+export function openLab(name) {
+  chosenLab.set(name);
+  connect();
+}
+
+export function setLanguage(code) {
+  prefer({ language: code });
+  sendLanguage();
+}
+
+function sendLanguage() {
+  if (socket?.readyState === WebSocket.OPEN)
+    socket.send(JSON.stringify({ type: "language", language: language() }));
+}
+
+function receive(message) {
+  switch (message.type) {
+    case "hello":
+      return greeted(message);
+    case "state":
+      return observed(message.state);
+    case "timeline":
+      return update({ timeline: message });
+    case "course":
+      return update({ course: message, view: state.view ?? (message.active ? "exercise" : "course") });
+    case "terminals":
+      return update({ terminals: message.terminals });
+    case "operation":
+      return receiveOperation(message.operation);
+  }
+}
+
+function greeted({ now, server }) {
+  failures = 0;
+  if (state.server && state.server !== server) {
+    forgetOperations();
+    update({
+      toast: { code: "restarted", text: t("The server was restarted. The terminals have new shells.") },
+    });
+  }
+  update({ connection: "open", server, clockOffset: now - Date.now() / 1000 });
+}
+
+function observed(live) {
+  const before = state.live;
+  const removed =
+    live.phase === "absent" && (state.removed || (before !== null && before.phase !== "absent"));
+  // The page reports its own operations elsewhere.
+  const foreign = Boolean(live.busy) && (before?.busy ? before.foreign : !runningOperation());
+  if (before?.foreign && !live.busy && live.phase === "running") {
+    const text = t("`{command}` has ended. The page shows the lab's new state.", before.busy);
+    update({ toast: { code: "changed", text } });
+  }
+  update({ live: { ...live, foreign }, removed });
+}

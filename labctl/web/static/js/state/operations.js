@@ -1,0 +1,54 @@
+// Actions run on the server as operations; their progress arrives on the event socket.
+import { ofLab, request } from "./server.js";
+import { state, update } from "./store.js";
+
+const waiting = new Map();
+
+/** Starts an action. Resolves to its result, or to null after showing why there is none. */
+export async function run(action) {
+  let started;
+  try {
+    started = await request("POST", ofLab("operations"), { body: action });
+  } catch (error) {
+    update({ toast: { problem: error.problem } });
+    return null;
+  }
+  update({ toast: null });
+  const ended = await new Promise((resolve) => {
+    waiting.set(started.id, resolve);
+    // The socket may have been faster than the response.
+    receiveOperation(state.operations.get(started.id) ?? started);
+  });
+  if (ended?.state === "failed") update({ toast: { problem: ended.error } });
+  return ended?.state === "succeeded" ? ended.result : null;
+}
+
+export function cancel({ id }) {
+  request("DELETE", ofLab(`operations/${id}`)).catch(({ problem }) => update({ toast: { problem } }));
+}
+
+export function receiveOperation(operation) {
+  state.operations.set(operation.id, operation);
+  if (operation.state !== "running") {
+    waiting.get(operation.id)?.(operation);
+    waiting.delete(operation.id);
+  }
+  update();
+}
+
+export function forgetOperations() {
+  for (const resolve of waiting.values()) resolve(null);
+  waiting.clear();
+  update({ operations: new Map() });
+}
+
+function matching(actions) {
+  return [...state.operations.values()]
+    .filter((one) => !actions.length || actions.includes(one.action))
+    .sort((a, b) => a.started - b.started);
+}
+
+/** The newest operation with one of these actions, or with any. */
+export const lastOperation = (...actions) => matching(actions).at(-1);
+
+export const runningOperation = (...actions) => matching(actions).findLast((one) => one.state === "running");

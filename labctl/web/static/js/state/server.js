@@ -1,0 +1,60 @@
+// Requests and sockets. All addresses are relative to the page.
+import { language, t } from "./language.js";
+import { stored } from "./preferences.js";
+import { state } from "./store.js";
+
+const token = stored("localStorage", "token");
+
+/** Moves the token from the address to the browser's storage. Returns whether there was one. */
+export function takeToken() {
+  const given = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (!given) return false;
+  history.replaceState(null, "", location.pathname + location.search);
+  // Other characters are not allowed in a header or a WebSocket's protocol.
+  if (/^[\w.~-]+$/.test(given)) token.set(given);
+  return true;
+}
+
+/** A failed request. status is 0 if the server did not answer; problem is in the protocol's form. */
+export class RequestError extends Error {
+  constructor(status, problem) {
+    super(problem.message);
+    this.status = status;
+    this.problem = problem;
+  }
+}
+
+export const ofLab = (path) => `api/labs/${encodeURIComponent(state.lab)}/${path}`;
+
+function address(path, query) {
+  const url = new URL(path, document.baseURI);
+  for (const [name, value] of Object.entries({ ...query, lang: language() }))
+    url.searchParams.set(name, value);
+  return url;
+}
+
+export async function request(method, path, { query, body } = {}) {
+  const headers = {
+    Authorization: `Bearer ${token.get()}`,
+    ...(body && { "Content-Type": "application/json" }),
+  };
+  let response;
+  try {
+    response = await fetch(address(path, query), { method, headers, body: body && JSON.stringify(body) });
+  } catch {
+    throw new RequestError(0, { code: "page.unreachable", message: t("The server does not answer.") });
+  }
+  const answer = await response.json().catch(() => null);
+  if (response.ok) return answer;
+  const message = t("The server answered with status {status}.", { status: response.status });
+  throw new RequestError(response.status, answer?.error ?? { code: "page.http", message });
+}
+
+export function openSocket(path, query) {
+  const url = address(path, query);
+  url.protocol = url.protocol.replace("http", "ws");
+  return new WebSocket(url, ["labctl", `token.${token.get()}`]);
+}
+
+/** Milliseconds before the next attempt to connect. */
+export const retryDelay = (failures) => Math.min(2000, 250 * 2 ** failures);

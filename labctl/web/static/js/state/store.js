@@ -1,0 +1,46 @@
+// The page's state. Components read it directly; every update draws the page again.
+
+/** What belongs to one lab, and is dropped when another one is opened. */
+export const labDefaults = () => ({
+  live: null, // the event socket's last message of each type
+  timeline: null,
+  course: null,
+  terminals: [],
+  operations: new Map(),
+  removed: false, // the lab has existed since the page was opened
+  selection: null, // {kind, name}: what the details panel shows
+});
+
+export const state = {
+  connection: "connecting", // or open, lost, unauthorized
+  session: null,
+  server: null,
+  clockOffset: 0, // seconds by which the server's clock is ahead
+  lab: null,
+  ...labDefaults(),
+  view: null, // of the side panel; null until the user or the course has chosen one
+  guidePage: null,
+  dialog: null, // a function that renders the open dialog
+  toast: null, // {problem} or {text}
+};
+
+let listener = () => {};
+let scheduled = false;
+
+export function onUpdate(callback) {
+  listener = callback;
+}
+
+export function update(changes = {}) {
+  Object.assign(state, changes);
+  if (scheduled) return;
+  scheduled = true;
+  queueMicrotask(() => {
+    scheduled = false;
+    listener();
+  });
+}
+
+export const serverTime = () => Date.now() / 1000 + state.clockOffset;
+export const isLarge = () => state.live.nodes.length > 8;
+export const labRuns = () => state.live?.phase === "running";

@@ -1,0 +1,164 @@
+// The terminals with their tabs.
+import { t } from "../state/language.js";
+import { preferences } from "../state/preferences.js";
+import { isLarge, state, update } from "../state/store.js";
+import { Button, IconButton, Notice } from "../ui/controls.js";
+import { html, useEffect, useLayoutEffect } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Problem } from "../ui/problem.js";
+import { useSize } from "../ui/size.js";
+import { Tabs } from "../ui/tabs.js";
+import { Session } from "./session.js";
+import {
+  LABCTL,
+  addTerminal,
+  closeTerminal,
+  freeId,
+  sessions,
+  showTerminal,
+  shownTerminal,
+  targetOf,
+  terminalIds,
+  wishes,
+} from "./terminals.js";
+
+const titleOf = (id) => id.replace(LABCTL, "labctl").replace(/~(\d)/, " ($1)");
+const nodeOf = (id) => state.live.nodes.find((node) => node.name === targetOf(id));
+
+export function TerminalPane() {
+  const ids = terminalIds();
+  const shown = shownTerminal();
+  const tabs = ids.map((id) => ({
+    id,
+    content: html`
+      <${TabIcon} node=${nodeOf(id)} />
+      ${titleOf(id)}
+    `,
+  }));
+  return html`
+    <section class="terminals" aria-label=${t("Terminals")}>
+      <div class="bar">
+        <span class="leave muted small" hidden=${isLarge()}>
+          <kbd>Shift+Tab</kbd>
+          ${" "}${t("leaves the terminal")}
+        </span>
+        <${IconButton}
+          icon="plus"
+          data-do="add-terminal"
+          disabled=${!freeId(targetOf(shown))}
+          label=${t("Open another terminal for {name}", { name: titleOf(targetOf(shown)) })}
+          onClick=${() => addTerminal(targetOf(shown))}
+        />
+        <${IconButton}
+          icon="close"
+          data-do="close-terminal"
+          label=${t("End this shell")}
+          onClick=${() => closeTerminal(shown)}
+        />
+        <${Tabs}
+          label=${t("Terminals")}
+          tabs=${tabs}
+          selected=${shown}
+          panel="screens"
+          onSelect=${showTerminal}
+        />
+      </div>
+      <div id="screens" role="tabpanel" aria-label=${titleOf(shown)}>
+        ${ids
+          .filter((id) => id === shown || sessions.has(id))
+          .map(
+            (id) => html`
+              <${Screen} key=${id} id=${id} shown=${id === shown} />
+            `,
+          )}
+        <div class="overlay" role="status"><${Status} id=${shown} /></div>
+      </div>
+    </section>
+  `;
+}
+
+function TabIcon({ node }) {
+  if (!node)
+    return html`
+      <${Icon} name="terminal" />
+    `;
+  if (node.power === "on")
+    return (
+      !isLarge() &&
+      html`
+        <${Icon} name="server" />
+      `
+    );
+  return html`
+    <${Icon} name="power" tone="bad" label=${t("not running")} />
+  `;
+}
+
+function Screen({ id, shown }) {
+  const [element, size] = useSize();
+  useLayoutEffect(() => {
+    const session = new Session(id, element.current);
+    sessions.set(id, session);
+    update();
+    return () => {
+      sessions.delete(id);
+      session.dispose();
+    };
+  }, []);
+  useEffect(() => sessions.get(id)?.fit(), [size, shown]);
+  useLayoutEffect(() => {
+    const session = sessions.get(id);
+    session.terminal.options.screenReaderMode = preferences.screenReader;
+    session.terminal.textarea.setAttribute("aria-label", t("Terminal of {name}", { name: titleOf(id) }));
+    for (const { text } of shown ? wishes.splice(0) : []) {
+      if (text) session.type(text);
+      session.terminal.focus();
+    }
+  });
+  return html`
+    <div
+      class="screen"
+      ref=${element}
+      hidden=${!shown}
+      data-terminal=${id}
+      data-status=${sessions.get(id)?.status}
+    />
+  `;
+}
+
+function Status({ id }) {
+  const session = sessions.get(id);
+  const name = titleOf(targetOf(id));
+  const again = html`
+    <div><${Button} icon="restart" onClick=${() => session.connect()}>${t("Start a new shell")}<//></div>
+  `;
+  switch (state.connection === "open" && session?.status) {
+    case "connecting":
+      return html`
+        <${Notice} tone="neutral" icon="clock">${t("Connecting to {name}…", { name })}<//>
+      `;
+    case "waiting":
+      return html`
+        <${Notice} tone="warn" icon="power">
+          ${t("{name} is not running. This terminal reconnects when it is back.", { name })}
+        <//>
+      `;
+    case "exited":
+      return html`
+        <${Notice} tone="neutral">${t("The shell has ended. Press Enter to start a new one.")}<//>
+      `;
+    case "ended":
+      return html`
+        <${Notice} tone="neutral">${t("The shell has ended.")}${again}<//>
+      `;
+    case "refused":
+      return (
+        session.problem &&
+        html`
+          <${Problem} problem=${session.problem}>${again}<//>
+        `
+      );
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,69 @@
+// Which terminals there are, and which one is shown. An id is a target, or "target~2" for a further one.
+import { stored } from "../state/preferences.js";
+import { ofLab, request } from "../state/server.js";
+import { state, update } from "../state/store.js";
+
+export const LABCTL = "_labctl";
+const MOST_PER_TARGET = 9;
+
+const shown = stored("sessionStorage", "terminal");
+const added = new Set(); // further terminals that the server has not listed yet
+const closing = new Set();
+
+/** The sessions of the terminals that have been shown, by id. */
+export const sessions = new Map();
+
+/** What the shown terminal must do once it exists: {text} to type, or nothing but take the focus. */
+export const wishes = [];
+
+export const targetOf = (id) => id.split("~")[0];
+
+export function terminalIds() {
+  const listed = state.terminals.map((one) => one.id);
+  for (const id of listed) added.delete(id);
+  for (const id of closing) if (!listed.includes(id)) closing.delete(id);
+  const further = [...listed, ...added].filter((id) => id.includes("~") && !closing.has(id)).sort();
+  const targets = [LABCTL, ...(state.live?.nodes ?? []).map((node) => node.name)];
+  return targets.flatMap((target) => [target, ...further.filter((id) => targetOf(id) === target)]);
+}
+
+export function shownTerminal() {
+  const ids = terminalIds();
+  return ids.includes(shown.get()) ? shown.get() : (ids.find((id) => targetOf(id) !== LABCTL) ?? LABCTL);
+}
+
+export function showTerminal(id, focus = true) {
+  shown.set(id);
+  if (focus) wishes.push({});
+  update();
+}
+
+export function typeInto(target, text) {
+  wishes.push({ text });
+  showTerminal(target, false);
+}
+
+/** The id for another terminal on the target; undefined if it has as many as it can have. */
+export function freeId(target) {
+  const ids = terminalIds();
+  return Array.from({ length: MOST_PER_TARGET - 1 }, (_, index) => `${target}~${index + 2}`).find(
+    (id) => !ids.includes(id) && !closing.has(id),
+  );
+}
+
+export function addTerminal(target) {
+  const id = freeId(target);
+  added.add(id);
+  showTerminal(id);
+}
+
+/** Ends the shell. A target's first terminal keeps its tab, and offers a new shell. */
+export function closeTerminal(id) {
+  const known = state.terminals.some((one) => one.id === id);
+  if (known)
+    request("DELETE", ofLab(`terminals/${id}`)).catch(({ problem }) => update({ toast: { problem } }));
+  if (id === targetOf(id)) return;
+  added.delete(id);
+  closing.add(id);
+  showTerminal(targetOf(id));
+}

@@ -1,0 +1,49 @@
+// A command line that can be copied, or typed into one of the terminals.
+import { t } from "../state/language.js";
+import { LABCTL, typeInto } from "../terminal/terminals.js";
+import { IconButton } from "./controls.js";
+import { html, useState } from "./html.js";
+import { unbroken } from "./prose.js";
+
+const COPIED_MILLISECONDS = 1500;
+
+const hanging = (line) => html`
+  <span class="line">${[unbroken(line), "\n"]}</span>
+`;
+
+/** target: the terminal to offer; by default labctl's for its own commands, and none if it is null. */
+export function Command({ text, target = /^(labctl|\S*\/lab) /.test(text) ? LABCTL : null }) {
+  const [copied, setCopied] = useState(false);
+  // A line break or another control character would run the command before the user has read it.
+  const line = text.trim().replace(/\s*\\\n\s*/g, " ");
+  const typable = target && !/\p{Cc}/u.test(line);
+
+  async function copy() {
+    await navigator.clipboard.writeText(text.trim());
+    setCopied(true);
+    setTimeout(() => setCopied(false), COPIED_MILLISECONDS);
+  }
+
+  return html`
+    <div class="command">
+      <pre><code>${text.trim().split("\n").map(hanging)}</code></pre>
+      ${typable &&
+      html`
+        <${IconButton}
+          icon="terminal"
+          label=${t("Type it into the terminal")}
+          data-do="type"
+          onClick=${() => typeInto(target, line)}
+        />
+      `}
+      ${navigator.clipboard &&
+      html`
+        <${IconButton}
+          icon=${copied ? "check" : "copy"}
+          label=${copied ? t("Copied") : t("Copy")}
+          onClick=${copy}
+        />
+      `}
+    </div>
+  `;
+}

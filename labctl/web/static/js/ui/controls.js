@@ -1,0 +1,98 @@
+// Small components that every part of the page uses.
+import { t } from "../state/language.js";
+import { html } from "./html.js";
+import { Icon } from "./icons.js";
+
+const TONE_ICONS = { good: "done", warn: "alert", bad: "failed", info: "info", neutral: "info" };
+
+/** kind: any of primary, danger, quiet and large. */
+export function Button({ kind = "", icon, children, ...attributes }) {
+  return html`
+    <button type="button" class="button ${kind}" ...${attributes}>
+      ${icon &&
+      html`
+        <${Icon} name=${icon} />
+      `}${children}
+    </button>
+  `;
+}
+
+export function IconButton({ icon, label, ...attributes }) {
+  return html`
+    <${Button} kind="bare" icon=${icon} aria-label=${label} title=${label} ...${attributes} />
+  `;
+}
+
+export function Badge({ tone = "neutral", icon, children, ...attributes }) {
+  return html`
+    <span class="badge ${tone}" ...${attributes}>
+      ${icon &&
+      html`
+        <${Icon} name=${icon} />
+      `}${children}
+    </span>
+  `;
+}
+
+export function Notice({ tone = "info", icon = TONE_ICONS[tone], children, ...attributes }) {
+  return html`
+    <div class="notice ${tone}" ...${attributes}>
+      <${Icon} name=${icon} />
+      <div class="stack">${children}</div>
+    </div>
+  `;
+}
+
+/** Fills an area that has nothing else to show, and says what to do about it. */
+export function Empty({ icon, tone = "info", title, children, ...attributes }) {
+  return html`
+    <div class="empty ${tone}" ...${attributes}>
+      <div class="emblem"><${Icon} name=${icon} /></div>
+      <h2>${title}</h2>
+      ${children}
+    </div>
+  `;
+}
+
+export function Loading({ children }) {
+  return html`
+    <p class="row muted" role="status">
+      <${Icon} name="spinner" />
+      ${children ?? t("Loading…")}
+    </p>
+  `;
+}
+
+export function Section({ title, children, ...attributes }) {
+  return html`
+    <section class="stack" ...${attributes}>
+      <h3 class="eyebrow">${title}</h3>
+      ${children}
+    </section>
+  `;
+}
+
+/** rows: pairs of a name and a value. Rows without a value are left out. */
+export function Facts({ rows }) {
+  return html`
+    <dl class="facts">
+      ${rows
+        .filter(([, value]) => value)
+        .map(
+          ([name, value]) => html`
+            <dt>${name}</dt>
+            <dd>${value}</dd>
+          `,
+        )}
+    </dl>
+  `;
+}
+
+export function Field({ label, children }) {
+  return html`
+    <label class="field grow">
+      <span>${label}</span>
+      ${children}
+    </label>
+  `;
+}

@@ -1,0 +1,44 @@
+// An error from the server, and the states of a query.
+import { t } from "../state/language.js";
+import { Command } from "./command.js";
+import { Button, Loading, Notice } from "./controls.js";
+import { html } from "./html.js";
+import { Prose } from "./prose.js";
+
+export function Problem({ problem: { code, message, details, fix }, children }) {
+  return html`
+    <${Notice} tone="bad" role="alert" data-problem=${code}>
+      <p><${Prose} text=${message} /></p>
+      ${fix &&
+      (/^(labctl|\S*\/lab) /.test(fix)
+        ? html`
+            <${Command} text=${fix} />
+          `
+        : html`
+            <p><${Prose} text=${fix} /></p>
+          `)}
+      ${details &&
+      html`
+        <details>
+          <summary>${t("Details")}</summary>
+          <pre>${details}</pre>
+        </details>
+      `}
+      ${children}
+    <//>
+  `;
+}
+
+/** Renders the data of useQuery() with the child function, or else its error or a placeholder. */
+export function Loaded({ query: { data, problem, retry }, waiting, children }) {
+  if (data) return children(data);
+  if (!problem)
+    return html`
+      <${Loading}>${waiting}<//>
+    `;
+  return html`
+    <${Problem} problem=${problem}>
+      <div><${Button} icon="restart" onClick=${retry}>${t("Try again")}<//></div>
+    <//>
+  `;
+}

@@ -70,7 +70,7 @@ class _Episode:
             return self.is_undetected
         minority = {one.about for one in self.of({"quorum-lost"})}
         # The majority elects a DC before it acts, so the minority may be idle first.
-        too_early = event.node in minority and self.of({"left"}) and not self.of({"stopped"})
+        too_early = event.node in minority & {one.about for one in self.of({"left"})}
         return event.kind == "idle" and not (self.is_undetected or self.unfenced or too_early)
 
 

@@ -12,6 +12,7 @@ import http.client
 import os
 import re
 import ssl
+import urllib.error
 import urllib.request
 from collections.abc import Iterable, Mapping
 from pathlib import Path
@@ -55,6 +56,8 @@ def download(name: str, version: str, integrity: str, config: Mapping[str, str])
     try:
         data = _get(url, config)
     except (OSError, ValueError, http.client.HTTPException) as error:
+        if isinstance(error, urllib.error.HTTPError):
+            error.close()
         raise HostLacks(
             Text("Cannot download {package}, which the web page needs.", package=package),
             details=f"{re.sub(r'//[^/]*@', '//', url)}: {error}",

@@ -1,0 +1,204 @@
+"""`labctl web` on real labs, through the protocol that the page uses."""
+
+from __future__ import annotations
+
+import json
+import os
+import pwd
+import tempfile
+from pathlib import Path
+
+import psutil
+import pytest
+
+from labctl.errors import BUSY
+from labctl.wait import wait_until
+from tests.rig.driver import PATIENCE, labctl, refused
+from tests.rig.web import serving
+
+pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3)]
+readonly = pytest.mark.lab(readonly=True)
+STUDENT = {"LABCTL_STUDENT": f"t-web-{os.getpid()}"}
+
+
+@pytest.fixture
+def client(lab):
+    with serving(lab.name, env=STUDENT) as found:
+        yield found
+    assert found.process.returncode == 0
+
+
+def healthy(state):
+    return state["health"] == "up" and not state["busy"]
+
+
+def sides(state):
+    return state["clusters"][0]["sides"] if state["clusters"] else []
+
+
+def hosts_of(name, state):
+    resources = sides(state)[0]["resources"] if sides(state) else []
+    return [
+        node for one in resources if one["id"] == name and one["role"] == "Started" for node in one["nodes"]
+    ]
+
+
+def processes(lab, pattern):
+    return lab.node("node1").run("pgrep", "-f", pattern, check=False).stdout.split()
+
+
+@readonly
+def test_a_terminal_resizes_takes_a_large_paste_and_survives_yes(lab, client):
+    with client.terminal("node1") as terminal:
+        terminal.expect("# $")
+        terminal.type("echo 한글글\x7f$((1 + 1))\r")  # a backspace removes a character, not a byte
+        terminal.expect("한글2")
+        terminal.type("\x10\r")  # Ctrl-P, which podman withholds by default
+        terminal.expect("한글2")
+        terminal.control(type="resize", cols=133, rows=41)
+        terminal.type("until stty size | grep 133; do sleep 0.1; done; echo paste$((1 + 1)); wc -l\r")
+        terminal.expect(r"(?s)41 133.*paste2")
+        for _ in range(10):
+            terminal.type(("가" * 20 + "\r") * 500)
+        terminal.type("\x04")
+        terminal.expect("5000")
+        server = psutil.Process(client.process.pid)
+        before, received = server.memory_info().rss, 0
+        terminal.type("yes | head -c 20M; echo end$((1 + 1))\r")
+        while b"end2" not in terminal.output[-200:]:
+            received, terminal.output = received + len(terminal.output), terminal.output[-10:]
+            terminal.receive()
+        assert received > 20 << 20
+        assert server.memory_info().rss - before < 8 << 20
+
+
+@readonly
+def test_a_killed_server_leaves_nothing_and_its_successor_serves_the_same_page(lab):
+    with serving(lab.name) as first, first.terminal("node1") as terminal:
+        terminal.type("echo go$((1 + 1)); sleep 4321\r")
+        terminal.expect("go2")
+        wait_until("the processes", lambda: processes(lab, "labctl_watche[r]"), timeout=PATIENCE)
+        second_call = json.loads(labctl("web", "--lab", lab.name, "--json", "--no-open").stdout)
+        assert second_call["url"] == first.url
+        other_port = labctl("web", "--lab", lab.name, "--port", str(first.port + 1), check=False)
+        refused(other_port, BUSY, error="web.already_running")
+        first.process.kill()
+        left = "sleep 432[1]|labctl_watche[r]|journalctl.*--follo[w]"
+        wait_until("the processes to end", lambda: not processes(lab, left), timeout=PATIENCE)
+    with serving(lab.name) as second:
+        assert second.url == first.url
+
+
+@readonly
+def test_the_browser_runs_as_the_user_and_gets_no_token(lab):
+    nobody = pwd.getpwnam("nobody")
+    with tempfile.TemporaryDirectory() as name:
+        directory = Path(name)
+        directory.chmod(0o777)
+        (directory / "browser").write_text(
+            f'#!/bin/sh\necho "$(id -u) $1" >{name}/new; mv {name}/new {name}/out\n'
+        )
+        (directory / "browser").chmod(0o755)
+        env = {"SUDO_UID": str(nobody.pw_uid), "BROWSER": f"{name}/browser"}
+        with serving(lab.name, "--open", env=env) as client:
+            wait_until("the browser", (directory / "out").exists, timeout=PATIENCE)
+            user, url = (directory / "out").read_text().split()
+            assert (int(user), client.token in url) == (nobody.pw_uid, False)
+            response = client.request("GET", url.partition(str(client.port))[2])
+            assert response.headers["Location"].endswith(client.token)
+
+
+def test_a_split_is_shown_from_both_sides_and_ends_in_a_failover(lab, client):
+    node = lab.node("node1")
+    node.run("pcs", "resource", "create", "app", "ocf:pacemaker:Dummy", "--group", "shop")
+    node.run("pcs", "constraint", "location", "shop", "prefers", lab.node("node3").hostname)
+    node.run("pcs", "stonith", "update", "fence-node3", "pcmk_delay_base=15")  # time to see both sides
+    with client.events() as events, client.terminal("node3") as terminal:
+        state = events.until("state", lambda state: hosts_of("app", state) == ["node3"])
+        assert [(one["group"], one["clone"]) for one in sides(state)[0]["resources"]][-1] == ("shop", None)
+        assert client.get("why", name="app")["runs"] == [lab.node("node3").hostname]
+        terminal.until_state("connected")
+
+        events.run("fault.inject", kind="cut", between="node1,node2/node3")
+        state = events.until("state", lambda state: [one["quorate"] for one in sides(state)] == [True, False])
+        assert [one["observers"] for one in sides(state)] == [["node1", "node2"], ["node3"]]
+        assert ["node3", "node1"] in state["clusters"][0]["links"][0]["down"]
+        assert [fault["kind"] for fault in state["faults"]] == ["cut"]
+        events.until("state", lambda state: sides(state)[0]["nodes"]["node3"] == "unclean")
+
+        timeline = events.until("timeline", lambda found: any(one["done"] for one in found["failovers"][-1:]))
+        phases = {phase["kind"]: phase for phase in timeline["failovers"][-1]["phases"]}
+        assert phases["detect"]["end"] < phases["fence"]["end"] - 14 < phases["start"]["end"]
+        events.until("state", lambda state: hosts_of("app", state) in (["node1"], ["node2"]))
+        events.run("fault.heal")
+        terminal.until_state("waiting")
+        terminal.until_state("connected")
+        terminal.type("echo back$((1 + 1))\r")
+        terminal.expect("back2")
+
+
+def test_a_frozen_node_and_a_mounted_disk_are_shown(lab, client):
+    with client.events() as events:
+        events.until("state", healthy)
+        lab.node("node2").run("sh", "-c", "mkfs.xfs -qf /dev/sdb && mount /dev/sdb /mnt")
+        events.until("state", lambda state: state["storage"]["disks"][0]["mounts"] == {"node2": ["/mnt"]})
+        lab.node("node2").run("sh", "-c", "umount /mnt; ip link set eth0 down")
+        events.until("state", lambda state: state["networks"][0]["interfaces"]["node2"] == "down")
+        with lab.engine() as engine:
+            engine.freeze("node3")
+            events.until("state", lambda state: state["nodes"][2]["power"] == "frozen")
+            engine.power_off("node3")
+
+
+def test_tasks_turn_green_while_the_student_types(lab, client):
+    with client.events() as events, client.terminal("_labctl") as prompt:
+        ready = f"{lab.name}> $"
+        prompt.expect(ready)
+        prompt.type("labctl exercise day1/snapshot\r")
+        course = events.until("course", lambda course: course["marks"], timeout=600)
+        assert (course["active"], course["passed"], course["marks"]["ok"]) == ("day1/snapshot", False, False)
+        assert len(client.get("course/current")["tasks"]) == len(course["marks"]["tasks"])
+        assert len(events.run("course.hint")["hints"]) == 1
+        for step in events.run("course.solve")["steps"]:
+            prompt.expect(ready)
+            on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
+            prompt.type(f"{on_node}{step['command'].strip()}\r")
+        events.until("course", lambda course: course["marks"]["ok"], timeout=600)
+        assert events.run("course.check")["done"]
+        events.until("course", lambda course: course["passed"])
+
+
+def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, client):
+    with client.events() as events:
+        drill = client.start("drill", name="cts", seed=1, faults=50)
+        running = events.until(drill, lambda one: any(each["kind"] == "fault" for each in one["log"]), 600)
+        assert [each["data"]["number"] for each in running["log"] if each["kind"] == "fault"] == [1]
+        assert events.finished(client.start("snapshot.create"))["error"]["code"] == "lab.busy"
+        client.request("DELETE", f"operations/{drill}")
+        assert events.finished(drill)["state"] == "cancelled"
+        assert not lab.paths.drill.exists()
+        events.until("state", lambda state: not (state["busy"] or state["faults"]))
+
+
+def test_the_lab_is_started_and_followed_through_a_restore_a_stop_and_its_removal(make_lab):
+    lab = make_lab("t-web")
+    lab.up("--nodes", "2", "--storage", "none")
+    lab("down", "--keep")
+    with serving(lab.name) as client, client.events() as events, client.terminal("node1") as terminal:
+        events.until("state", healthy)
+        terminal.type("touch /root/mark; echo made$((1 + 1))\r")
+        terminal.expect("made2")
+        labctl("snapshot", "restore", "fresh", "--lab", lab.name)
+        events.until("state", lambda state: state["busy"])
+        events.until("state", healthy)
+        terminal.until_state("waiting")
+        terminal.until_state("connected")
+        terminal.type("test -e /root/mark; echo code$?\r")
+        terminal.expect("code1")
+        lab("down", "--keep")
+        events.until("state", lambda state: state["phase"] == "stopped")
+        events.run("up")
+        events.until("state", healthy)
+        lab.down()
+        events.until("state", lambda state: state["phase"] == "absent" and not state["busy"])
+        assert not lab.paths.root.exists()

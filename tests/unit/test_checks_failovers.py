@@ -1,0 +1,88 @@
+"""Dividing a history into failovers, and a cluster into partitions."""
+
+from __future__ import annotations
+
+from labctl.checks.failovers import failovers
+from labctl.checks.partitions import partitions
+from labctl.checks.roster import rosters_from
+from labctl.description.load import load_lab
+from labctl.probe.facts import ClusterView, Corosync, Event, Membership
+
+LOSS = [
+    Event(100, "fault", "power-off-1", task="power-off node1"),
+    Event(100.5, "power-off", "node1", "node1"),
+    Event(106, "left", "node1"),
+    Event(106.1, "busy", "node2", "node2"),
+    Event(107, "to-fence", "node1", task="will be fenced"),
+    Event(107.5, "started", "fence-node3", "node2"),
+    Event(109, "fenced", "node1", "node2"),
+    Event(110, "started", "ip", "node2"),
+    Event(112, "started", "web", "node2"),
+    Event(112.1, "idle", "node2", "node2"),
+]
+
+
+def phases(events, now=1000):
+    found = failovers(events, now, ignored={"fence-node3"})
+    return [(one.done, [(each.kind, each.start, each.end) for each in one.phases]) for one in found]
+
+
+def test_the_phases_of_a_lost_node():
+    later = [Event(120, "busy", "node2", "node2"), Event(121, "started", "new", "node2")]
+    assert phases([*LOSS, *later]) == [(True, [("detect", 0, 6), ("fence", 6, 9), ("start", 9, 12)])]
+
+
+def test_the_last_phase_is_open_while_it_lasts():
+    assert phases(LOSS[:2], now=102) == [(False, [("detect", 0, None)])]
+    assert phases(LOSS[:6], now=108) == [(False, [("detect", 0, 6), ("fence", 6, None)])]
+    assert phases(LOSS[:7], now=110)[0][1][-1] == ("start", 9, None)
+
+
+def test_a_fault_without_effect_is_no_failover():
+    delay = Event(10, "fault", "delay-1")
+    assert phases([delay]) == phases([delay, Event(20, "healed", "delay-1")], now=21) == []
+    assert phases([delay, *LOSS]) == phases(LOSS)
+
+
+def test_an_idle_minority_does_not_end_the_failover():
+    minority = [
+        Event(106.2, "quorum-lost", "node1", "node1"),
+        Event(106.3, "stopped", "web", "node1"),
+        Event(106.4, "idle", "node1", "node1"),
+    ]
+    [(_, found)] = phases(sorted([*LOSS, *minority], key=lambda event: event.at))
+    assert [kind for kind, *_ in found] == ["detect", "stop", "fence", "start"]
+
+
+def test_a_move_is_shown_and_a_restart_is_not():
+    def transition(node):
+        return [
+            Event(10, "busy", "node1", "node1"),
+            Event(11, "stopped", "web", "node1"),
+            Event(13, "started", "web", node),
+            Event(14, "idle", "node1", "node1"),
+        ]
+
+    assert phases(transition("node2")) == [(True, [("stop", 0, 1), ("start", 1, 3)])]
+    assert phases(transition("node1")) == []
+
+
+def sides(**members):
+    nodelist = {number: (f"node{number}", ()) for number in (1, 2, 3)}
+    known = {
+        name: Membership(
+            corosync=Corosync(members=dict.fromkeys(ids, ""), nodelist=nodelist),
+            view=ClusterView(dc="", quorate=len(ids) > 1, stonith=True, maintenance=False),
+        )
+        for name, ids in members.items()
+    }
+    lab = load_lab("x", nodes=3, environment={})
+    return [one.machines for one in partitions(rosters_from(lab, known)[0], known)]
+
+
+def test_the_side_with_quorum_comes_first():
+    assert sides(node1=[1], node2=[2, 3], node3=[2, 3]) == [("node2", "node3"), ("node1",)]
+
+
+def test_a_late_report_is_no_split():
+    assert sides(node1=[1, 2], node2=[1, 2, 3]) == [("node1", "node2")]

@@ -11,6 +11,7 @@
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py why [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py web [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py import [--rounds N] [--json FILE]
 
 Needs root and, except for `image`, the node image (`labctl build`).
@@ -46,6 +47,7 @@ import bench_snapshot  # noqa: E402
 import bench_storage  # noqa: E402
 import bench_table  # noqa: E402
 import bench_vm  # noqa: E402
+import bench_web  # noqa: E402
 import bench_why  # noqa: E402
 
 import labctl  # noqa: E402
@@ -59,6 +61,7 @@ COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
 BENCHES = (
     "up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "why", "image", "import",
+    "web",
 )  # fmt: skip
 PLAIN, UP = "bench-plain", "bench-up"
 
@@ -80,6 +83,7 @@ def main() -> int:
             "why": _bench_why,
             "image": _bench_image,
             "import": _bench_import,
+            "web": _bench_web,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -95,7 +99,7 @@ def main() -> int:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image 1)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image and web 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
@@ -110,7 +114,7 @@ def _arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
         parser.error("compare needs --commit, and --idle above 0")
-    arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "web") else 5)
     return arguments
 
 
@@ -270,6 +274,10 @@ def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_import(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, partial(bench_import.measure, timed=_timed), bench_import.table)
+
+
+def _bench_web(arguments: argparse.Namespace) -> dict[str, Any]:
+    return _rounds(arguments, bench_web.measure, bench_web.table)
 
 
 def _bench_why(arguments: argparse.Namespace) -> dict[str, Any]:

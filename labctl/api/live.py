@@ -50,7 +50,11 @@ def unobservable(name: str, problem: str) -> results.Update:
 def _timeline(seen: Observation) -> results.Timeline:
     resources = (one for _, sides in seen.clusters for side in sides for one in side.view.resources)
     devices = {one.id for one in resources if one.fences}
-    found = failovers(seen.events, time.time(), ignored=devices, pace=seen.known.pace if seen.known else 1.0)
+    outside = seen.machines.keys() - {
+        name for roster, _ in seen.clusters if roster.found for name in roster.machines
+    }
+    events = [event for event in seen.events if event.node not in outside]
+    found = failovers(events, time.time(), ignored=devices, pace=seen.known.pace if seen.known else 1.0)
     shown = [event for event in seen.events if event.kind not in ("busy", "idle")]
     return results.Timeline(
         events=[

@@ -25,6 +25,8 @@ RESULTS: dict[str, PhaseKind] = {
     "promoted": "promote",
 }
 MAX_GAP_SECONDS = 180.0  # a failover without events for this long is over
+UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
+SAME_CAUSE_SECONDS = 5.0  # a fault and the loss of power that it brings about
 
 
 @dataclass(frozen=True)
@@ -65,8 +67,20 @@ class _Episode:
     def is_undetected(self) -> bool:
         return bool(self.of(CAUSES)) and not self.of(DETECTIONS | RESULTS.keys())
 
+    def has_expired(self, now: float, pace: float) -> bool:
+        return now > self.events[-1].at + pace * (
+            UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS
+        )
+
+    def is_superseded_by(self, event: Event) -> bool:
+        """Whether a cause follows an ordinary transition, or a fault that the cluster has not noticed."""
+        if event.kind not in CAUSES:
+            return False
+        later = event.at > self.events[0].at + SAME_CAUSE_SECONDS
+        return not self.of(CAUSES | DETECTIONS) or (self.is_undetected and later)
+
     def is_ended_by(self, event: Event) -> bool:
-        if event.kind == "healed":
+        if event.kind in ("healed", "thawed"):
             return self.is_undetected
         minority = {one.about for one in self.of({"quorum-lost"})}
         # The majority elects a DC before it acts, so the minority may be idle first.
@@ -79,7 +93,7 @@ def failovers(
 ) -> list[Failover]:
     """The failovers and resource moves in these events, oldest first. ignored: e.g. the fence devices."""
     relevant = [one for one in events if not (one.kind in RESULTS and one.about in ignored)]
-    found = (_failover(episode) for episode in _episodes(relevant, now, MAX_GAP_SECONDS * pace))
+    found = (_failover(episode) for episode in _episodes(relevant, now, pace))
     return [one for one in found if one]
 
 
@@ -96,14 +110,10 @@ def describe(event: Event) -> str:
     return own.get(event.kind) or sentence(event)
 
 
-def _episodes(events: Sequence[Event], now: float, gap: float) -> Iterator[_Episode]:
+def _episodes(events: Sequence[Event], now: float, pace: float) -> Iterator[_Episode]:
     current = None
     for event in events:
-        # A fault that the cluster has not noticed is not the cause of what follows the next one.
-        if current and (
-            event.at > current.events[-1].at + gap
-            or (event.kind in CAUSES and current.is_undetected and event.at > current.events[0].at + 5)
-        ):
+        if current and (current.has_expired(event.at, pace) or current.is_superseded_by(event)):
             yield _Episode(current.events, done=True)
             current = None
         if current is None:
@@ -114,7 +124,7 @@ def _episodes(events: Sequence[Event], now: float, gap: float) -> Iterator[_Epis
         elif event.kind != "idle":
             current.events.append(event)
     if current:
-        yield _Episode(current.events, done=now > current.events[-1].at + gap)
+        yield _Episode(current.events, done=current.has_expired(now, pace))
 
 
 def _failover(episode: _Episode) -> Failover | None:

@@ -168,8 +168,6 @@ def main(labs: Sequence[str]) -> None:
     os.environ.update(ENVIRONMENT, LABCTL_LAB=labs[0])
     select_language()
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    for key in (signal.SIGTSTP, signal.SIGQUIT):  # there is no job control
-        signal.signal(key, signal.SIG_IGN)
     readline.set_completer(_complete)
     readline.set_completer_delims(" ")
     readline.parse_and_bind("tab: complete")

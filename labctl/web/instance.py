@@ -64,21 +64,25 @@ class Record:
     def claimed(self) -> Iterator[bool]:
         """Yields whether this process is the lab's server."""
         self._path.parent.mkdir(mode=0o700, exist_ok=True)
+        for path in self._path.parent.glob("*.json"):
+            with contextlib.suppress(OSError, TimedOut):
+                if not _is_recent(path):
+                    with _locked(path):
+                        path.unlink()
         with contextlib.ExitStack() as stack:
             try:
-                stack.enter_context(files.locked(self._path, Text("exclusive access to the lab"), timeout=0))
+                stack.enter_context(_locked(self._path))
             except TimedOut:
                 yield False
                 return
-            stack.callback(self._release)
+            stack.callback(self.touch)
             yield True
 
     def read(self) -> Address | None:
         """The address of this user's running or recently stopped server."""
         with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
             raw = json.loads(self._path.read_text())
-            is_recent = time.time() < self._path.stat().st_mtime + REUSE_SECONDS
-            if is_recent and (raw["format"], raw["owner"]) == (FORMAT, self._owner):
+            if _is_recent(self._path) and (raw["format"], raw["owner"]) == (FORMAT, self._owner):
                 return Address(int(raw["port"]), str(raw["token"]))
         return None
 
@@ -90,11 +94,13 @@ class Record:
         with contextlib.suppress(OSError):
             os.utime(self._path)
 
-    def _release(self) -> None:
-        if self.read():
-            self.touch()
-        else:
-            self._path.unlink(missing_ok=True)
+
+def _is_recent(path: Path) -> bool:
+    return time.time() < path.stat().st_mtime + REUSE_SECONDS
+
+
+def _locked(path: Path) -> contextlib.AbstractContextManager[int]:
+    return files.locked(path, Text("exclusive access to the lab"), timeout=0)
 
 
 def listen(port: int | None, previous: Address | None) -> tuple[socket.socket, Address]:

@@ -63,7 +63,7 @@ class Terminals:
             node = nodes.get(_target(name))
             if _target(name) == LABCTL:
                 terminal.set_target(powered=True, ready=True)
-            elif state is None or (state.phase == "running" and not state.clusters):  # podman did not answer
+            elif state is None or state.problem:
                 terminal.set_target(powered=True, ready=False)
             else:
                 ready = bool(node and node.power == "on" and (node.responding or node.mode == "container"))

@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import pwd
+import re
+import select
 import tempfile
 from pathlib import Path
 
 import psutil
 import pytest
 
+from labctl.api.node import transport_of
 from labctl.errors import BUSY
+from labctl.lab.channel import open_channel
+from labctl.lab.watch.feed import Feed
 from labctl.wait import wait_until
 from tests.rig.driver import PATIENCE, labctl, refused
 from tests.rig.web import serving
@@ -106,6 +112,35 @@ def test_the_browser_runs_as_the_user_and_gets_no_token(lab):
             assert (int(user), client.token in url) == (nobody.pw_uid, False)
             response = client.request("GET", url.partition(str(client.port))[2])
             assert response.headers["Location"].endswith(client.token)
+
+
+@readonly
+def test_the_ways_into_a_virtual_machine(lab):
+    """Containers run sshd too, so they can stand in where only the connection differs."""
+    transport = transport_of(lab)
+    machine = transport.lab.node("node1").model_copy(update={"mode": "vm"})
+    with contextlib.closing(open_channel(transport, machine, ["bash", "-l"], (80, 24))) as terminal:
+        terminal.resize(99, 33)
+        os.write(terminal.fileno(), b'until stty size | grep 99; do sleep 0.1; done; echo "$LANG"\r')
+        output = b""
+        while not re.search(rb"33 99\s+C.UTF-8", output):
+            assert select.select([terminal], [], [], PATIENCE)[0], output
+            output += os.read(terminal.fileno(), 4096)
+
+    def watch():
+        with (
+            lab.engine() as engine,
+            contextlib.closing(Feed(transport, machine, engine, lambda: None)) as feed,
+        ):
+            assert wait_until("a report", lambda: feed.report, timeout=PATIENCE).membership.view.quorate
+
+    watch()
+    lab.node("node1").run("nft", "add table ip t; add chain ip t c { type filter hook input priority 0; }")
+    try:
+        lab.node("node1").run("nft", "add rule ip t c tcp dport 22 reject with tcp reset")
+        watch()  # through the engine, as with a guest agent
+    finally:
+        lab.node("node1").run("nft", "delete table ip t")
 
 
 def test_a_split_is_shown_from_both_sides_and_ends_in_a_failover(lab, client):

@@ -44,6 +44,17 @@ def test_a_fault_without_effect_is_no_failover():
     assert phases([delay, *LOSS]) == phases(LOSS)
 
 
+def test_a_snapshots_pause_is_no_failover():
+    assert (
+        phases([Event(10, "frozen", "node1", "node1"), Event(11, "thawed", "node1", "node1")], now=12) == []
+    )
+
+
+def test_a_fault_during_a_transition_is_still_the_cause():
+    before = [Event(98, "busy", "node2", "node2"), Event(99, "started", "web", "node1")]
+    assert phases([*before, *LOSS[:2], Event(101, "idle", "node2", "node2"), *LOSS[2:]]) == phases(LOSS)
+
+
 def test_an_idle_minority_does_not_end_the_failover():
     minority = [
         Event(106.2, "quorum-lost", "node1", "node1"),

@@ -127,16 +127,10 @@ class _Run:
     def observe(self, seen: Observation) -> Observation:
         last = self._last or seen
         faults = record.active(self._transport.paths)
-        seen = replace(seen, faults=faults, machines=last.machines, target=last.target)
+        seen = replace(seen, faults=faults, machines=last.machines, target=last.target, problem=last.problem)
         self._note_faults(last.faults, faults)
         if self._should_list(last, seen):
-            self._listed = time.monotonic()
-            target = self._engine.appliances().get(TARGET)
-            seen = replace(
-                seen, machines=self._engine.observe(), target=target.state if target else State.MISSING
-            )
-            self._note_power(last.machines, seen.machines)
-            self._connect(last.machines, seen.machines)
+            seen = self._with_machines(seen)
         reports = {
             name: feed.report
             for name, feed in self._feeds.items()
@@ -150,6 +144,19 @@ class _Run:
         events = tuple(sorted(events, key=lambda event: event.at))
         self._last = replace(seen, reports=reports, clusters=clusters, events=events)
         return self._last
+
+    def _with_machines(self, seen: Observation) -> Observation:
+        """If the engine does not answer, the machines keep their last known state."""
+        self._listed = time.monotonic()
+        try:
+            machines, target = self._engine.observe(), self._engine.appliances().get(TARGET)
+        except LabError as error:
+            return replace(seen, problem=None if seen.holder else error.message)
+        self._note_power(seen.machines, machines)
+        self._connect(seen.machines, machines)
+        return replace(
+            seen, machines=machines, target=target.state if target else State.MISSING, problem=None
+        )
 
     def _clusters(
         self, reports: Mapping[str, NodeReport]

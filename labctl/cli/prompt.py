@@ -1,4 +1,6 @@
-"""The web page's terminal for labctl's own commands: `python -m labctl.cli.prompt LAB [OTHER_LAB]…`.
+"""The web page's terminal for labctl's own commands: `python -m labctl.cli.prompt LAB HOME LANGUAGE`.
+
+HOME is the lab whose course continues in LAB, or LAB itself. LANGUAGE is a file with the page's language.
 
 It runs as root on the host, so it is no shell. A line is parsed by labctl's own parser, and runs only if its
 command and all its options are listed here. None of them names a file or a program of the host.
@@ -13,12 +15,14 @@ import shlex
 import signal
 import sys
 from collections.abc import Collection, Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 import typer
 import typer.exceptions
 
 from labctl import console, run
+from labctl.api.handle import LabHandle
 from labctl.cli.language import select_language
 from labctl.cli.main import app
 from labctl.cli.usage import explained
@@ -52,9 +56,9 @@ ALLOWED = {
     "snapshot list": "",
     "snapshot restore": "name",
     "snapshot delete": "name",
-    "guide": "day",
+    "guide": "day pager",
     "exercise list": "",
-    "exercise start": "name reset",
+    "exercise start": "name reset yes",
     "check": "watch every quick",
     "hint": "",
     "solve": "show",
@@ -64,8 +68,9 @@ ALLOWED = {
     "progress export": "",
 }
 COMMANDS = tuple(dict.fromkeys(name.split()[0] for name in ALLOWED))
+OF_COURSE = ("exercise", "check", "hint", "solve", "debrief", "finish", "progress")
 # A pager can start a shell.
-ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1", "LABCTL_INVOKED_AS": "labctl"}
+ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1"}
 
 
 def commands_in(line: str) -> list[list[str]]:
@@ -98,14 +103,14 @@ def require_allowed(arguments: Sequence[str], labs: Collection[str]) -> None:
     if arguments[0] not in COMMANDS:
         raise _refused(arguments[0], did_you_mean(arguments[0], COMMANDS))
     name, context = _parsed(arguments)
+    if "lab" in context.params and context.params["lab"] not in labs:
+        raise _refused(f"--lab {context.params['lab']}")
     if name not in ALLOWED:
         raise _refused(name)
     for parameter in context.command.params:
-        if context.get_parameter_source(parameter.name).name == "COMMANDLINE":
-            if parameter.name not in f"{COMMON} {ALLOWED[name]}".split():
-                raise _refused(f"{name} {parameter.opts[0]}")
-            if parameter.name == "lab" and context.params["lab"] not in labs:
-                raise _refused(f"--lab {context.params['lab']}")
+        is_given = context.get_parameter_source(parameter.name).name == "COMMANDLINE"
+        if is_given and parameter.name not in f"{COMMON} {ALLOWED[name]}".split():
+            raise _refused(f"{name} {parameter.opts[0]}")
 
 
 def _parsed(arguments: Sequence[str]) -> tuple[str, Any]:
@@ -164,9 +169,27 @@ def _complete(word: str, index: int) -> str | None:
     return found[index] if index < len(found) else None
 
 
-def main(labs: Sequence[str]) -> None:
-    os.environ.update(ENVIRONMENT, LABCTL_LAB=labs[0])
+def _use_language(file: str) -> None:
+    with contextlib.suppress(OSError):  # the server is ending
+        os.environ["LABCTL_LANG"] = Path(file).read_text(encoding="ascii")
     select_language()
+
+
+def _run_line(line: str, lab: str, home: str) -> None:
+    """Raises LabError, and EOFError for `exit`."""
+    from labctl.api.course.following import course_labs
+
+    for arguments in commands_in(line):
+        if arguments[0] in ("exit", "quit"):
+            raise EOFError
+        os.environ["LABCTL_LAB"] = home if arguments[0] in OF_COURSE else lab
+        if execute(arguments, course_labs(LabHandle(home), [lab])) != OK:
+            return
+
+
+def main(lab: str, home: str, language: str) -> None:
+    os.environ.update(ENVIRONMENT)
+    _use_language(language)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     readline.set_completer(_complete)
     readline.set_completer_delims(" ")
@@ -174,11 +197,9 @@ def main(labs: Sequence[str]) -> None:
     _print_help()
     while True:
         try:
-            for arguments in commands_in(input(f"{labs[0]}> ")):
-                if arguments[0] in ("exit", "quit"):
-                    return
-                if execute(arguments, labs) != OK:
-                    break
+            line = input(f"{lab}> ")
+            _use_language(language)
+            _run_line(line, lab, home)
         except LabError as error:
             console.error(error)
         except (KeyboardInterrupt, UnicodeError):
@@ -187,4 +208,4 @@ def main(labs: Sequence[str]) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(EOFError):
-        main(sys.argv[1:])
+        main(*sys.argv[1:])

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from pathlib import Path
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, TypeAdapter, model_validator
 
+from labctl.api.course.following import start_anywhere
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
 from labctl.web.protocol import Incoming
+from labctl.web.settings import Settings
 
 # It cannot be taken for an option, in the command that is shown or in one that labctl runs.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
@@ -32,12 +32,12 @@ class Action(Incoming):
         """The arguments of the equivalent command, without --lab."""
         raise NotImplementedError
 
-    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:
+    def run(self, lab: Lab, settings: Settings) -> Result:
         raise NotImplementedError
 
 
 class LabAction(Action):
-    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:  # noqa: ARG002
+    def run(self, lab: Lab, settings: Settings) -> Result:  # noqa: ARG002
         return self.on_lab(lab)
 
     def on_lab(self, lab: Lab) -> Result:
@@ -45,8 +45,8 @@ class LabAction(Action):
 
 
 class CourseAction(Action):
-    def run(self, lab: Lab, courses: Sequence[Path]) -> Result:
-        return self.on_course(lab.course(courses))
+    def run(self, lab: Lab, settings: Settings) -> Result:
+        return self.on_course(settings.course(lab.context))
 
     def on_course(self, course: Course) -> Result:
         raise NotImplementedError
@@ -200,9 +200,7 @@ class Drill(LabAction):
 
 
 class StartExercise(CourseAction):
-    """course.continue may create the second lab that the exercise needs."""
-
-    action: Literal["course.start", "course.continue"]
+    action: Literal["course.start"]
     name: Word | None = None
     reset: bool = False
 
@@ -215,6 +213,25 @@ class StartExercise(CourseAction):
 
     def on_course(self, course: Course) -> Result:
         return course.start(self.name, reset=self.reset)
+
+
+class ContinueElsewhere(CourseAction):
+    """Like course.start, but it creates or resets the second lab that the exercise needs."""
+
+    action: Literal["course.continue"]
+    name: Word | None = None
+    reset: bool = False
+
+    @property
+    def destructive(self) -> bool:
+        return True
+
+    def words(self) -> list[str]:
+        return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset), "--yes"]
+
+    def run(self, lab: Lab, settings: Settings) -> Result:
+        by_launcher = settings.program != "labctl"  # an installed labctl never installs packages unasked
+        return start_anywhere(settings.course(lab.context), self.name, reset=self.reset, install=by_launcher)
 
 
 class SolveExercise(CourseAction):
@@ -251,7 +268,7 @@ class OnExercise(CourseAction):
 ACTION: TypeAdapter[Action] = TypeAdapter(
     Annotated[
         Up | Validate | Power | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | Drill
-        | StartExercise | SolveExercise | OnExercise,
+        | StartExercise | ContinueElsewhere | SolveExercise | OnExercise,
         Field(discriminator="action"),
     ]
 )  # fmt: skip

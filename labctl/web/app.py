@@ -21,6 +21,7 @@ from labctl.context import Cancellation
 from labctl.errors import Busy, LabError, NotPermitted, UsageError
 from labctl.web import routes, sockets
 from labctl.web.guard import LOOPBACK, OwnUsers, PeerFilter, RequireToken, SameOrigin, error_response
+from labctl.web.settings import Settings
 from labctl.web.site import Site
 
 STATIC = Path(__file__).with_name("static")
@@ -41,7 +42,7 @@ def create_app(
     hosts: see SameOrigin.  peers: restricts the API to some local users.  courses: a teacher's exercises.
     program: labctl as the user calls it.  more_routes: served without a token, e.g. page_routes().
     """
-    site = Site(lab.with_context(cancel=Cancellation(), on_event=None), courses, program)
+    site = Site(Settings(lab.with_context(cancel=Cancellation(), on_event=None), tuple(courses), program))
 
     @contextlib.asynccontextmanager
     async def lifespan(_: Starlette) -> AsyncIterator[None]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import math
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
+from collections.abc import Callable
+from dataclasses import replace
 
-from labctl.api.course.attempt_state import attempt_state
+from labctl.api.course.following import attempt_state
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.context import Cancellation
@@ -16,6 +16,7 @@ from labctl.errors import LabError
 from labctl.web.board import Board
 from labctl.web.calls import call, until_set
 from labctl.web.protocol import CourseState, Problem
+from labctl.web.settings import Settings
 
 SETTLE_SECONDS = 0.5
 # After a change: a command's effect may come later. The last one repeats, for changes that nothing reports.
@@ -30,13 +31,13 @@ class LiveGrading:
     def __init__(
         self,
         lab: Lab,
-        courses: Sequence[Path],
+        settings: Settings,
         board: Board,
         *,
         may_grade: Callable[[], bool],
         on_start: Callable[[], object],
     ) -> None:
-        self._lab, self._courses, self._board = lab, courses, board
+        self._lab, self._settings, self._board = lab, settings, board
         self._may_grade, self._on_start = may_grade, on_start
         self._wake = asyncio.Event()
         self._due = self._rest_until = 0.0
@@ -53,7 +54,7 @@ class LiveGrading:
         self._wake.set()
 
     async def run(self, cancel: Cancellation) -> None:
-        course, state = self._lab.with_context(cancel=cancel).course(self._courses), CourseState()
+        course, state = self._settings.course(replace(self._lab.context, cancel=cancel)), CourseState()
         with cancel.on_cancel(self._wake.set):
             while not cancel.cancelled:
                 try:
@@ -75,7 +76,9 @@ class LiveGrading:
                 self._on_start()
             state = CourseState()
             self.after_command()
-        return state.model_copy(update=dict(attempt))
+        return state.model_copy(
+            update={**dict(attempt), "problem": state.problem if attempt.active else None}
+        )
 
     async def _graded(self, course: Course, state: CourseState) -> CourseState:
         began, self._due = time.monotonic(), math.inf

@@ -6,8 +6,7 @@ import asyncio
 import secrets
 import shlex
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
+from collections.abc import Callable
 from typing import Any
 
 from labctl import events
@@ -17,30 +16,26 @@ from labctl.api.lab import Lab
 from labctl.context import Cancellation
 from labctl.errors import Busy, Cancelled, LabError, UsageError
 from labctl.text import Text
-from labctl.web.actions import Action
+from labctl.web.actions import Action, CourseAction
 from labctl.web.board import Board
 from labctl.web.calls import call
 from labctl.web.protocol import LogEntry, Operation, Problem, Step
+from labctl.web.settings import Settings
 
 MAX_RUNNING, MAX_KEPT, MAX_LOG_ENTRIES = 8, 20, 300
 
 
 class Operations:
-    """The operations of one lab. They do not depend on the tab that started them.
+    """The operations of one lab, which outlive the tab that started them. on_end: called after each."""
 
-    program: labctl as the user calls it.  on_end: called after each operation.
-    """
-
-    def __init__(
-        self, lab: Lab, board: Board, courses: Sequence[Path], program: str, on_end: Callable[[], object]
-    ) -> None:
-        self._lab, self._board, self._courses = lab, board, courses
-        self._program, self._on_end = program, on_end
+    def __init__(self, lab: Lab, settings: Settings, board: Board, on_end: Callable[[], object]) -> None:
+        self._lab, self._settings, self._board, self._on_end = lab, settings, board, on_end
         self._all: dict[str, Operation] = {}
         self._running: dict[str, tuple[Cancellation, asyncio.Task[None]]] = {}
 
     def command(self, action: Action) -> str:
-        return f"{self._program} {shlex.join(action.words())}{self._lab.flag}"
+        lab = self._settings.home if isinstance(action, CourseAction) else self._lab
+        return f"{self._settings.program} {shlex.join(action.words())}{lab.flag}"
 
     def running(self) -> list[Operation]:
         return [self._all[name] for name in self._running]
@@ -93,7 +88,7 @@ class Operations:
         )
         outcome: dict[str, Any]
         try:
-            outcome = {"state": "succeeded", "result": await call(action.run, lab, self._courses)}
+            outcome = {"state": "succeeded", "result": await call(action.run, lab, self._settings)}
         except LabError as error:
             outcome = {"state": "cancelled" if isinstance(error, Cancelled) else "failed"}
             outcome["error"] = Problem.of(error)

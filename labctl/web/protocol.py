@@ -9,7 +9,7 @@ from typing import Annotated, Any, Literal, Self, TypeVar
 
 from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
-from labctl.api.course.attempt_state import AttemptState
+from labctl.api.course.following import AttemptState
 from labctl.api.course.results import Marks
 from labctl.api.result import Message, Result
 from labctl.errors import LabError, UsageError

@@ -35,13 +35,14 @@ class Query(protocol.Incoming):
     lines: Annotated[int, Field(ge=1, le=5000)] = 100
 
 
-QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
+QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result]] = {
     "why": lambda lab, _, query: lab.why(query.name),
     "faults": lambda lab, *_: lab.list_faults(),
     "snapshots": lambda lab, *_: lab.list_snapshots(),
     "logs": lambda lab, _, query: _logs(lab, query),
     "course/exercises": lambda _, course, __: course.exercises(),
     "course/current": lambda _, course, query: course.current(query.node or None),
+    "course/hints": lambda _, course, __: course.hints(),
     "course/debrief": lambda _, course, query: course.debrief(query.name or None),
     "course/next": lambda _, course, query: course.next_steps(query.name or None),
 }
@@ -72,11 +73,11 @@ async def _action(request: Request) -> Action:
 async def describe_server(request: Request) -> Response:
     site = site_of(request)
     document = {
-        "lab": site.lab.name,
-        "labs": await call(site.labs),
+        "lab": site.settings.home.name,
+        "labs": await site.labs(),
         "version": labctl.__version__,
         "language": site.language(request),
-        "program": site.program,
+        "program": site.settings.program,
         "limits": {
             "terminals": protocol.MAX_TERMINALS,
             "message_bytes": protocol.MAX_MESSAGE_BYTES,
@@ -96,7 +97,7 @@ def _query_route(path: str) -> Route:
     async def answer(request: Request) -> Response:
         site = site_of(request)
         lab, query = (await site.session(request)).lab, protocol.parsed(Query, dict(request.query_params))
-        return _respond(request, await call(QUERIES[path], lab, lab.course(site.courses), query))
+        return _respond(request, await call(QUERIES[path], lab, site.settings.course(lab.context), query))
 
     return Route(f"/labs/{{lab}}/{path}", answer)
 

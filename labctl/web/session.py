@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Callable, Collection, Sequence
-from pathlib import Path
+from collections.abc import AsyncIterator
 
 from labctl.api import live
 from labctl.api.lab import Lab
@@ -16,6 +15,7 @@ from labctl.web.board import Board
 from labctl.web.calls import call
 from labctl.web.grading import LiveGrading
 from labctl.web.operations import Operations
+from labctl.web.settings import Settings
 from labctl.web.terminals import Terminals
 
 LINGER_SECONDS = 5.0  # a reload closes the last tab for a moment
@@ -23,17 +23,13 @@ RESTART_SECONDS = 5.0
 
 
 class LabSession:
-    """labs: returns the labs that this server may open."""
-
-    def __init__(
-        self, lab: Lab, courses: Sequence[Path], program: str, labs: Callable[[], Collection[str]]
-    ) -> None:
+    def __init__(self, lab: Lab, settings: Settings) -> None:
         self.lab, self.board = lab, Board()
         self._grading = LiveGrading(
-            lab, courses, self.board, may_grade=self._may_grade, on_start=self._renew_shells
+            lab, settings, self.board, may_grade=self._may_grade, on_start=self._renew_shells
         )
-        self.terminals = Terminals(lab, self.board, labs, self._grading.after_command)
-        self.operations = Operations(lab, self.board, courses, program, self._grading.after_command)
+        self.terminals = Terminals(lab, settings, self.board, self._grading.after_command)
+        self.operations = Operations(lab, settings, self.board, self._grading.after_command)
         self._state: LiveState | None = None
         self._observed = asyncio.Event()
         self._users = 0

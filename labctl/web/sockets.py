@@ -47,7 +47,9 @@ async def events(socket: WebSocket) -> None:
 
     async def receive(reader: Reader) -> None:
         async for message in _received(socket):
-            reader.set_language(protocol.parsed(protocol.LanguageChoice, message).language)
+            language = protocol.parsed(protocol.LanguageChoice, message).language
+            reader.set_language(language)
+            session.terminals.set_language(language)
 
     site = site_of(socket)
     async with _accepted(socket):
@@ -65,9 +67,8 @@ async def terminal(socket: WebSocket) -> None:
         given = {key: value for key, value in socket.query_params.items() if key in ("cols", "rows")}
         size = protocol.parsed(protocol.Size, given)
         async with session.observed():
-            opened = session.terminals.open(
-                socket.path_params["id"], (size.cols, size.rows), site.language(socket)
-            )
+            session.terminals.set_language(site.language(socket))
+            opened = session.terminals.open(socket.path_params["id"], (size.cols, size.rows))
             with opened.viewer() as viewer:
                 await until_first_ends(_show(socket, opened, viewer), _type(socket, opened, viewer))
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import re
 import sys
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from functools import partial
 
 from labctl.api import shell
@@ -16,6 +17,7 @@ from labctl.language import Code
 from labctl.text import Text
 from labctl.web.board import Board
 from labctl.web.protocol import MAX_TERMINALS
+from labctl.web.settings import Settings
 from labctl.web.terminal import Terminal
 
 LABCTL = "_labctl"  # no node's name has an underscore
@@ -23,17 +25,16 @@ TERMINAL_ID = re.compile(r"(?P<target>[\w.-]+)(?:~[2-9])?")
 
 
 class Terminals:
-    """labs: returns the labs that the labctl terminal may name.  on_command: see Terminal."""
+    """on_command: see Terminal."""
 
-    def __init__(
-        self, lab: Lab, board: Board, labs: Callable[[], Collection[str]], on_command: Callable[[], object]
-    ) -> None:
-        self._lab, self._board, self._labs, self._on_command = lab, board, labs, on_command
+    def __init__(self, lab: Lab, settings: Settings, board: Board, on_command: Callable[[], object]) -> None:
+        self._lab, self._settings, self._board, self._on_command = lab, settings, board, on_command
+        self._language = os.memfd_create("language")  # the labctl terminal reads it before each command
         self._terminals: dict[str, Terminal] = {}
         self._state: LiveState | None = None
         self._post()
 
-    def open(self, name: str, size: tuple[int, int], language: Code) -> Terminal:
+    def open(self, name: str, size: tuple[int, int]) -> Terminal:
         """The terminal with this id, created if necessary. Raises UsageError, Busy."""
         if name in self._terminals:
             self._terminals[name].resize(size)
@@ -49,11 +50,15 @@ class Terminals:
                 fix=Text("close a terminal"),
                 code="web.too_many_terminals",
             )
-        connect = partial(self._prompt, language) if target == LABCTL else partial(self._shell, target)
+        connect = self._prompt if target == LABCTL else partial(self._shell, target)
         self._terminals[name] = Terminal(connect, size, on_state=self._post, on_command=self._on_command)
         self.follow(self._state)
         self._post()
         return self._terminals[name]
+
+    def set_language(self, language: Code) -> None:
+        """The language of the labctl terminal's next command."""
+        os.pwrite(self._language, language.encode(), 0)
 
     def follow(self, state: LiveState | None) -> None:
         """Tell the terminals about their nodes. None: the lab is not being observed."""
@@ -82,14 +87,21 @@ class Terminals:
 
     async def close(self) -> None:
         await asyncio.gather(*map(self.end, list(self._terminals)))
+        os.close(self._language)
 
     def _shell(self, node: str, size: tuple[int, int]) -> shell.Channel:
         return shell.open_shell(self._lab, node, size)
 
-    def _prompt(self, language: Code, size: tuple[int, int]) -> shell.Channel:
-        others = sorted(set(self._labs()) - {self._lab.name})
-        argv = [sys.executable, "-P", "-m", "labctl.cli.prompt", self._lab.name, *others]
-        return shell.open_program(self._lab, argv, size, {"LABCTL_LANG": language})
+    def _prompt(self, size: tuple[int, int]) -> shell.Channel:
+        language, home = f"/proc/{os.getpid()}/fd/{self._language}", self._settings.home
+        argv = [sys.executable, "-P", "-m", "labctl.cli.prompt", self._lab.name, home.name, language]
+        environment = {
+            "LABCTL_COURSE": os.pathsep.join(map(str, self._settings.courses)),
+            "LABCTL_STUDENT": home.context.student,
+            "SUDO_UID": home.context.owner,
+        }
+        given = {name: str(value) for name, value in environment.items() if value not in (None, "")}
+        return shell.open_program(self._lab, argv, size, given)
 
     def _post(self) -> None:
         listed = [

@@ -20,16 +20,15 @@ from labctl.lab.channel import open_channel
 from labctl.lab.watch.feed import Feed
 from labctl.wait import wait_until
 from tests.rig.driver import PATIENCE, labctl, refused
-from tests.rig.web import serving
+from tests.rig.web import Client, serving
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3)]
 readonly = pytest.mark.lab(readonly=True)
-STUDENT = {"LABCTL_STUDENT": f"t-web-{os.getpid()}"}
 
 
 @pytest.fixture
 def client(lab):
-    with serving(lab.name, env=STUDENT) as found:
+    with serving(lab.name) as found:
         yield found
     assert found.process.returncode == 0
 
@@ -185,22 +184,36 @@ def test_a_frozen_node_and_a_mounted_disk_are_shown(lab, client):
             engine.power_off("node3")
 
 
-def test_tasks_turn_green_while_the_student_types(lab, client):
-    with client.events() as events, client.terminal("_labctl") as prompt:
-        ready = f"{lab.name}> $"
-        prompt.expect(ready)
-        prompt.type("labctl exercise day1/snapshot\r")
-        course = events.until("course", lambda course: course["marks"], timeout=600)
-        assert (course["active"], course["passed"], course["marks"]["ok"]) == ("day1/snapshot", False, False)
-        assert len(client.get("course/current")["tasks"]) == len(course["marks"]["tasks"])
-        assert len(events.run("course.hint")["hints"]) == 1
-        for step in events.run("course.solve")["steps"]:
-            prompt.expect(ready)
-            on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
-            prompt.type(f"{on_node}{step['command'].strip()}\r")
-        events.until("course", lambda course: course["marks"]["ok"], timeout=600)
-        assert events.run("course.check")["done"]
-        events.until("course", lambda course: course["passed"])
+def test_an_exercise_continues_in_a_second_lab_and_is_solved_in_the_labctl_terminal(lab, make_lab):
+    """day1/snapshot needs a fourth node, and commands on the host."""
+    make_lab(lab.course().offer("day1/snapshot").lab)  # removes it afterwards
+    with serving(lab.name) as home:
+        with home.events() as events:
+            refusal = events.finished(home.start("course.start", name="day1/snapshot"))
+            assert refusal["error"]["code"] == "exercise.needs_unmet"
+            other = events.run("course.continue", name="day1/snapshot")["lab"]
+            events.until("course", lambda course: course["lab"] == other)
+        assert home.get("/api/session")["labs"] == [lab.name, other]
+        client = Client(home.url, other)
+        with client.events() as events, client.terminal("_labctl") as prompt:
+            course = events.until("course", lambda course: course["marks"])
+            assert (course["active"], course["passed"], course["marks"]["ok"]) == (
+                "day1/snapshot",
+                False,
+                False,
+            )
+            assert events.run("course.hint")["hints"] == client.get("course/hints")["hints"] != []
+            for step in events.run("course.solve")["steps"]:
+                prompt.expect(f"{other}> $")
+                on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
+                prompt.type(f"{on_node}{step['command'].strip()}\r")
+            prompt.expect(f"{other}> $")
+            events.until("course", lambda course: course["marks"]["ok"])
+            events.socket.send(json.dumps({"type": "language", "language": "ko"}))
+            events.until("course", lambda course: not course["marks"]["tasks"][0]["text"].isascii())
+            prompt.type("./lab check\r")
+            prompt.expect("[가-힣]")
+            events.until("course", lambda course: course["passed"])
 
 
 def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, client):

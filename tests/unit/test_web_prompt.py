@@ -15,6 +15,7 @@ ROOT = typer.main.get_command(app)
 @pytest.fixture(autouse=True)
 def commands_built_once(monkeypatch):
     monkeypatch.setattr(typer.main, "get_command", lambda _: ROOT)
+    monkeypatch.setenv("LABCTL_LAB", "x")
 
 
 def check(line):
@@ -60,6 +61,7 @@ def test_what_is_run(line, expected):
         "exec node1 --lab=other",
         "exercise --course . day1",
         "exercise lint /etc",
+        "exercise day3 --other-lab other",
         "exercise --lab other day1",
         "why --cib /etc/shadow a",
         "check --junit a",

@@ -203,6 +203,7 @@ def test_the_size_of_messages_is_limited(client):
         {"action": "snapshot.restore", "name": "a"},
         {"action": "drill", "name": "cts", "seed": 0, "faults": 2, "minutes": 1.5, "resource": "web"},
         {"action": "course.start", "name": "day1", "reset": True},
+        {"action": "course.continue", "name": "day3"},
         {"action": "course.solve"},
         {"action": "course.check"},
     ],

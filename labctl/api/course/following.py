@@ -1,0 +1,65 @@
+"""For a front end that stays open: following the course through its attempts and into second labs."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Collection
+from datetime import datetime
+
+from pydantic import Field
+
+from labctl.api.course import other_labs, selection
+from labctl.api.course.results import Started
+from labctl.api.course.session import Course
+from labctl.api.handle import LabHandle, operation
+from labctl.api.result import Result
+from labctl.host import packages
+
+
+class AttemptState(Result):
+    active: str | None = None
+    lab: str | None = Field(default=None, description="The lab in which the active exercise runs.")
+    started: float | None = Field(default=None, description="Seconds since the epoch.")
+    passed: bool = Field(default=False, description="Whether a pass was recorded during this attempt.")
+    revision: str = Field(default="", description="Changes with the progress, but not with a live grade.")
+
+
+@operation
+def attempt_state(home: LabHandle) -> AttemptState:
+    """It reads only a few small files. The lab need not exist."""
+    lab = other_labs.working_lab(home)
+    record = selection.load_record(lab)
+    history = record.of(record.active)
+    started = history.started if record.active else ""
+    lasting = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "updated"}}})
+    return AttemptState(
+        active=record.active or None,
+        lab=lab.name if record.active else None,
+        started=datetime.fromisoformat(started).timestamp() if started else None,
+        passed=bool(started) and history.passed >= started,
+        revision=hashlib.sha256(lasting.encode()).hexdigest()[:12],
+    )
+
+
+@operation
+def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
+    """This lab, and those that continue its course. One of `earlier` stays until someone else uses it."""
+    student = selection.student_of(home)
+    others = [
+        other.name
+        for other, state in other_labs.states(home)
+        if state.home == home.name or (other.name in earlier and not state.home and state.belongs_to(student))
+    ]
+    return [home.name, *others]
+
+
+@operation
+def start_anywhere(course: Course, name: str | None, *, reset: bool, install: bool) -> Started:
+    """Start an exercise, if necessary in the second lab that the course offers.
+
+    install: first install the host's packages for virtual machines, as `./lab up --mode vm` does.
+    """
+    offer = course.offer(name, reset=reset)
+    if offer and offer.machines and install:
+        packages.ensure(["vm"], on_line=course.context.say)
+    return course.start(name, reset=reset, other_lab=offer.lab if offer else None)

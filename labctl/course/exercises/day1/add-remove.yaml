@@ -218,6 +218,9 @@ also_right:
           pcs host auth {node4.hostname} -u hacluster -p {password.hacluster}
           pcs cluster node add {node4.hostname}
           pcs cluster start {node4.hostname} --wait={pace.start}
+        timeout: 300
+      - on: node2
+        run: |
           pcs cluster node delete {node3.hostname}
           pcs cluster node add {node3.hostname}
           pcs cluster start {node3.hostname} --wait={pace.start}

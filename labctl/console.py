@@ -92,8 +92,11 @@ def _write(text: str) -> None:
 
 
 def line(text: str) -> None:
-    """A line of the result."""
-    _write(translate(text).translate(CONTROLS))
+    """A line of the result. On a terminal a message wraps between words, unless it is aligned in columns."""
+    words = translate(text)
+    if isinstance(text, Text) and "  " not in words.strip() and sys.stdout and sys.stdout.isatty():
+        words = fold(words, _out().width, len(words) - len(words.lstrip()))
+    _write(words.translate(CONTROLS))
 
 
 def node_line(node: str, text: str, is_error: bool) -> None:

@@ -14,14 +14,16 @@ from pathlib import Path
 
 import pytest
 
+from labctl import Context, Lab
+from labctl.api.course import students
 from labctl.api.course.environment import variable_names
 from labctl.course import catalog
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
-from labctl.run import run
-from tests.rig.contract import COURSE, IN_CONTAINERS, Contracts, Starts, graded, hold, wrong
-from tests.rig.driver import ROOT, Driver, labctl, refused
+from labctl.run import Result, run
+from tests.rig.contract import COURSE, IN_CONTAINERS, LONG, Contracts, Starts, graded, hold, wrong
+from tests.rig.driver import LABCTL, ROOT, Driver, labctl, refused
 
 NAME = "t-course"
 
@@ -231,6 +233,56 @@ def test_the_advice_for_a_lab_without_disks_works(image: str) -> None:
         second.down()
 
 
+def on_a_terminal(lab: Driver, words: list[str], typed: str) -> Result:
+    command = shlex.join([*LABCTL, *words, "--lab", lab.name])
+    return run(["script", "-qec", command, "/dev/null"], stdin=typed, timeout=LONG, check=False, cwd=ROOT)
+
+
+@pytest.mark.timeout(1200)
+def test_an_exercise_continues_in_a_second_lab(lab: Driver, monkeypatch: pytest.MonkeyPatch) -> None:
+    second, name = Driver(f"{NAME}-qdevice"), "day2/qdevice"
+    monkeypatch.setenv("LABCTL_STUDENT", second.name)
+    before = lab.started("node1")
+    try:
+        refused(lab("exercise", name, check=False), USAGE, error="exercise.needs_unmet", fix=second.name)
+        assert on_a_terminal(lab, ["exercise", name], "n\n").rc == USAGE
+        assert not second.paths.root.exists()
+        agreed = on_a_terminal(lab, ["exercise", name], "y\n")
+        assert agreed.ok, agreed.describe()
+        assert lab.json("exercise", name)["resumed"]
+        assert lab.json("hint")["lab"] == second.name
+        assert set(wrong(graded(lab))) == set(COURSE.find(name).at_start)
+        lab("solve", timeout=LONG)
+        assert graded(lab)["done"]
+        assert lab.started("node1") == before, "the first lab was not reset"
+        second.down()
+        record = lab.json("progress")["exercises"][name]
+        assert (record["state"], record["hints"], record["solved"]) == ("done", 1, True)
+        assert lab.json("exercise", "list")["active_lab"] == lab.name
+    finally:
+        second.down()
+        students.delete(Context(), second.name)
+
+
+def test_a_slides_command_names_its_replacement(lab: Driver) -> None:
+    replacements = {
+        "firewall-cmd --reload": "firewall-offline-cmd",
+        "nmcli con up eth1": "ip -brief address",
+        "corosync-cfgtools -s": "corosync-cfgtool -s",
+    }
+    if Lab(lab.name).description().family == "debian":
+        replacements |= {
+            "dnf install httpd": "apt-get install",
+            "echo centos | passwd --stdin nobody": "chpasswd",
+            "cat /etc/chrony.conf": "/etc/chrony/chrony.conf",
+            "systemctl status httpd": "apache2.service",
+        }
+    shown = lab.engine.node("node1").run(
+        ["bash", "-li"], stdin="\n".join([*replacements, "exit 0\n"]), timeout=LONG
+    )
+    assert [one for one in replacements.values() if one not in shown.stderr] == [], shown.stderr
+
+
 @pytest.mark.timeout(600)
 def test_a_damaged_record_is_kept_aside_and_told(lab: Driver) -> None:
     path = lab.paths.logs / "course.json"
@@ -255,7 +307,8 @@ def test_results_for_a_teacher(lab: Driver, tmp_path: Path) -> None:
     assert (student["student"], student["exercises"]["day1/ssh"]["state"]) == ("kim", "done")
     lab("exercise", "day1", "--reset")
     told = json.loads(lab("progress", "show", "--json").stdout)
-    assert {one["state"] for one in told["exercises"].values()} == {"todo", "open"}
+    day1 = {told["exercises"][each.id]["state"] for each in COURSE.of_day("day1")}
+    assert day1 == {"todo", "open"}
 
 
 # -- the contracts ----------------------------------------------------------------------------------

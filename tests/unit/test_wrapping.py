@@ -40,6 +40,11 @@ def test_a_command_wider_than_the_line_is_continued():
     assert all(row.endswith(" \\") for row in rows[1:-2])
 
 
+def test_a_command_after_a_colon_stays_whole():
+    text = "To restore it: ./lab snapshot restore before --lab second"
+    assert fold(text, 50).splitlines() == ["To restore it:", "./lab snapshot restore before --lab second"]
+
+
 def test_shortening_keeps_whole_words():
     assert shortened(LONG, 30) == "pcs resource create vip …"
     assert (shortened("one\ntwo", 30), shortened("one", 30)) == ("one …", "one")

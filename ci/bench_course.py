@@ -78,4 +78,5 @@ def table(rounds: Sequence[dict[str, dict[str, float]]]) -> str:
 def _labctl(verb: str, *words: str, check: bool = True) -> str:
     root = Path(__file__).resolve().parent.parent
     argv = [sys.executable, "-m", "labctl", verb, "--lab", LAB, *words]
-    return run(argv, timeout=COMMAND_SECONDS, check=check, env={"PYTHONPATH": str(root)}).stdout
+    environment = {"PYTHONPATH": str(root), "LABCTL_STUDENT": LAB}  # not the record of the user who measures
+    return run(argv, timeout=COMMAND_SECONDS, check=check, env=environment).stdout

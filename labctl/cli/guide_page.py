@@ -37,12 +37,12 @@ def show(page: str, *, pager: bool) -> None:
         console.line(page)
         return
     width, height = shutil.get_terminal_size()
-    text = "".join(f"{_render(line, width)}\n" for line in lines(page))
+    text = "".join(f"{render(line, width)}\n" for line in lines(page))
     if not (pager and console.can_ask() and text.count("\n") >= height and _page(text)):
         console.line(text.rstrip("\n"))
 
 
-def _render(line: Line, width: int) -> str:
+def render(line: Line, width: int) -> str:
     if line.kind == "verbatim":
         return fold_script(line.text, width)
     folded = fold(line.text, width, line.indent)

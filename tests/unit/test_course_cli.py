@@ -17,6 +17,7 @@ from labctl.course.record import ExerciseRecord
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
 from labctl.errors import BAD_FILE, FAILED, OK, USAGE
+from labctl.host import capacity
 from labctl.language import load
 from labctl.paths import LabPaths, lab_paths
 from labctl.text import translate
@@ -139,6 +140,18 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
     assert not {each["id"] for each in result["skipped"]}.intersection(IN_CONTAINERS)
     assert run(["exercise", "day3"]) == OK
     assert "labctl exercise day3 --yes" in capsys.readouterr().out
+
+
+def test_the_launcher_creates_a_lab_of_machines(known, capsys, monkeypatch, tmp_path):
+    """It installs QEMU and libvirt first."""
+    known(*IN_CONTAINERS)
+    launcher = tmp_path / "lab"
+    launcher.write_text('#!/bin/sh\necho "$@" >"$0.arguments"; exit 69\n')
+    launcher.chmod(0o755)
+    monkeypatch.setenv("LABCTL_INVOKED_AS", str(launcher))
+    monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.Host(32_000, 24_000, 99_000, 2))
+    refuses(capsys, ["exercise", "day3", "--yes"], FAILED, "exercise.lab_not_started")
+    assert (tmp_path / "lab.arguments").read_text().startswith("up --lab vm --mode vm ")
 
 
 def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.CaptureFixture[str]) -> None:

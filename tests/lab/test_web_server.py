@@ -8,6 +8,8 @@ import os
 import pwd
 import re
 import select
+import shutil
+import sys
 import tempfile
 from pathlib import Path
 
@@ -18,8 +20,11 @@ from labctl.api.node import transport_of
 from labctl.errors import BUSY
 from labctl.lab.channel import open_channel
 from labctl.lab.watch.feed import Feed
+from labctl.paths import state_root
+from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, labctl, refused
+from labctl.web.app import STATIC
+from tests.rig.driver import PATIENCE, ROOT, labctl, refused
 from tests.rig.web import Client, serving
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3)]
@@ -111,6 +116,34 @@ def test_the_browser_runs_as_the_user_and_gets_no_token(lab):
             assert (int(user), client.token in url) == (nobody.pw_uid, False)
             response = client.request("GET", url.partition(str(client.port))[2])
             assert response.headers["Location"].endswith(client.token)
+
+
+@readonly
+@pytest.mark.parametrize("bundled", [True, False], ids=["wheel", "git URL"])
+def test_an_installed_labctl_serves_the_page(lab, tmp_path, bundled):
+    """The registry is available either while the package is built, or at the first `web`."""
+    no_registry = {"NPM_CONFIG_REGISTRY": "none:"}
+    pip = [
+        Path(sys.executable).resolve(),
+        "-m",
+        "pip",
+        "install",
+        "--no-deps",
+        "--no-compile",
+        "--target",
+        tmp_path,
+    ]
+    run([*pip, ROOT if bundled else f"git+{ROOT.as_uri()}"], timeout=600, env={} if bundled else no_registry)
+    assert (tmp_path / "labctl/web/bundled").exists() == bundled
+    shutil.rmtree(state_root() / "web", ignore_errors=True)
+    env = {"PYTHONPATH": str(tmp_path), **(no_registry if bundled else {})}
+    with serving(lab.name, program=[sys.executable, "-P", "-m", "labctl"], env=env) as client:
+        assert (state_root() / "web").exists() != bundled
+        assert b"Terminal" in client.request("GET", "/vendor/xterm.js").content
+        for file in filter(Path.is_file, STATIC.rglob("*")):
+            assert client.request("GET", f"/{file.relative_to(STATIC)}").status_code == 200
+        with client.events() as events:
+            events.until("state", healthy)
 
 
 @readonly

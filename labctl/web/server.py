@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import logging
 import socket
@@ -35,6 +36,7 @@ RECORD_SECONDS = 2.0
 
 def uvicorn_config(app: ASGIApp, **more: Any) -> uvicorn.Config:
     """The settings on which the stated limits depend. Nothing is logged but errors."""
+    logging.getLogger("uvicorn.error").addFilter(_is_unexpected)
     return uvicorn.Config(
         app,
         loop="asyncio",
@@ -51,6 +53,12 @@ def uvicorn_config(app: ASGIApp, **more: Any) -> uvicorn.Config:
         timeout_graceful_shutdown=SHUTDOWN_SECONDS,
         **more,
     )
+
+
+def _is_unexpected(record: logging.LogRecord) -> bool:
+    """uvicorn reports each request that it cancels at the end as an error, with a traceback."""
+    cancelled = record.exc_info and isinstance(record.exc_info[1], asyncio.CancelledError)
+    return not (cancelled or "graceful shutdown" in str(record.msg))
 
 
 def libraries(say: ProgressCallback) -> Path:

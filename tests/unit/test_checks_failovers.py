@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from labctl.api.live_state import live_state
 from labctl.checks.failovers import failovers
 from labctl.checks.partitions import partitions
 from labctl.checks.roster import rosters_from
 from labctl.description.load import load_lab
+from labctl.lab.options import Options
+from labctl.lab.resolved import ResolvedLab
+from labctl.lab.watch.feed import NodeReport
+from labctl.lab.watch.observer import Observation
 from labctl.probe.facts import ClusterView, Corosync, Event, Membership
 
 LOSS = [
@@ -97,3 +102,23 @@ def test_the_side_with_quorum_comes_first():
 
 def test_a_late_report_is_no_split():
     assert sides(node1=[1, 2], node2=[1, 2, 3]) == [("node1", "node2")]
+
+
+def test_each_site_has_its_own_view_although_node_ids_repeat():
+    lab, reports = load_lab("x", scenario="dr", environment={}), {}
+    for site in lab.clusters:
+        nodelist = {number: (node.hostname, ()) for number, node in enumerate(site.nodes, 1)}
+        view = ClusterView(dc=site.nodes[1].hostname, quorate=True, stonith=True, maintenance=False)
+        for number, node in enumerate(site.nodes, 1):
+            members = dict.fromkeys(nodelist, "")
+            corosync = Corosync(id=number, members=members, nodelist=nodelist, cluster_name=site.cluster.name)
+            reports[node.name] = NodeReport(Membership(corosync=corosync, view=view))
+    known = {name: report.membership for name, report in reports.items()}
+    clusters = tuple((roster, partitions(roster, known)) for roster in rosters_from(lab, known))
+    resolved = ResolvedLab(options=Options(), described=lab, lab=lab)
+    state = live_state("x", Observation(running=True, known=resolved, reports=reports, clusters=clusters))
+    found = [(one.name, side.observers, side.dc) for one in state.clusters for side in one.sides]
+    assert len(found) == 2
+    assert found == [
+        (site.cluster.name, [node.name for node in site.nodes], site.nodes[1].name) for site in lab.clusters
+    ]

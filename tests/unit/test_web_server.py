@@ -19,8 +19,9 @@ from labctl.context import Context
 from labctl.lab import lock
 from labctl.lab.channel import HostTerminal
 from labctl.paths import LabPaths
+from labctl.threads import ThreadPool
 from labctl.wait import wait_until
-from labctl.web import guide, instance, protocol, session, terminals
+from labctl.web import guide, instance, protocol, routes, session, terminals
 from labctl.web.actions import ACTION
 from labctl.web.app import create_app, page_routes
 from labctl.web.server import ticket_route, uvicorn_config
@@ -60,6 +61,12 @@ def host_shell(client, monkeypatch):
     yield
     for name in ("_labctl", "_labctl~2"):
         client.request("DELETE", f"terminals/{name}")
+
+
+@pytest.fixture(autouse=True)
+def nothing_is_logged(caplog):
+    yield
+    assert [record.getMessage() for record in caplog.get_records("call")] == []
 
 
 def refusal(response):
@@ -255,6 +262,21 @@ def test_all_tabs_share_one_observer_that_stops_with_the_last(tmp_path, monkeypa
             first.until("state")
             assert calls == ["start"]
         wait_until("the observer to stop", lambda: calls == ["start", "end"], timeout=60)
+
+
+def test_a_query_that_is_running_is_cancelled_with_the_server(tmp_path, monkeypatch):
+    started = threading.Event()
+
+    def endless(lab, *_):
+        with lab.context.active():
+            started.set()
+            lab.context.cancel.sleep(600)
+
+    monkeypatch.setitem(routes.QUERIES, "why", endless)
+    monkeypatch.setattr("labctl.web.server.SHUTDOWN_SECONDS", 0.1)
+    with ThreadPool(1) as pool, running(tmp_path, lambda *_: True) as client:
+        pool.submit(client.request, "GET", "why")
+        assert started.wait(60)
 
 
 def test_a_terminal_survives_its_tab_and_replays_its_output(client, host_shell):

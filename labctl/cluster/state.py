@@ -78,12 +78,15 @@ echo "boot $state"
 
 # The state of the DC's controller; fails where no Pacemaker runs.
 DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc"'
-# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too, as `crm_resource --wait` does.
-IDLE = f"""
-graph=$(mktemp) && trap 'rm -f "$graph"' EXIT
-crm_simulate --live-check --simulate --quiet --save-graph "$graph" >/dev/null &&
-  ! grep -q '<synapse' "$graph" && [ "$({DC_STATE})" = S_IDLE ]
-"""
+# Succeeds if the next transition would run nothing on any node. Its graph need not be empty: with a blocked
+# resource it can have pseudo-actions, or a monitor that waits for a start that is not in it. crm_simulate
+# then fails after a complete report, and `crm_resource --wait` never ends (tools/crm_resource_runtime.c).
+NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null | awk '
+  /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
+  /<revised_cluster_status/ { complete = 1 }
+  END { exit busy || !complete }'"""
+# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too.
+IDLE = f'{NO_ACTIONS} && [ "$({DC_STATE})" = S_IDLE ]'
 
 
 @dataclass(frozen=True)

@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
+from labctl.cluster.state import NO_ACTIONS
 from labctl.engine.base import Node
 from labctl.run import Result
 
-# The same test as in crm_resource --wait, which polls only every two seconds.
-SETTLED = """
-graph=$(mktemp) && trap 'rm -f "$graph"' EXIT
-until crm_simulate --live-check --simulate --quiet --save-graph "$graph" >/dev/null 2>&1 &&
-  ! grep -q '<synapse' "$graph"
-do sleep {pause}; done
-"""
+SETTLED = f"\nuntil {NO_ACTIONS}; do sleep {{pause}}; done\n"
 
 
 def wait_until_idle(node: Node, *, pace: float, timeout: float, first: str = "") -> Result:

@@ -9,6 +9,7 @@ import contextlib
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from labctl.checks import fencing, pcs
 from labctl.checks.lab_checks import OF_MACHINE
@@ -26,6 +27,7 @@ from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Action, Do, Until
 from labctl.probe.facts import parse_cib
 from labctl.text import Text
+from labctl.wait import wait_until
 
 ROUNDS = 3  # a repair can reveal another problem
 COMMAND_SECONDS = 60.0
@@ -120,10 +122,10 @@ def perform(actions: Sequence[Action], context: Context) -> None:
 
 
 def _await_idle(context: Context) -> None:
-    words = ["crm_resource", "--wait", f"--timeout={SETTLE_SECONDS * context.pace:.0f}s"]
+    what, seconds = Text("the cluster to become idle"), SETTLE_SECONDS * context.pace
     for _, node in _responding(context):
         with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
-            node.run(words, timeout=SETTLE_SECONDS + COMMAND_SECONDS)
+            wait_until(what, partial(state.is_idle, node), timeout=seconds, every=0.5, at_most=2.0)
 
 
 def _responding(context: Context) -> list[tuple[Roster, Node]]:

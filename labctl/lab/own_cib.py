@@ -114,7 +114,7 @@ def _replace(node: Node, configuration: ET.Element) -> None:
 
 
 def _await_idle(context: Context, node: Node) -> None:
-    """Not `crm_resource --wait`: it also waits for actions that cannot run, which a foreign CIB may have."""
+    """Not state.is_idle(): it simulates each action, which is too slow for the start of a large CIB."""
     looks = str(3 + round(own_cib.transition_delay(_parsed(context)) / LOOK_SECONDS))
     try:
         wait_until(

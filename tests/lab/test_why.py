@@ -37,15 +37,13 @@ def follow(lab, answer):
 
 def test_a_chain_leads_to_the_disabled_resource(main, configure):
     configure(
-        f"resource create disk {DUMMY}",
+        f"resource create disk {DUMMY} --disabled",
         f"resource create addr {DUMMY}",
         f"resource create app {DUMMY}",
         "constraint order set disk addr",
         "constraint colocation add app with addr",
     )
-    main.on("node1", "pcs", "resource", "disable", "disk")
-    Lab(main.name).wait_for_resource("disk", state="stopped")
-    Lab(main.name).wait_for_resource("app", state="stopped")
+    labctl("wait", "idle", "--lab", main.name)  # although the scheduler keeps planning app's monitor
     cause = follow(main, main.json("why", "app"))
     assert (cause["code"], cause["through"]) == ("disabled", ["addr", "disk"])
     assert main.json("why", "app")["causes"] == []

@@ -1,6 +1,7 @@
 """CIBs in which the resource `app` does not run, with the causes."""
 
 from tests.rig.cib_states import (
+    AGENT,
     NEVER,
     clone,
     colocation,
@@ -68,6 +69,25 @@ STOPPED = {
     ),
     "group": ([group("g", disabled("a"), primitive("b"), app())], {}, {("disabled", "a")}),
     "disabled group": ([group("g", app(), target_role="Stopped")], {}, {("disabled", "g")}),
+    "template": (
+        [
+            element("template", options("meta_attributes", {"target_role": "Stopped"}), id="base", **AGENT),
+            element("primitive", id="app", template="base"),
+        ],
+        {},
+        {("disabled", "app")},
+    ),
+    "a blocked start blocks a colocated one": (
+        [
+            disabled("disk"),
+            primitive("addr"),
+            app(monitor()),
+            order("disk", "addr"),
+            colocation("app", "addr"),
+        ],
+        {},
+        {("disabled", "disk")},
+    ),
     "two causes": (
         [disabled("app"), disabled("a"), order("a", "app")],
         {},
@@ -151,6 +171,17 @@ STOPPED = {
         ],
         {},
         {("disabled", "db-clone")},
+    ),
+    "an offline node does not hide a missing promotion score": (
+        [
+            app(),
+            database(),
+            colocation("app", "db-clone", with_rsc_role="Promoted"),
+            node("n1"),
+            node("n2", online=False),
+        ],
+        {},
+        {("promotion", "db-clone"), ("offline", "")},
     ),
     "ticket": ([app(), element("rsc_ticket", rsc="app", ticket="site")], {}, {("ticket", "app")}),
     "defaults": (

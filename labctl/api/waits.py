@@ -1,40 +1,27 @@
-"""Waiting for a state of the cluster.
-
-Pacemaker needs a few seconds to notice that a node has lost power. A cluster status that lists such a node as
-online is out of date, and no wait accepts it.
-"""
+"""Waiting for a state of the cluster: a resource, a node, quorum, or the end of its actions."""
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Collection
-from contextlib import suppress
-from dataclasses import dataclass, field
-from functools import cached_property
-from typing import Literal, TypeVar, get_args
+from typing import Literal, get_args
 
 from pydantic import Field
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
+from labctl.api.wait_attempts import NotYet, Observation, repeat
 from labctl.checks.resource_state import find, short
-from labctl.checks.roster import Roster, find_machine, roster_of, rosters_from
+from labctl.checks.roster import Roster, find_machine, roster_of
 from labctl.cluster import state
 from labctl.cluster.pcs import await_pcsd
-from labctl.description.model import Lab as Description
 from labctl.description.model import NodeSpec
-from labctl.engine.base import Engine, State
-from labctl.errors import LabError, UsageError, did_you_mean, unknown
+from labctl.errors import UsageError, did_you_mean, unknown
 from labctl.lab.observe import current_rosters
-from labctl.probe.facts import ClusterView, Membership, Resource
+from labctl.probe.facts import ClusterView, Resource
 from labctl.text import Text
-from labctl.wait import wait_until
 
-T = TypeVar("T")
 ResourceState = Literal["started", "promoted", "stopped"]
 NodeState = Literal["online", "standby", "offline", "booted"]
 
-DEFAULT_SECONDS = 120.0
 ASK_SECONDS = 10.0
 
 
@@ -65,48 +52,6 @@ class NodeWaited(Waited):
     state: NodeState
 
 
-class _NotYet(Exception):
-    """The expected state is not reached; the argument says what was found instead."""
-
-
-@dataclass(frozen=True)
-class _Snapshot:
-    """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
-
-    engine: Engine
-    description: Description
-    on: Collection[str]
-    known: dict[str, Membership] = field(default_factory=dict)
-
-    def ask(self, machine: str) -> Membership:
-        if machine in self.on and machine not in self.known:
-            self.known[machine] = Membership()
-            with suppress(LabError):
-                self.known[machine] = state.membership(self.engine.node(machine))
-        return self.known.get(machine, Membership())
-
-    @cached_property
-    def clusters(self) -> tuple[Roster, ...]:
-        """Asks one machine after another, but no more of a cluster once one of them has quorum."""
-        done: set[str] = set()
-        for node in self.description.nodes:
-            if node.name not in done and (view := self.ask(node.name).view) and view.quorate and view.dc:
-                roster = roster_of(rosters_from(self.description, self.known), node.name)
-                done.update(roster.machines if roster else ())
-        return rosters_from(self.description, self.known)
-
-    def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
-        """The cluster's status if it is up to date: the most reliable one, or that of one machine."""
-        view = self.ask(seen_by).view if seen_by else roster.view
-        if view is None or not view.dc:
-            raise _NotYet(Text("Pacemaker is not running or has not elected a DC"))
-        if stale := sorted({one for name in view.online if (one := roster.machine_of(name))} - {*self.on}):
-            raise _NotYet(
-                Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale))
-            )
-        return view
-
-
 def _name_of(roster: Roster, member: str) -> str:
     """The lab's name for a node that Pacemaker names. A bundle's guest nodes have no machine."""
     return roster.machine_of(member) or short(member)
@@ -120,39 +65,6 @@ def _machine(lab: LabHandle, name: str) -> NodeSpec:
         with lab.engine() as engine:
             found = find_machine(description, current_rosters(engine, description), name)
     return found or description.node(name)
-
-
-def _wait(
-    lab: LabHandle, what: Text, attempt: Callable[[_Snapshot], T], timeout: float | None
-) -> tuple[T, float]:
-    """Repeat the attempt until it no longer raises _NotYet; its result, and the seconds that took."""
-    lab.require_running()
-    description, began, seen = lab.description(), time.monotonic(), ""
-    with lab.engine() as engine:
-
-        def reached() -> tuple[T] | None:
-            nonlocal seen
-            lab.require_running()
-            try:
-                on = {name for name, machine in engine.observe().items() if machine.state is State.ON}
-                return (attempt(_Snapshot(engine, description, on)),)
-            except _NotYet as found:
-                seen = found.args[0]
-            except LabError as error:  # a node may lose power during a command
-                seen = error.message
-            return None
-
-        (result,) = wait_until(
-            what,
-            reached,
-            timeout=DEFAULT_SECONDS * engine.pace if timeout is None else timeout,
-            every=0.2,
-            at_most=1.0,
-            last_seen=lambda: seen,
-            fix=f"labctl status{lab.flag}",
-            code="wait.timed_out",
-        )
-    return result, round(time.monotonic() - began, 3)
 
 
 @operation
@@ -173,11 +85,11 @@ def wait_for_resource(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
         )
 
-    def attempt(now: _Snapshot) -> list[str]:
+    def attempt(now: Observation) -> list[str]:
         roster, view = _cluster_with(now, resource)
         nodes = _nodes_in_state(roster, view, find(view, resource), state)
         if (wanted and wanted not in nodes) or avoided in nodes:
-            raise _NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
+            raise NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
 
     what = Text("resource {resource} to reach state {state}", resource=resource, state=state)
@@ -185,22 +97,22 @@ def wait_for_resource(
         what = Text("{what} on {node}", what=what, node=wanted)
     if avoided:
         what = Text("{what} on a node other than {node}", what=what, node=avoided)
-    nodes, seconds = _wait(lab, what, attempt, timeout)
+    nodes, seconds = repeat(lab, what, attempt, timeout)
     return ResourceWaited(lab=lab.name, seconds=seconds, resource=resource, state=state, nodes=nodes)
 
 
-def _cluster_with(now: _Snapshot, resource: str) -> tuple[Roster, ClusterView]:
+def _cluster_with(now: Observation, resource: str) -> tuple[Roster, ClusterView]:
     """The cluster that has this resource, and its status; if several do, one that runs it."""
     views, problem = [], None
     for roster in now.clusters:
         try:
             views.append((roster, now.view(roster)))
-        except _NotYet as found:
+        except NotYet as found:
             problem = found
     if having := [(roster, view) for roster, view in views if find(view, resource)]:
         return max(having, key=lambda one: any(each.runs for each in find(one[1], resource)))
     known = {name for _, view in views for each in view.resources for name in (each.id, *each.parents)}
-    raise problem or _NotYet(
+    raise problem or NotYet(
         Text(
             "there is no resource {resource}{nearest}",
             resource=resource,
@@ -231,7 +143,7 @@ def _nodes_in_state(
             )
             for each in instances
         )
-        raise _NotYet(", ".join(found))
+        raise NotYet(", ".join(found))
     return sorted({_name_of(roster, node) for each in there for node in each.nodes})
 
 
@@ -253,7 +165,7 @@ def wait_for_node(
             code="wait.not_a_member",
         )
     what = Text("{node} to reach state {state}", node=spec.name, state=state)
-    _, seconds = _wait(lab, what, lambda now: _require_node_state(now, spec, state), timeout)
+    _, seconds = repeat(lab, what, lambda now: _require_node_state(now, spec, state), timeout)
     return NodeWaited(lab=lab.name, seconds=seconds, node=spec.name, state=state)
 
 
@@ -265,21 +177,21 @@ def _was_added(lab: LabHandle, node: NodeSpec) -> bool:
         return roster_of(current_rosters(engine, lab.description()), node.name) is not None
 
 
-def _require_node_state(now: _Snapshot, node: NodeSpec, wanted: NodeState) -> None:
+def _require_node_state(now: Observation, node: NodeSpec, wanted: NodeState) -> None:
     if wanted != "offline" and node.name not in now.on:
-        raise _NotYet(Text("{node} is not running.", node=node.name))
+        raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
         if not state.ask(now.engine.node(node.name)).booted:
-            raise _NotYet(Text("{node} is still booting", node=node.name))
+            raise NotYet(Text("{node} is still booting", node=node.name))
     else:
         found = _membership(now, node.name, confirmed=wanted != "offline")
         if found != wanted:
-            raise _NotYet(Text("{node} is {state}", node=node.name, state=found))
+            raise NotYet(Text("{node} is {state}", node=node.name, state=found))
     if wanted != "offline":
         await_pcsd(now.engine.node(node.name), ASK_SECONDS)
 
 
-def _membership(now: _Snapshot, machine: str, *, confirmed: bool) -> str:
+def _membership(now: Observation, machine: str, *, confirmed: bool) -> str:
     """A machine's state in its cluster; "offline" if it is in none.
 
     confirmed: by the member itself, because the others may still list one that has just rebooted.
@@ -306,25 +218,25 @@ def _membership(now: _Snapshot, machine: str, *, confirmed: bool) -> str:
 def wait_for_quorum(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until every cluster of the lab has quorum and a DC."""
 
-    def attempt(now: _Snapshot) -> None:
+    def attempt(now: Observation) -> None:
         for roster in now.clusters:
             if not now.view(roster).quorate:
-                raise _NotYet(Text("cluster {name} has no quorum", name=roster.name))
+                raise NotYet(Text("cluster {name} has no quorum", name=roster.name))
 
-    return Waited(lab=lab.name, seconds=_wait(lab, Text("quorum"), attempt, timeout)[1])
+    return Waited(lab=lab.name, seconds=repeat(lab, Text("quorum"), attempt, timeout)[1])
 
 
 @operation
 def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until no cluster of the lab has an action to run."""
 
-    def attempt(now: _Snapshot) -> None:
+    def attempt(now: Observation) -> None:
         for roster in now.clusters:
             now.view(roster)
             if not (roster.reference and state.is_idle(now.engine.node(roster.reference))):
-                raise _NotYet(Text("cluster {name} has pending actions", name=roster.name))
+                raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
-    return Waited(lab=lab.name, seconds=_wait(lab, Text("the cluster to become idle"), attempt, timeout)[1])
+    return Waited(lab=lab.name, seconds=repeat(lab, Text("the cluster to become idle"), attempt, timeout)[1])
 
 
 def _require_choice(value: str, choices: tuple[str, ...]) -> None:

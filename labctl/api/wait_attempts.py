@@ -1,0 +1,100 @@
+"""Repeats a test of the cluster's state until it passes.
+
+Pacemaker needs a few seconds to notice that a node has lost power. A cluster status that lists such a node as
+online is out of date, and no wait accepts it.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import TypeVar
+
+from labctl.api.handle import LabHandle
+from labctl.checks.roster import Roster, roster_of, rosters_from
+from labctl.cluster import state
+from labctl.description.model import Lab as Description
+from labctl.engine.base import Engine, State
+from labctl.errors import LabError
+from labctl.probe.facts import ClusterView, Membership
+from labctl.text import Text
+from labctl.wait import wait_until
+
+T = TypeVar("T")
+DEFAULT_SECONDS = 120.0
+
+
+class NotYet(Exception):
+    """The expected state is not reached; the argument says what was found instead."""
+
+
+@dataclass(frozen=True)
+class Observation:
+    """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
+
+    engine: Engine
+    description: Description
+    on: Collection[str]
+    known: dict[str, Membership] = field(default_factory=dict)
+
+    def ask(self, machine: str) -> Membership:
+        if machine in self.on and machine not in self.known:
+            self.known[machine] = Membership()
+            with suppress(LabError):
+                self.known[machine] = state.membership(self.engine.node(machine))
+        return self.known.get(machine, Membership())
+
+    @cached_property
+    def clusters(self) -> tuple[Roster, ...]:
+        """Asks one machine after another, but no more of a cluster once one of them has quorum."""
+        done: set[str] = set()
+        for node in self.description.nodes:
+            if node.name not in done and (view := self.ask(node.name).view) and view.quorate and view.dc:
+                roster = roster_of(rosters_from(self.description, self.known), node.name)
+                done.update(roster.machines if roster else ())
+        return rosters_from(self.description, self.known)
+
+    def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
+        """The cluster's status if it is up to date: the most reliable one, or that of one machine."""
+        view = self.ask(seen_by).view if seen_by else roster.view
+        if view is None or not view.dc:
+            raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
+        if stale := sorted({one for name in view.online if (one := roster.machine_of(name))} - {*self.on}):
+            raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
+        return view
+
+
+def repeat(
+    lab: LabHandle, what: Text, attempt: Callable[[Observation], T], timeout: float | None
+) -> tuple[T, float]:
+    """Repeat the attempt until it no longer raises NotYet; its result, and the seconds that took."""
+    lab.require_running()
+    description, began, seen = lab.description(), time.monotonic(), ""
+    with lab.engine() as engine:
+
+        def reached() -> tuple[T] | None:
+            nonlocal seen
+            lab.require_running()
+            try:
+                on = {name for name, machine in engine.observe().items() if machine.state is State.ON}
+                return (attempt(Observation(engine, description, on)),)
+            except NotYet as found:
+                seen = found.args[0]
+            except LabError as error:  # a node may lose power during a command
+                seen = error.message
+            return None
+
+        (result,) = wait_until(
+            what,
+            reached,
+            timeout=DEFAULT_SECONDS * engine.pace if timeout is None else timeout,
+            every=0.2,
+            at_most=1.0,
+            last_seen=lambda: seen,
+            fix=f"labctl status{lab.flag}",
+            code="wait.timed_out",
+        )
+    return result, round(time.monotonic() - began, 3)

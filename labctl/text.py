@@ -182,3 +182,10 @@ def recognised(words: str, templates: Iterable[str]) -> str:
         if found := re.fullmatch(pattern, words, re.DOTALL):
             return Text(template, **found.groupdict())
     return words
+
+
+def printable(text: str) -> str:
+    """The text with escapes in place of control characters, which a terminal would obey."""
+    if text.isprintable():
+        return text
+    return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)

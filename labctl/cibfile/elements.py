@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 from xml.etree import ElementTree as ET
@@ -43,6 +44,21 @@ OLD_NAMES = {
     "stop-removed-resources": "stop-orphan-resources",
     "cancel-removed-actions": "stop-orphan-actions",
 }
+# Milliseconds, by the first letters of a unit.
+UNITS = {"ms": 1, "us": 0.001, "s": 1000, "m": 60_000, "h": 3_600_000}
+ISO_DURATION = re.compile(r"P(?:(\d{1,9})D)?(?:T(?:(\d{1,9})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?", re.ASCII)
+
+
+def milliseconds(text: str) -> int | None:
+    """A duration such as 90, 90s, 2min or PT1M30S; None if it is invalid.
+
+    As crm_parse_interval_spec() in Pacemaker's lib/common/utils.c, without years, months and weeks.
+    """
+    if iso := ISO_DURATION.fullmatch(text):
+        days, hours, minutes, seconds = map(int, iso.groups("0"))
+        return 1000 * (seconds + 60 * (minutes + 60 * (hours + 24 * days)))
+    found = re.match(rf"\s*([0-9]{{1,12}})\s*({'|'.join(UNITS)}|$)", text.lower())
+    return int(int(found[1]) * UNITS[found[2] or "s"]) if found else None
 
 
 def is_true(value: str | None) -> bool:

@@ -14,7 +14,7 @@ from labctl.cli.options import FamilyOption, JsonOption, LabOption, open_lab, sh
 from labctl.cli.status_text import print_events
 from labctl.errors import OK, UsageError
 from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
+from labctl.text import Text, printable
 
 
 def register(app: typer.Typer) -> None:
@@ -57,14 +57,19 @@ def why(
     for line in fault_lines(lab, result.faults):
         console.line(line)
     for note in result.cib.notes if result.cib else ():
-        console.line(note)
+        console.line(_shown(note))
     for reason in result.reasons:
-        console.line(reason.message)
+        console.line(_shown(reason.message))
         if reason.hint:
-            console.line(Text("  → {command}", command=reason.hint))
+            console.line(_shown(Text("  → {command}", command=reason.hint)))
     if result.nodes:
-        rows = [[each.label, each.score or "-", each.message] for each in result.nodes]
+        rows = [[_shown(each.label), each.score or "-", _shown(each.message)] for each in result.nodes]
         console.table([Text("node"), Text("score"), Text("why")], rows)
     if result.cib is None:
         print_events(result.events)
     return OK
+
+
+def _shown(text: str) -> str:
+    """Names, values and exit reasons in a CIB can contain control characters."""
+    return printable(console.translate(text))

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import copy
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import REMOTE_AGENT, Configuration, is_true
+from labctl.cibfile.elements import REMOTE_AGENT, Configuration, is_true, milliseconds
 from labctl.cluster.cib import AWAITING, cluster_properties
 from labctl.description.model import Lab
 
@@ -94,8 +93,7 @@ def transition_delay(cib: ET.Element) -> float:
     """The seconds for which the controller waits before a transition, up to MAX_DELAY_SECONDS."""
     properties = Configuration(next(cib.iter("configuration"))).properties()
     value = properties.get("transition-delay", properties.get("crmd-transition-delay", ""))
-    found = re.match(r"\s*([0-9]{1,9})\s*(ms|m|)", value)
-    return min(int(found[1]) * {"ms": 0.001, "m": 60, "": 1}[found[2]], MAX_DELAY_SECONDS) if found else 0
+    return min((milliseconds(value) or 0) / 1000, MAX_DELAY_SECONDS)
 
 
 def granted_tickets(cib: ET.Element) -> list[str]:

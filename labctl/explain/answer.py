@@ -71,10 +71,10 @@ def finding_lines(finding: Finding) -> Iterator[Line]:
     """Each cause, after the links that lead to it."""
     if not finding.causes:
         yield Line(Text("The cause is unknown."))
-    told: set[tuple[str, str, str]] = set()
+    named: set[tuple[str, str, str]] = set()
     for path, causes in groupby(finding.causes, key=lambda one: one.path):
-        new = [step for step in path if (step.link.id, step.dependent, step.primary) not in told]
-        told.update((step.link.id, step.dependent, step.primary) for step in new)
+        new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
+        named.update((step.link.id, step.dependent, step.primary) for step in new)
         yield from _path_lines(new)
         yield from (reason(one.text, one.argv) for one in merged(cause.suspect for cause in causes))
     if not finding.is_complete:

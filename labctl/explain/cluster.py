@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import Configuration, is_true
-from labctl.probe.facts import ClusterView
+from labctl.probe.facts import ClusterView, Resource
 from labctl.probe.facts.clones import primitive_of
 from labctl.probe.facts.configuration import score
 from labctl.scheduler.placement import Placement
@@ -23,10 +24,10 @@ class Cluster:
     """
 
     def __init__(self, cib: ET.Element, view: ClusterView, after: Placement | None = None) -> None:
-        self.cib, self.view = cib, view
+        self.cib, self.configuration = cib, Configuration(next(cib.iter("configuration")))
+        self.view = view = replace(view, resources=(*view.resources, *_omitted(self.configuration, view)))
         self.now = Placement.of(view)
         self.after = after or self.now
-        self.configuration = Configuration(next(cib.iter("configuration")))
         self.status = next(cib.iter("status"), cib)
         self.nodes = {node.name: node for node in view.nodes}
         section = self.configuration.section("resources")
@@ -108,6 +109,16 @@ class Cluster:
     def is_clone(self, name: str) -> bool:
         return name in self.elements and self.elements[name].tag in ("clone", "master")
 
+    def is_unique(self, name: str) -> bool:
+        """Whether each instance of a clone is a resource of its own, called NAME:NUMBER.
+
+        The status must agree: Pacemaker ignores the option for LSB and systemd agents (pe__force_anon()), and
+        its default depends on the version (detect_unique() in lib/pengine/complex.c of 3.0).
+        """
+        value = self.meta(name, "globally-unique")
+        is_set = is_true(value) if value else self.number(name, "clone-node-max", default=1) > 1
+        return is_set and all(":" in one.id for one in self.view.resources if name in one.parents)
+
     def most_promoted(self, name: str) -> int | None:
         """The promoted-max of the clone or bundle around a resource; None if it is not promotable."""
         top = self.top(name)
@@ -187,3 +198,21 @@ class Cluster:
     def _short(self) -> dict[str, str]:
         names = {node: node.partition(".")[0] for node in self.nodes if not re.fullmatch(r"[\d.]+", node)}
         return names if len(set(names.values())) == len(names) else {}
+
+
+def _omitted(configuration: Configuration, view: ClusterView) -> Iterator[Resource]:
+    """The configured primitives that the status lacks; e.g. a clone that is blocked on a lost node."""
+    listed = {primitive_of(one.id) for one in view.resources}
+
+    def below(element: ET.Element, parents: tuple[str, ...]) -> Iterator[Resource]:
+        for one in element:
+            name = one.get("id", "")
+            if one.tag == "primitive" and name not in listed:
+                yield Resource(
+                    name, str(configuration.agent(one)), "Stopped", nodes=(), active=False, managed=True,
+                    failed=False, blocked=False, disabled=False, pending="", parents=parents,
+                )  # fmt: skip
+            elif one.tag != "primitive" and one.tag in RESOURCES:
+                yield from below(one, (*parents, name))
+
+    return below(configuration.section("resources"), ())

@@ -9,7 +9,6 @@ from xml.etree import ElementTree as ET
 from labctl.checks.placement import BUSY, anywhere
 from labctl.checks.resource_state import find, is_held
 from labctl.checks.timeline import why_fenced
-from labctl.cibfile.elements import is_true
 from labctl.cibfile.schema import Runner
 from labctl.errors import ActionFailed
 from labctl.explain.answer import Account, Effect, Finding, Line, finding_lines, reason
@@ -50,7 +49,7 @@ class Story:
         self._found = find(cluster.view, name)
         self._parts = cluster.members(name) or [name]
         self._top = cluster.top(primitive_of(name))
-        if is_true(cluster.meta(self._top, "globally-unique")):  # each instance is a resource of its own
+        if cluster.is_unique(self._top):
             self._parts = list(dict.fromkeys(one.id for one in self._found))
         self._now, self._after = cluster.now.any_nodes(self._parts), cluster.after.any_nodes(self._parts)
         self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
@@ -96,8 +95,8 @@ class Story:
         causes = [line for one in findings for line in (*self._introduction(one), *finding_lines(one))]
         if self._after:
             promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
-            told = {line.text for line in causes}
-            lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in told]
+            named = {line.text for line in causes}
+            lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in named]
         lines += [*causes, *self._remarks(findings), *self._dependents()]
         return Account(
             tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings
@@ -204,10 +203,10 @@ class Story:
         if "blocked" in states:
             yield Line(Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv)
         if any(not (one.managed or one.blocked) for one in self._found):
-            told = {cause.suspect for one in findings for cause in one.causes}
+            named = {cause.suspect for one in findings for cause in one.causes}
             suspects = self._inquiry.suspects
             for one in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
-                if one.code in HELD and one not in told and (not one.nodes or one.nodes[0] in self._now):
+                if one.code in HELD and one not in named and (not one.nodes or one.nodes[0] in self._now):
                     yield Line(Text("However, {reason}.", reason=one.text), one.argv)
 
     def _dependents(self) -> Iterator[Line]:

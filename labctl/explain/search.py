@@ -70,7 +70,11 @@ class Search:
                 break
         else:
             return []
-        named = {one: remedy for one, remedy in found.items() if not one.follows} or found
+        named = {
+            one: remedy
+            for one, remedy in found.items()
+            if not one.follows or all(other.follows or other not in found for other in remedy)
+        }
         return [self._cause(one, named[one]) for one in candidates if one in named]
 
     def _circles(self) -> Iterator[list[Suspect]]:

@@ -35,7 +35,7 @@ class Suspect:
     resources: those that it applies to; empty for all.  nodes: where it applies; empty for everywhere.
     id: of the constraint, ticket, option or attribute.  argv: a command that removes it.
     bars: it certainly keeps the resources off the nodes.  promotion: it only concerns promotion.
-    follows: it may only be a consequence of other causes, so it is named only if nothing else is.
+    follows: it may only be a consequence of other causes, so it is named only if its remedy has no others.
     """
 
     code: str

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true
+from labctl.cibfile.elements import is_true, milliseconds
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect
 from labctl.probe.facts import INFINITY
@@ -30,7 +30,6 @@ DEGRADED = {"190": "0", "191": "8"}
 PROBE_RESULTS = ("0", "7", "8")
 HARD = ("invalid parameter", "insufficient privileges", "not installed", "not supported")
 FATAL = "not configured"
-UNITS = {"ms": 1, "msec": 1, "": 1000, "s": 1000, "sec": 1000, "m": 60_000, "min": 60_000, "h": 3_600_000}
 
 
 def of_history(cluster: Cluster, node: str) -> Iterator[Suspect]:
@@ -141,17 +140,12 @@ def _on_fail(cluster: Cluster, name: str, failed: ET.Element) -> str:
         for one in definition.iterfind("operations/op"):
             if (
                 one.get("name") == failed.get("operation")
-                and _milliseconds(one.get("interval", "0")) == interval
+                and milliseconds(one.get("interval", "0")) == interval
             ):
                 if "on-fail" in one.attrib:
                     return one.attrib["on-fail"]
                 pairs[:0] = cluster.pairs(one, "meta_attributes")
     return next((one.get("value", "") for one in pairs if one.get("name") == "on-fail"), "")
-
-
-def _milliseconds(text: str) -> int | None:
-    found = re.fullmatch(r"\s*([0-9]{1,12})\s*([a-z]*)", text.lower())
-    return int(found[1]) * UNITS[found[2]] if found and found[2] in UNITS else None
 
 
 def _number(text: str) -> int:

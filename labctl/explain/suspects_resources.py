@@ -21,8 +21,10 @@ def of_resources(cluster: Cluster) -> Iterator[Suspect]:
     for pair in cluster.defaults:
         yield from _by_option(pair, "", "resource")
     for name, element in cluster.elements.items():
+        own = set(element.iterfind(f"{META}/nvpair"))
         for pair in cluster.pairs(element, META):
-            yield from _by_option(pair, name, "stonith" if name in devices else "resource")
+            kind = "stonith" if name in devices else "resource"
+            yield from _by_option(pair, name, kind, is_shared=pair not in own)
         yield from _utilization(cluster, name, element)
         if cluster.is_clone(name):
             yield from _clone_limits(cluster, name, element)
@@ -35,8 +37,8 @@ def of_resources(cluster: Cluster) -> Iterator[Suspect]:
     yield from _multiple_active(cluster)
 
 
-def _by_option(pair: ET.Element, name: str, kind: str) -> Iterator[Suspect]:
-    """name: empty for a resource default."""
+def _by_option(pair: ET.Element, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
+    """name: empty for a resource default.  is_shared: the pair is a template's, or in a referenced set."""
     key, value = pair.get("name", ""), pair.get("value", "")
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
@@ -56,6 +58,8 @@ def _by_option(pair: ET.Element, name: str, kind: str) -> Iterator[Suspect]:
     if not name:
         text = Text("the resource defaults set {option}={value}", option=key, value=value)
         argv = ("pcs", "resource", "defaults", "update", f"{key}=")
+    elif is_shared:  # `enable` and `manage` only remove the resource's own pair
+        argv = ("pcs", kind, "meta", name, f"{key}={wanted}")
     edits, resources = (Edit(pair, {"value": wanted}),), (name,) if name else ()
     yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
 
@@ -87,7 +91,7 @@ def _clone_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[
     if most < nodes:
         rank = Rank.PREFERENCE if most else Rank.OBSTACLE
         yield _limit(name, "clone-max", most, option(element, META, {"clone-max": str(nodes)}), rank)
-    if not per_node or (per_node < most and is_true(cluster.meta(name, "globally-unique"))):
+    if not per_node or (per_node < most and cluster.is_unique(name)):
         edit = option(element, META, {"clone-node-max": str(most if per_node else 1)})
         yield _limit(name, "clone-node-max", per_node, edit, Rank.LINK if per_node else Rank.OBSTACLE)
     for key, former in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):

@@ -8,8 +8,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent, Configuration
 from labctl.errors import unknown
-from labctl.text import Text
-from labctl.twin.report import Report, printable
+from labctl.text import Text, printable
+from labctl.twin.report import Report
 
 NO_ALERT = "/bin/true"
 

@@ -10,10 +10,10 @@ from xml.etree import ElementTree as ET
 from labctl.cibfile import schema
 from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Agent, Configuration
 from labctl.description.values import COROSYNC_NAME
-from labctl.text import Text
+from labctl.text import Text, printable
 from labctl.twin import agents, corosync, fencing, nodes, passwords, properties, state
 from labctl.twin.lab_file import lab_file
-from labctl.twin.report import Report, printable
+from labctl.twin.report import Report
 
 FEATURE_SET = "3.1.0"  # of Pacemaker 2.0; `pcs -f` needs one, and a newer one than its own stops Pacemaker
 OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so they need no upgrade

@@ -13,9 +13,9 @@ from labctl.cibfile.elements import REMOTE_AGENT, Configuration
 from labctl.description.sections import MAX_NODES, MIN_NODES
 from labctl.description.values import COROSYNC_NAME, MAX_NODE_ID
 from labctl.errors import BadFile
-from labctl.text import Joined, Text
+from labctl.text import Joined, Text, printable
 from labctl.twin.corosync import Listed, Settings
-from labctl.twin.report import Report, printable
+from labctl.twin.report import Report
 
 LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 MAX_HOSTNAME = 64  # HOST_NAME_MAX of Linux

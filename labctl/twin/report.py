@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal
 
+from labctl.text import printable
+
 Kind = Literal[
     "schema", "node", "node-id", "corosync", "property", "agent", "fence-device", "parameter", "password",
     "alert", "recipient", "rule", "attribute", "status",
@@ -33,10 +35,3 @@ class Report:
 
     def warn(self, code: str, message: str) -> None:
         self.warnings.append((code, message))
-
-
-def printable(text: str) -> str:
-    """The text with escapes in place of control characters, which a terminal would obey."""
-    if text.isprintable():
-        return text
-    return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)

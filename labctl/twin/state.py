@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
-from labctl.text import Text
+from labctl.text import Text, printable
 from labctl.twin.nodes import Machine
-from labctl.twin.report import Report, printable
+from labctl.twin.report import Report
 
 OK, PROMOTED = "0", "8"  # OCF exit codes
 FAILURE = re.compile(r"fail-count-")

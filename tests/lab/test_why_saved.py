@@ -17,7 +17,6 @@ from tests.rig.cib_states import (
     cib,
     clone,
     colocation,
-    disabled,
     element,
     expression,
     group,
@@ -64,7 +63,7 @@ def test_the_root_cause_of_a_stopped_resource(why, case):
 
 
 @pytest.mark.parametrize(
-    "case", ["chain", "disabled group", "pattern", "defaults", "unmanaged", "opt-in", "stop-all"]
+    "case", ["chain", "disabled group", "template", "pattern", "defaults", "unmanaged", "opt-in", "stop-all"]
 )
 def test_the_hint_removes_the_cause(why, family, case):
     parts, properties, _ = STOPPED[case]
@@ -108,7 +107,8 @@ def test_a_failure_is_named_with_the_option_that_applies(why, case, option):
 
 
 def test_the_stopped_part_of_a_group(why):
-    answer = why(cib(group("g", primitive("a"), disabled("b"), app()), node("n1", result("a"))), "g")
+    members = primitive("a"), primitive("b", target_role="Stopped"), app()
+    answer = why(cib(group("g", *members), node("n1", result("a"))), "g")
     assert (answer.runs, causes(answer)) == (["n1"], {("disabled", "b")})
 
 
@@ -177,6 +177,12 @@ def test_a_missing_instance_of_a_clone(why):
     ]
 
 
+def test_a_stopped_instance_of_a_unique_clone(why):
+    unique = clone("c", app(), globally_unique="true", clone_max=2)
+    answer = why(cib(unique, node("n1"), node("n2", standby="on")))
+    assert (answer.scheduled.runs, causes(answer)) == (["n1"], {("standby", "")})
+
+
 def test_a_guest_node_leads_to_the_resource_that_provides_it(why):
     parts = app(), primitive("vm", remote_node="guest", target_role="Stopped"), location("app", "n1")
     answer = why(cib(*parts, node("n1")))
@@ -218,6 +224,15 @@ def test_names_stay_text(why):
     name = "n1;touch${IFS}x'[b]{0}"
     [cause] = why(cib(app(), node(name, standby="on"))).causes
     assert shlex.split(cause.hint) == ["pcs", "node", "unstandby", name]
+
+
+def test_control_characters_do_not_reach_the_terminal(family, tmp_path):
+    rule = by_rule("app", expression("site", "defined"))
+    root = cib(app(), rule, node("n1", site="a\x9b2J"), node("n\x9b2", standby="on"))
+    (tmp_path / "cib.xml").write_bytes(ET.tostring(root))
+    output = labctl("why", "--cib", str(tmp_path / "cib.xml"), "--family", family, "app").stdout
+    assert "\x9b" not in output
+    assert r"a\x9b2J" in output
 
 
 def test_bad_input(why):

@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 
 from labctl import cibfile
 from labctl.cibfile import document, unpack
+from labctl.cibfile.elements import milliseconds
 from labctl.errors import BadFile
 from tests.rig.errors import raises_code
 
@@ -165,3 +166,10 @@ def test_a_damaged_file_is_read_or_refused(read, data, position, length, inserte
         assert error.code.startswith("cib.")  # noqa: PT017
     else:
         assert found.xml.encode()
+
+
+def test_durations_are_read_as_pacemaker_reads_them():
+    assert set(map(milliseconds, ["7200", " 7200 sec", "120min", "2hr", "7200000MS", "PT1H60M"])) == {
+        7_200_000
+    }
+    assert set(map(milliseconds, ["", "soon", "-1", "1d", "P1Y"])) == {None}

@@ -229,3 +229,10 @@ def test_the_placement_after_a_transition(actions, nodes, promoted):
 def test_stopping_a_surplus_instance_leaves_the_other():
     view = view_of(cib(clone("c", primitive("a"))), a="n1")
     assert after(replace(view, resources=view.resources * 2), graph("stop n1")).nodes("a") == ("n1",)
+
+
+def test_a_configured_resource_that_the_status_omits_is_known():
+    cluster = Cluster(
+        cib(primitive("a"), clone("c", group("g", primitive("b")))), view_of(cib(primitive("a")))
+    )
+    assert (cluster.names("b"), cluster.members("c"), cluster.runs("c")) == (("b", "g", "c"), ["b"], False)

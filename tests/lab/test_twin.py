@@ -103,6 +103,18 @@ class TestShop:
         Lab.up(shop.name)
         assert {("added", "Started", "shop_c"), ("db", "Promoted", "SHOP-B")} <= running(shop)
 
+    def test_a_stub_that_hangs_runs_into_its_timeout(self, shop):
+        node = shop.node("shop_c")
+        node.run("pcs", "resource", "op", "add", "added", "monitor", "interval=1s", "timeout=3s")
+        shop.wait_for_idle()
+        node.run("labctl-stub", "hang", "added")
+        assert node.run("labctl-stub", "list").stdout == "added monitor hang\n"
+        wait_until("the restart", lambda: not node.run("labctl-stub", "list").stdout, timeout=120, every=1)
+        shop.wait_for_resource("added", on="shop_c")
+        [failure] = ET.fromstring(node.run("crm_mon", "--output-as=xml").stdout).iter("failure")
+        assert (failure.get("op_key"), failure.get("status").lower()) == ("added_monitor_1000", "timed out")
+        node.run("pcs", "resource", "cleanup")
+
     def test_a_failed_stop_gets_the_node_fenced(self, shop):
         node = shop.node("SHOP-B")
         node.run("sh", "-c", "labctl-stub fail storefront stop && labctl-stub fail storefront")
@@ -149,6 +161,33 @@ def test_remote_node_quorum_device_ticket_and_kept_agent(make_lab, tmp_path):
     )
     lab.node("a").run("pcs", "stonith", "fence", "far_1")
     lab.wait_for_resource("app", not_on="far_1")
+
+
+def test_a_backup_from_pcs_becomes_a_twin_whose_snapshot_can_be_restored(make_lab, tmp_path):
+    with Lab.up(make_lab("t-source").name, nodes=2, storage="none", snapshot=False) as source:
+        node, names = source.nodes[0], [one.hostname for one in source.nodes]
+        node.run("pcs", "resource", "create", "app", "ocf:pacemaker:Dummy", "passwd=hunter2")
+        node.run("pcs", "constraint", "location", "app", "prefers", names[1])
+        source.wait_for_resource("app", on="node2")
+        node.run("pcs", "config", "backup", "/root/backup")
+        node.get("/root/backup.tar.bz2", tmp_path / "backup.tar.bz2")
+        password = source.description().fencing.password
+    twin = start(make_lab("t-backup").name, tmp_path, tmp_path / "backup.tar.bz2")
+    written = (tmp_path / "twin" / "cib.xml").read_text()
+    assert ("hunter2" in written, f'"{password}"' in written) == (False, False)
+    assert "2Node" in twin.nodes[0].run("corosync-quorumtool", "-s").stdout
+    placement = running(twin)
+    assert ("app", "Started", names[1]) in placement
+
+    twin.create_snapshot("before")
+    twin.nodes[0].run("pcs", "resource", "delete", "app")
+    twin.restore_snapshot("before")
+    twin.wait_for_idle()
+    assert running(twin) == placement
+    assert [check for check in twin.validate().checks if check.status == "failed"] == []
+    assert not twin.nodes[0].run("ip", "route", "show", "default").stdout
+    with twin.fault("power-off", "node2"):
+        twin.wait_for_resource("app", on="node1")
 
 
 def test_the_how_to(make_lab, tmp_path):

@@ -10,6 +10,7 @@ graph. Needs root and the node image. Exits with 1 if a goal is missed.
 from __future__ import annotations
 
 import argparse
+import gzip
 import hashlib
 import json
 import sys
@@ -30,6 +31,7 @@ from labctl.errors import BadFile, LabError
 from labctl.explain.answer import Account
 from labctl.explain.saved import SavedCluster
 from labctl.explain.search import Goal, Trial
+from labctl.files import replacing
 from labctl.image.sandbox import Sandbox
 from labctl.probe.facts import PROMOTED
 from labctl.probe.facts.cluster import STARTED
@@ -64,17 +66,22 @@ class Reference:
         text = ET.tostring(cib, encoding="unicode")
         key = hashlib.sha256(f"{self.sandbox.feature_set}{text}".encode()).hexdigest()
         if key not in self.known:
-            file = self.cache / key if self.cache else None
-            if file and file.exists():
-                self.known[key] = json.loads(file.read_text())
-            else:
-                self.known[key] = self._simulated(text)
-                if file:
-                    file.write_text(json.dumps(self.known[key]))
+            self.known[key] = self._parsed(self._output(text, key))
         return self.known[key]
 
-    def _simulated(self, text: str) -> list[Roles]:
+    def _output(self, text: str, key: str) -> str:
+        """The cache has only Pacemaker's own output, so that no change to labctl makes it stale."""
+        file = self.cache / f"{key}.gz" if self.cache else None
+        if file and file.exists():
+            return gzip.decompress(file.read_bytes()).decode()
         output = self.sandbox.run(SIMULATE, stdin=text, timeout=SECONDS, check=False).stdout
+        if file and "</pacemaker-result>" in output:
+            with replacing(file) as new:
+                new.write(gzip.compress(output.encode(), 1))
+        return output
+
+    @staticmethod
+    def _parsed(output: str) -> list[Roles]:
         root = ET.fromstring(output or "<none/>")  # noqa: S314 (Pacemaker's output)
         status = root.find("revised_cluster_status")
         if status is None:

@@ -24,6 +24,7 @@ TOOLS: Final = f"{ROOT}/lib/labctl"
 DIRECTORIES: Final = (DIRECTORY, RECORDING_DIRECTORY, TOOLS)
 RUNNER: Final = f"{TOOLS}/run-agent"
 NOTIFICATIONS: Final = f"{TOOLS}/notifications"
+STOP_PLAN: Final = f"{TOOLS}/stop.json"  # for the next test, if labctl is killed
 TIMED_OUT: Final = 198  # the runner's exit code
 GRACE: Final = 15.0  # seconds added for the overhead of a call
 HELPER_SECONDS: Final = 8.0  # a process that lives longer belongs to the service
@@ -35,6 +36,7 @@ class Agent:
 
     metadata, configuration: set by the steps that read the one and choose the other.
     started: the nodes on which the test may have started the resource.
+    unfinished: the nodes on which a direct call may still be running.
     """
 
     path: Path
@@ -44,6 +46,7 @@ class Agent:
     metadata: MetaData = field(default_factory=MetaData)
     configuration: Configuration = field(default_factory=Configuration)
     started: set[Host] = field(default_factory=set)
+    unfinished: set[Host] = field(default_factory=set)
 
     @property
     def name(self) -> str:
@@ -90,12 +93,17 @@ class Agent:
         """Run a command that uses the runner, and calls each action at most `repeats` times."""
         seconds = sum(call["timeout"] for each in plan["actions"].values() for call in each)
         command = ["env", f"AGENT_PLAN={json.dumps(plan)}", *argv]
-        return self.engine.node(host.name).run(command, timeout=repeats * seconds + GRACE, check=False)
+        self.unfinished.add(host)
+        result = self.engine.node(host.name).run(command, timeout=repeats * seconds + GRACE, check=False)
+        self.unfinished.discard(host)
+        return result
 
     def call(self, host: Host, action: str, *, instance: str = "", notify: bool = True) -> Result:
         """Run an action. Raises ActionFailed if it times out."""
         if action == "start":
             self.started.add(host)
+            undo = json.dumps(self.plan(host, ["stop"], instance=instance, notify=False))
+            self.engine.node(host.name).put([File(STOP_PLAN, undo.encode(), 0o600)])
         result = self.run_plan(
             host, self.plan(host, [action], instance=instance, notify=notify), RUNNER, action
         )
@@ -116,10 +124,20 @@ class Agent:
             self.call(host, "demote", instance=instance, notify=notify)
         return self.call(host, "stop", instance=instance, notify=notify)
 
-    def kill(self, host: Host, patience: Literal["age", "wait"] | None = None) -> list[str]:
-        """Kill the resource's processes and return their names. patience: see kill_service.py."""
-        seconds = HELPER_SECONDS * self.engine.pace if patience else 0
-        argv = ["python3", "-c", scripts.source("kill_service.py"), ID, str(seconds), patience or "wait"]
+    def kill(self, host: Host, spare_helpers: Literal["age", "wait"] | None = None) -> list[str]:
+        """Kill the resource's processes and return their names.
+
+        spare_helpers: how short-lived processes get the time to exit (guest/scripts/kill_service.py).
+        """
+        seconds = HELPER_SECONDS * self.engine.pace if spare_helpers else 0
+        return self._kill(host, rf"OCF_RESOURCE_INSTANCE={ID}(:\d+)?", seconds, spare_helpers or "wait")
+
+    def abort_calls(self, host: Host) -> None:
+        """End direct calls that have outlived their caller. They could start the resource again."""
+        self._kill(host, "AGENT_PLAN=.*", 0, "wait")
+
+    def _kill(self, host: Host, pattern: str, seconds: float, rule: str) -> list[str]:
+        argv = ["python3", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
         killed = self.engine.node(host.name).run(argv, timeout=HELPER_SECONDS + GRACE)
         return sorted(set(killed.stdout.splitlines()))
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from collections.abc import Collection
 from typing import Final
 
-from labctl.agents.agent import DIRECTORIES, DIRECTORY, GRACE, Agent
+from labctl.agents.agent import DIRECTORIES, DIRECTORY, GRACE, RUNNER, STOP_PLAN, Agent
 from labctl.agents.cluster import Cluster
 from labctl.agents.environment import PROBE, Host
 from labctl.agents.metadata import NOT_RUNNING, REFUSALS, RUNS
@@ -33,10 +34,21 @@ def clear_interrupted(cluster: Cluster) -> None:
     if cluster.observe().configured or any(
         engine.node(host.name).run(look, timeout=GRACE, check=False).ok for host in cluster.hosts
     ):
-        cluster.remove()
         for host in cluster.hosts:
+            cluster.agent.abort_calls(host)
+        stopped = cluster.stop()
+        for host in cluster.hosts:
+            _undo_direct_start(cluster.agent, host)
             cluster.agent.kill(host)
+        cluster.delete(stopped)
         _remove_traces(cluster)
+
+
+def _undo_direct_start(agent: Agent, host: Host) -> None:
+    """Stop with the earlier test's agent and parameters. Pacemaker does not know of that start."""
+    saved = agent.engine.node(host.name).run(["cat", STOP_PLAN], timeout=GRACE, check=False)
+    with contextlib.suppress(json.JSONDecodeError):  # there was no start
+        agent.run_plan(host, json.loads(saved.stdout), RUNNER, "stop")
 
 
 def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection[Attribute]) -> str:
@@ -45,6 +57,8 @@ def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection
     crashed: nodes on which monitor is known to report a failed instance.  attributes: those before the test.
     """
     agent = cluster.agent
+    for host in agent.unfinished:
+        agent.abort_calls(host)
     stopped = cluster.stop()
     notes: list[str] = []
     problems: list[tuple[Host, str]] = []

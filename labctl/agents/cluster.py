@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from typing import Final
@@ -9,10 +10,13 @@ from xml.etree import ElementTree as ET
 
 from labctl.agents.agent import Agent
 from labctl.agents.environment import Host
+from labctl.agents.metadata import PROMOTED, SUCCESS
 from labctl.agents.observation import Observation, observe
 from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
 from labctl.cluster.removal import removal_command
 from labctl.errors import ActionFailed, TimedOut
+from labctl.probe.facts.cluster import FailedAction
+from labctl.run import Result
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -26,10 +30,14 @@ ACTIONS: Final = ("monitor", "start", "stop", "promote", "demote", "notify", "mi
 
 @dataclass
 class Cluster:
-    """source: the node that answered last, while nothing has happened that could have taken it away."""
+    """source: the node for commands, while nothing has happened that could have taken it away.
+
+    powered_off: a node that is expected to be missing.
+    """
 
     agent: Agent
     source: str = ""
+    powered_off: Host | None = None
 
     @property
     def hosts(self) -> tuple[Host, ...]:
@@ -45,22 +53,21 @@ class Cluster:
         *,
         timeout: float = 0,
         tolerated: Collection[str] = (),
+        final: bool = False,
     ) -> Observation:
-        """Wait for a state. Raises ActionFailed at once if an action fails that is not tolerated."""
+        """Wait for a state. Raises ActionFailed at once if an action fails that is not tolerated.
+
+        final: the scheduler must also have nothing left to do for the resource.
+        """
         last: Observation | None = None
 
         def reached() -> Observation | None:
             nonlocal last
-            last = observe(self.agent.engine, [host.name for host in self.hosts])
+            last = observe(self.agent.engine, [host.name for host in self.hosts], schedule=final)
             if last is None:
                 return None
-            for one in last.failures:
-                if one.task not in tolerated:
-                    values = {"task": one.task, "node": one.node, "status": one.status}
-                    raise ActionFailed(
-                        Text("the {task} operation on {node} failed: {status}", **values), details=one.reason
-                    )
-            return last if condition(last) else None
+            self._raise_failures(last, tolerated)
+            return last if condition(last) and not last.scheduled else None
 
         def seen() -> str:
             if last is None:
@@ -71,8 +78,22 @@ class Cluster:
         seconds = (timeout or self.transition_seconds + STEP_SECONDS) * self.agent.engine.pace
         self.source = ""
         found = wait_until(what, reached, timeout=seconds, every=0.5, at_most=1.5, last_seen=seen)
-        self.source = "" if found.failures else found.source
+        # After a failed stop, the node that answered may be the one that is about to be fenced.
+        healthy = [host.name for host in self.hosts if host.uname in found.view.healthy]
+        self.source = found.source if found.source in healthy or not healthy else healthy[0]
         return found
+
+    def _raise_failures(self, now: Observation, tolerated: Collection[str]) -> None:
+        for one in now.failures:
+            if one.task not in tolerated:
+                raise ActionFailed(_describe(one), details=one.reason)
+        # Fencing erases a node's history, including the failed stop that caused it.
+        for host in self.hosts if "stop" not in tolerated else ():
+            if host != self.powered_off and host.uname not in now.view.healthy:
+                raise ActionFailed(
+                    Text("{node} left the cluster unexpectedly", node=host.name),
+                    details=Text("Pacemaker fences a node on which stop has failed."),
+                )
 
     @property
     def transition_seconds(self) -> float:
@@ -97,6 +118,7 @@ class Cluster:
                 now.is_running(configuration, nodes) and (not promoted or now.is_promoted(configuration))
             ),
             tolerated=tolerated,
+            final=True,
         )
 
     def await_score(self, nodes: set[str], problem: Text) -> None:
@@ -116,10 +138,19 @@ class Cluster:
                 others, Text("no other instance can be promoted, because none has a promotion score")
             )
 
-    def run(self, *argv: str, stdin: str | None = None, check: bool = True) -> None:
+    def run(self, *argv: str, stdin: str | None = None, check: bool = True) -> Result:
         """Run a cluster-wide command on a node with quorum."""
-        node = self.agent.engine.node(self.source or self.observe().source)
-        node.run(argv, timeout=COMMAND_SECONDS, stdin=stdin, check=check)
+        if not self.source:
+            self.observe()
+        return self.agent.engine.node(self.source).run(
+            argv, timeout=COMMAND_SECONDS, stdin=stdin, check=check
+        )
+
+    def survives_a_loss(self) -> bool:
+        """Whether the cluster keeps its quorum without one more node (corosync-quorumtool(8))."""
+        status = self.run("corosync-quorumtool", "-s", check=False).stdout
+        votes = dict(re.findall(r"^(Total votes|Quorum): +(\d+)", status, re.MULTILINE))
+        return int(votes.get("Total votes", 1)) > int(votes.get("Quorum", 0))
 
     def declare(self) -> None:
         """Put the resource into the CIB for direct calls, where Pacemaker neither probes nor starts it.
@@ -218,3 +249,14 @@ class Cluster:
         ET.SubElement(configuration, "constraints").extend(constraints)
         xml = ET.tostring(configuration, encoding="unicode")
         self.run("cibadmin", "--modify", "--scope", "configuration", "--xml-pipe", stdin=xml)
+
+
+def _describe(failure: FailedAction) -> Text:
+    """A monitor also fails if it reports the wrong role, and crm_mon then shows a status such as "ok"."""
+    codes = {"ok": (SUCCESS, PROMOTED), "promoted": (PROMOTED, SUCCESS)}
+    if failure.task == "monitor" and failure.status.lower() in codes:
+        code, wanted = codes[failure.status.lower()]
+        values = {"node": failure.node, "code": code, "wanted": wanted}
+        return Text("monitor on {node} exited with {code}; expected {wanted}", **values)
+    values = {"task": failure.task, "node": failure.node, "status": failure.status}
+    return Text("the {task} operation on {node} failed: {status}", **values)

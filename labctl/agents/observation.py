@@ -24,6 +24,9 @@ QUERY_SECONDS: Final = 15.0
 PENDING: Final = -1  # the call id of an unfinished action
 SEPARATOR: Final = "<!-- CIB -->"
 QUERY: Final = f"crm_mon --output-as=xml --inactive && echo '{SEPARATOR}' && cibadmin --query"
+SCHEDULE_SEPARATOR: Final = "<!-- status -->"
+# First, so that the status is not older than the scheduler's verdict.
+SCHEDULE: Final = f"crm_simulate --live-check --run --output-as=xml && echo '{SCHEDULE_SEPARATOR}' && "
 
 
 @dataclass(frozen=True, order=True)
@@ -37,11 +40,15 @@ class Attribute:
 
 @dataclass(frozen=True)
 class Observation:
-    """source: the lab node that answered."""
+    """source: the lab node that answered.
+
+    scheduled: the actions that the scheduler still wants for the resource, if they were asked for.
+    """
 
     source: str
     view: ClusterView
     cib: ET.Element
+    scheduled: tuple[str, ...] = ()
 
     @property
     def configured(self) -> str | None:
@@ -107,7 +114,7 @@ class Observation:
         return {
             attribute.node
             for attribute, value in self.attributes.items()
-            if is_ours(attribute.name.removeprefix("master-")) and not value.startswith("-")
+            if attribute.name.partition(":")[0] == f"master-{ID}" and not value.startswith("-")
         }
 
     def is_running(self, configuration: Configuration, available: Iterable[str]) -> bool:
@@ -163,17 +170,31 @@ def is_promoted(instance: Resource) -> bool:
     return instance.role in PROMOTED and instance.pending in ("", "Monitoring")
 
 
-def observe(engine: Engine, names: Iterable[str]) -> Observation | None:
+def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> Observation | None:
     """Ask these lab nodes in turn, until one with quorum answers."""
+    script = SCHEDULE + QUERY if schedule else QUERY
     for name in names:
         with contextlib.suppress(LabError):
-            answer = engine.node(name).run(["sh", "-c", QUERY], timeout=QUERY_SECONDS)
+            answer = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS)
             if found := parse_observation(name, answer.stdout):
                 return found
     return None
 
 
 def parse_observation(source: str, text: str) -> Observation | None:
+    simulation, _, text = text.rpartition(SCHEDULE_SEPARATOR)
     status, _, configuration = text.partition(SEPARATOR)
     view, cib = parse_crm_mon(status.strip()), parse(configuration.strip())
-    return Observation(source, view, cib) if view and view.quorate and cib is not None else None
+    if not (view and view.quorate) or cib is None:
+        return None
+    return Observation(source, view, cib, _scheduled(simulation))
+
+
+def _scheduled(simulation: str) -> tuple[str, ...]:
+    """The format is that of rsc_action_item_xml() in lib/pacemaker/pcmk_output.c."""
+    root = parse(simulation.strip())
+    return tuple(
+        action.get("action", "")
+        for action in (root.findall("actions/rsc_action") if root is not None else ())
+        if is_ours(action.get("resource", "")) and action.get("blocked") != "true"
+    )

@@ -47,6 +47,7 @@ class Roles:
             lambda now: (
                 now.is_running(configuration, nodes) and now.is_promoted(configuration, except_on=host.uname)
             ),
+            final=True,
         )
         for instance in [each for each in after.active if not is_promoted(each)][:1]:
             self._repeat("demote", instance)

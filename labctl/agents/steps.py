@@ -173,9 +173,12 @@ class Steps:
         before = self.cluster.settle()
         if not before.view.stonith:
             raise Skipped(Text("fencing is disabled in this cluster"))
+        if not self.cluster.survives_a_loss():
+            raise Skipped(Text("the cluster would lose its quorum without another node"))
         self.cluster.await_successor(before)
         host, began = self.cluster.host((before.promoted or before.nodes)[0]), time.monotonic()
         configuration = self.agent.configuration
+        self.cluster.powered_off = host
         switch(self.paths, "off", host.name)
         self.cluster.observe()  # finds a node that is still there
         # The old promoted instance may need a repair. Pacemaker would fence its node again and again.
@@ -196,6 +199,7 @@ class Steps:
             lambda now: host.uname in now.view.healthy,
             timeout=FENCING_SECONDS,
         )
+        self.cluster.powered_off = None
         node = self.cluster.host((after.promoted or after.nodes)[0]).name
         if configuration.mode == "promotable" and (problem := self._after_power_loss(host)):
             return node, Joined("\n", (message, problem))

@@ -132,23 +132,15 @@ DEFECTS: dict[str, tuple[str, list[Edit], list[str], str]] = {
         "sleep",
     ),
     "second-stop-fails": ("sleeper", [on("stop", "runs || exit 1")], ["ocf-tester", "failure"], "rc=1"),
-    "unknown-action-succeeds": ("sleeper", [having("*) exit 3 ;;", "*) ;;")], ["ocf-tester"], "3"),
     "no-promotion-score": ("replica", [NO_SCORE], ["promote"], "crm_attribute"),
-    "promote-does-nothing": ("replica", [on("promote", "exit 0")], ["promote"], "monitor"),
+    "promote-does-nothing": ("replica", [on("promote", "exit 0")], ["promote"], "8"),
     "second-promote-fails": (
         "replica",
         [on("promote", '! grep -q 8 "$state" || exit 1')],
         ["promote"],
         "promote",
     ),
-    "demote-does-nothing": ("replica", [on("demote", "exit 0")], ["demote"], "monitor"),
-    "notify-fails": (
-        "replica",
-        [on("notify", f"[ {NOTIFICATION} != pre-demote ] || exit 1")],
-        ["notify"],
-        "pre-demote",
-    ),
-    "role-survives-a-reboot": ("replica", [having("state=/run/", "state=/srv/")], ["fencing"], "monitor"),
+    "demote-does-nothing": ("replica", [on("demote", "exit 0")], ["demote"], "8"),
 }
 # The cluster chooses where a primitive starts, but starts a clone everywhere.
 OPTIONS = {"start-only-on-one-node": ("--as", "clone")}
@@ -160,6 +152,16 @@ def test_a_defect_fails_its_step(lab, write, defect):
     report = run_test(lab, write(name, *edits), *OPTIONS.get(defect, ()))
     assert report.having("failed") == steps
     assert value in report.message(steps[0])
+
+
+def test_defects_that_pacemaker_tolerates_do_not_end_the_test(lab, write):
+    unknown_action_succeeds = having("*) exit 3 ;;", "*) ;;")
+    notify_fails = on("notify", f"[ {NOTIFICATION} != pre-demote ] || exit 1")
+    role_survives_a_reboot = having("state=/run/", "state=/srv/")
+    report = run_test(lab, write("replica", unknown_action_succeeds, notify_fails, role_survives_a_reboot))
+    assert report.having("failed") == ["ocf-tester", "notify", "fencing"]
+    for step, value in {"ocf-tester": "3", "notify": "pre-demote", "fencing": "monitor"}.items():
+        assert value in report.message(step)
 
 
 def test_a_good_primitive_passes(lab, write, tmp_path):
@@ -178,7 +180,10 @@ def test_a_good_primitive_passes(lab, write, tmp_path):
 
 
 def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
-    report = run_test(lab, write("replica"))
+    """It prefers node1, so the promoted role returns there whenever it may."""
+    prefers_node1 = having("score 5;", "case $(uname -n) in node1*) score 1000 ;; *) score 5 ;; esac;")
+    report = run_test(lab, write("replica", prefers_node1))
+    assert report.checks["recover"]["node"] == "node1"
     assert (report.modes, report.having("failed"), report.having("skipped")) == (
         ["promotable"],
         [],
@@ -214,6 +219,16 @@ def test_an_agent_with_notifications_is_also_cloned(lab, write):
     assert "node1" not in {check["node"] for check in report.checks.values()}
 
 
+def test_the_last_node_that_quorum_needs_is_not_powered_off(lab, write):
+    lab.on("node3", "systemctl", "stop", "pacemaker", "corosync")
+    try:
+        report = run_test(lab, write("sleeper"), members=2)
+    finally:
+        lab.on("node3", "systemctl", "start", "pacemaker")
+        lab.await_online(*NODES)
+    assert (report.having("failed"), report.checks["fencing"]["status"]) == ([], "skipped")
+
+
 def test_a_start_that_fails_halfway_is_undone(lab, write):
     """Even if monitor does not report it."""
     halfway = on("start", "touch /run/sleeper-half; exit 1")
@@ -223,22 +238,28 @@ def test_a_start_that_fails_halfway_is_undone(lab, write):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
-def test_an_interrupted_test_leaves_nothing(lab, write, tmp_path, number):
-    """After SIGKILL, the next test cleans up."""
-    agent = write("replica")
+@pytest.mark.parametrize("during", ["direct-start", "promotion"])
+def test_an_interrupted_test_leaves_nothing(lab, write, tmp_path, during, number):
+    """After SIGKILL, the next test cleans up, even if it tests another agent."""
+    state = f"/run/replica-{ID}"
+    slow_start = [timeout("start", 21, 600), on("start", 'echo 0 >"$state"; sleep 500')]
+    agent = write("replica", *(slow_start if during == "direct-start" else ()))
     begun = Begun([*LABCTL, "agent", "test", str(agent), "--lab", lab.name], tmp_path / "log", None)
 
-    def promoted():
+    def reached():
+        if during == "direct-start":
+            return lab.on("node1", "test", "-e", state, check=False).ok
         return any(each.is_promoted for each in lab.view(*NODES).resources)
 
-    wait_until("the promotion", promoted, timeout=lab.patience, every=0.5, last_seen=lambda: begun.said)
+    wait_until(during, reached, timeout=lab.patience, every=0.5, last_seen=lambda: begun.said)
     begun.signal(number)
     assert begun.end() == (INTERRUPTED if number == signal.SIGINT else -number)
     if number == signal.SIGKILL:
-        agent.chmod(0o644)
-        assert run_test(lab, agent).having("failed") == ["file"]
+        other = write("sleeper")
+        other.chmod(0o644)
+        assert run_test(lab, other).having("failed") == ["file"]
     assert_no_traces(lab)
-    assert not any(lab.on(node, "test", "-e", f"/run/replica-{ID}", check=False).ok for node in NODES)
+    assert not any(lab.on(node, "test", "-e", state, check=False).ok for node in NODES)
 
 
 # The test's own calls log to stderr instead.

@@ -46,7 +46,8 @@ def test_ping(lab, tmp_path):
 
 
 def test_ipaddr2(lab, tmp_path):
-    address = "192.168.122.240"
+    own = lab.json("inventory")["_meta"]["hostvars"]["node1"]["labctl_addresses"]["default"]
+    address = own.rpartition(".")[0] + ".240"
     check(lab, tmp_path, "heartbeat/IPaddr2", ip=address, cidr_netmask=24)
     assert not any(address in lab.on(node, "ip", "address").stdout for node in NODES)
 
@@ -77,6 +78,7 @@ def test_apache(lab, tmp_path):
 
 
 def test_mysql(lab, tmp_path):
+    everywhere(lab, "install -d -o mysql -g mysql /var/log/mysql")  # for the agent's default log file
     everywhere(lab, "[ -d /var/lib/mysql/mysql ] || mysql_install_db --user=mysql")
     config = lab.on("node1", "sh", "-c", "ls /etc/my.cnf /etc/mysql/my.cnf 2>/dev/null | head -n 1").stdout
     check(lab, tmp_path, "heartbeat/mysql", "--as", "primitive", config=config.strip())

@@ -43,7 +43,7 @@ class Report:
         )
 
 
-def run_test(lab: Driver, agent: Path, *words: str) -> Report:
+def run_test(lab: Driver, agent: Path, *words: str, members: int = len(NODES)) -> Report:
     """Whatever the verdict is, the cluster must be complete and without traces of the test afterwards."""
     said = labctl("agent", "test", str(agent), "--lab", lab.name, "--json", *words, check=False, timeout=1200)
     document = json.loads(said.stdout)
@@ -53,14 +53,14 @@ def run_test(lab: Driver, agent: Path, *words: str) -> Report:
     )
     print(report)  # noqa: T201 - shown with a failure
     assert said.rc == int(bool(report.having("failed")))
-    assert_no_traces(lab)
+    assert_no_traces(lab, members)
     return report
 
 
-def assert_no_traces(lab: Driver) -> None:
+def assert_no_traces(lab: Driver, members: int = len(NODES)) -> None:
     view = lab.view(*NODES)
     assert view
-    assert len(view.healthy) == len(NODES)
+    assert len(view.healthy) == members
     query = (
         "cibadmin",
         "--query",
@@ -68,6 +68,6 @@ def assert_no_traces(lab: Driver) -> None:
         f"//*[contains(@id, '{ID}')][not(self::nvpair) or @value != '']",
     )
     assert lab.on(NODES[0], *query, check=False).stdout == ""
-    script = 'ls -d "$@"; grep -l "OCF_RESOURCE_INSTANCE=$0" /proc/[0-9]*/environ'
+    script = 'ls -d "$@"; grep -l -e "OCF_RESOURCE_INSTANCE=$0" -e AGENT_PLAN= /proc/[0-9]*/environ'
     for node in NODES:
         assert lab.on(node, "sh", "-c", script, ID, *DIRECTORIES, check=False).stdout == ""

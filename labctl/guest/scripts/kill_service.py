@@ -1,8 +1,8 @@
 """Kills what a cluster resource runs in this machine, as a crash would.  Prints the names.
 
-argv: the resource's id, a number of seconds, and "age" or "wait". Processes that end by themselves are not
-the service, e.g. the ARP announcements of IPaddr2. "wait" gives all of them these seconds, and "age" only
-until they are that old.
+argv: a pattern for the NAME=VALUE that marks a process's environment, a number of seconds, and "age" or
+"wait". Processes that end by themselves are not the service, e.g. the ARP announcements of IPaddr2. "wait"
+gives all of them these seconds to exit, and "age" only until they are that old.
 
 Agents get their resource's id in the environment, and what they start inherits it.
 https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
@@ -31,9 +31,9 @@ class Process(NamedTuple):
     marked: bool
 
 
-def processes(resource: str) -> Iterator[Process]:
+def processes(pattern: str) -> Iterator[Process]:
     """All but zombies, from proc(5)."""
-    mark = re.compile(rf"OCF_RESOURCE_INSTANCE={re.escape(resource)}(:\d+)?".encode())
+    mark = re.compile(pattern.encode())
     now = time.clock_gettime(time.CLOCK_BOOTTIME)
     for directory in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):  # it has ended
@@ -45,9 +45,9 @@ def processes(resource: str) -> Iterator[Process]:
                 yield Process(int(directory.name), int(fields[1]), before.partition("(")[2], age, marked)
 
 
-def service(resource: str) -> list[Process]:
+def service(pattern: str) -> list[Process]:
     """The marked processes and their descendants, which may have overwritten their environment."""
-    known = {each.pid: each for each in processes(resource)}
+    known = {each.pid: each for each in processes(pattern)}
     found = []
     for process in known.values():
         line = [process]
@@ -58,9 +58,9 @@ def service(resource: str) -> list[Process]:
     return found
 
 
-def main(resource: str, seconds: float, rule: str) -> None:
+def main(pattern: str, seconds: float, rule: str) -> None:
     deadline = time.monotonic() + seconds
-    while (found := service(resource)) and time.monotonic() < deadline:
+    while (found := service(pattern)) and time.monotonic() < deadline:
         if rule == "age" and any(each.age >= seconds for each in found):
             break
         time.sleep(0.2)

@@ -25,13 +25,11 @@ export function SnapshotsView() {
           "A snapshot saves the nodes, the cluster and the disks. Take one before you try something risky.",
         )}
       </p>
-      ${running
-        ? html`
-            <${Progress} operation=${running} title=${running.command} />
-          `
-        : html`
-            <${NewSnapshot} />
-          `}
+      ${running &&
+      html`
+        <${Progress} operation=${running} title=${running.command} />
+      `}
+      <${NewSnapshot} hidden=${Boolean(running)} />
       <${Section} title=${t("Saved snapshots")}>
         ${phase === "absent"
           ? html`
@@ -53,16 +51,18 @@ const None = () => html`
   <p class="muted">${t("There are no snapshots.")}</p>
 `;
 
-function NewSnapshot() {
+function NewSnapshot({ hidden }) {
   const [name, setName] = useState("");
   const [note, setNote] = useState("");
   const action = name.trim() && { action: "snapshot.create", name: name.trim(), note };
-  function submit(event) {
+  async function submit(event) {
     event.preventDefault();
-    run(action);
+    if (!(await run(action))) return;
+    setName("");
+    setNote("");
   }
   return html`
-    <form class="stack" onSubmit=${submit}>
+    <form class="stack" hidden=${hidden} onSubmit=${submit}>
       <div class="row">
         <${Field} label=${t("Name")}>
           <input

@@ -1,13 +1,13 @@
 // What the page shows without a connection to its server.
 import { t } from "../state/language.js";
 import { state } from "../state/store.js";
-import { Command } from "../ui/command.js";
+import { Command, commandFor } from "../ui/command.js";
 import { Empty, Notice } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Prose } from "../ui/prose.js";
 import { LanguageSwitch } from "./rail.js";
 
-const webCommand = () => `${state.session?.program ?? "./lab"} web`;
+const webCommand = () => (state.session ? commandFor(state.session.lab, "web") : "./lab web");
 
 /** Takes the place of the whole page. */
 export function Gate() {

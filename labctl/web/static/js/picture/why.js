@@ -3,7 +3,7 @@ import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
 import { state } from "../state/store.js";
-import { Command } from "../ui/command.js";
+import { Command, commandFor } from "../ui/command.js";
 import { Section } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
@@ -21,7 +21,7 @@ export function Why({ name, revision }) {
           <${Explanation} ...${data} />
         `}
       <//>
-      <${Command} text=${`${state.session.program} why ${name} --lab ${state.lab}`} />
+      <${Command} text=${commandFor(state.lab, `why ${name}`)} />
     <//>
   `;
 }

@@ -41,7 +41,7 @@ function Network({ plan: { rows, buses, size, storage }, bus, index }) {
       bus.kind === "storage" &&
       html`
         <g class="port" data-port=${storage.reachable ? "up" : "down"}>
-          <path class="wire" d="M${storage.x + storage.width / 2} ${bottom}V${storage.y}" />
+          <path class="wire" d=${toStorage(storage, bottom, bus.splits ? rows.at(-1).splits : [])} />
         </g>
       `}
       ${rows.map((row) => {
@@ -80,6 +80,13 @@ function Network({ plan: { rows, buses, size, storage }, bus, index }) {
       })}
     </g>
   `;
+}
+
+/** A split separates the nodes from each other, but each side still reaches the disks. */
+function toStorage(storage, y, splits) {
+  const middle = storage.x + storage.width / 2;
+  const starts = splits.length ? splits.flatMap((x) => [x - 16, x + 16]) : [middle];
+  return starts.map((x) => `M${x} ${y}V${y + 9}H${middle}V${storage.y}`).join("");
 }
 
 function Break({ x, y }) {

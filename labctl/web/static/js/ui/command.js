@@ -1,5 +1,6 @@
 // A command line that can be copied, or typed into one of the terminals.
 import { t } from "../state/language.js";
+import { state } from "../state/store.js";
 import { LABCTL, typeInto } from "../terminal/terminals.js";
 import { IconButton } from "./controls.js";
 import { html, useState } from "./html.js";
@@ -7,12 +8,17 @@ import { unbroken } from "./prose.js";
 
 const COPIED_MILLISECONDS = 1500;
 
+export const commandFor = (lab, words) =>
+  `${state.session.program} ${words}${lab === "default" ? "" : ` --lab ${lab}`}`;
+
+export const isLabctl = (command) => /^(labctl|\S*\/lab) /.test(command);
+
 const hanging = (line) => html`
   <span class="line">${[unbroken(line), "\n"]}</span>
 `;
 
 /** target: the terminal to offer; by default labctl's for its own commands, and none if it is null. */
-export function Command({ text, target = /^(labctl|\S*\/lab) /.test(text) ? LABCTL : null }) {
+export function Command({ text, target = isLabctl(text) ? LABCTL : null }) {
   const [copied, setCopied] = useState(false);
   // A line break or another control character would run the command before the user has read it.
   const line = text.trim().replace(/\s*\\\n\s*/g, " ");

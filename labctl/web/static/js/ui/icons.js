@@ -4,7 +4,6 @@ import { html } from "./html.js";
 const RING = "M12 3a9 9 0 1 0 0 18a9 9 0 0 0 0-18";
 const PATHS = {
   alert: "M12 3.5 2.5 20h19zM12 10v4M12 17v.1",
-  back: "M19 12H5M11 6l-6 6 6 6",
   bolt: "M13 2.5 5 13.5h6l-1 8 9-12h-6z",
   book: "M12 6c-2-2-6-2-9-1v14c3-1 7-1 9 1c2-2 6-2 9-1V5c-3-1-7-1-9 1v14",
   bulb: "M9 17c0-3-3-4-3-8a6 6 0 0 1 12 0c0 4-3 5-3 8zM10 21h4",

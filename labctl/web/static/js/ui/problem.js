@@ -1,6 +1,6 @@
 // An error from the server, and the states of a query.
 import { t } from "../state/language.js";
-import { Command } from "./command.js";
+import { Command, isLabctl } from "./command.js";
 import { Button, Loading, Notice } from "./controls.js";
 import { html } from "./html.js";
 import { Prose } from "./prose.js";
@@ -10,7 +10,7 @@ export function Problem({ problem: { code, message, details, fix }, children }) 
     <${Notice} tone="bad" role="alert" data-problem=${code}>
       <p><${Prose} text=${message} /></p>
       ${fix &&
-      (/^(labctl|\S*\/lab) /.test(fix)
+      (isLabctl(fix)
         ? html`
             <${Command} text=${fix} />
           `

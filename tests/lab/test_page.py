@@ -1,0 +1,450 @@
+"""The page in Chromium, on a real lab."""
+
+from __future__ import annotations
+
+import json
+import re
+from urllib.parse import urlsplit
+
+import pytest
+from playwright.sync_api import expect
+
+from labctl.api.course import convert
+from tests.rig.contract import COURSE, place
+from tests.rig.driver import ALL, Driver
+from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
+from tests.rig.web import serving
+
+TEACHERS_EXERCISE = {
+    "id": "own/markup",
+    "title": {"en": MARKUP},
+    "aim": {"en": MARKUP},
+    "tasks": [{"en": f"`{MARKUP}` {MARKUP}"}],
+    "hints": [{"en": MARKUP}],
+    "nodes": ["node1"],
+    "start": "cluster",
+    "solution": [{"on": "node1", "run": "touch /root/done", "why": {"en": MARKUP}}],
+    "checks": [
+        {
+            "id": "done",
+            "type": "command",
+            "task": 1,
+            "on": "node1",
+            "run": f"test -e /root/done || ! echo '{MARKUP}'",
+            "point": {"en": MARKUP},
+            "look": "labctl exec node1 -- ls /root",
+        }
+    ],
+    "at_start": ["done"],
+    "near_miss": [
+        {"why": {"en": MARKUP}, "steps": [{"on": "node1", "run": "true"}], "fails": "done", "says": "bold"}
+    ],
+    "slide": MARKUP,
+    "links": ["https://example.com/"],
+}
+
+
+@pytest.fixture(scope="module")
+def lab(image, tmp_path_factory):
+    made = Driver("t-page")
+    made.log = tmp_path_factory.mktemp("t-page")
+    made.up()
+    yield made
+    made.down()
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with chromium() as launched:
+        yield launched
+
+
+@pytest.fixture
+def server(lab, tmp_path):
+    (tmp_path / "own").mkdir()
+    (tmp_path / "own" / "markup.yaml").write_text(json.dumps(TEACHERS_EXERCISE))
+    with serving(lab.name, "--course", str(tmp_path)) as client:
+        yield client
+
+
+@pytest.fixture
+def blank(browser):
+    with new_tab(browser, permissions=["clipboard-read", "clipboard-write"]) as tab:
+        yield tab
+
+
+@pytest.fixture
+def tab(server, blank):
+    blank.open(server.url)
+    return blank
+
+
+def choose_exercise(tab, name):
+    tab.go("course")
+    group = tab.see(group=name.partition("/")[0])
+    group.locator("summary").click()
+    tab.find(group, exercise=name).click()
+
+
+def start_exercise(tab, name):
+    choose_exercise(tab, name)
+    tab.agree("exercise", name)
+    tab.finished("course.start")
+    tab.see(assignment=name)
+
+
+def all_online(tab):
+    for node in ALL:
+        tab.see(node=node, state="online")
+
+
+# -- the first visit ------------------------------------------------------------------------------
+
+
+def test_the_page_needs_the_token_and_keeps_it_out_of_the_address(server, blank):
+    for fragment in ("", "#token=wrong", "#token=%ED%95%9C"):
+        blank.page.goto(server.address(f"/{fragment}"))
+        blank.see(connection="unauthorized")
+    blank.assert_accessible()
+    blank.open(server.url)
+    assert urlsplit(blank.page.url).fragment == ""
+    blank.page.reload()
+    all_online(blank)
+
+
+def test_the_picture_shows_what_status_reports(lab, tab):
+    all_online(tab)
+    status = lab.json("status")
+    dc = tab.see(dc="true").get_attribute("data-node")
+    assert status["cluster"]["dc"].partition(".")[0] == dc
+    for resource in status["cluster"]["resources"]:
+        assert tab.node_of(resource["id"]) == resource["nodes"][0].partition(".")[0]
+    for disk in status["storage"]["disks"]:
+        tab.see(disk=disk["name"])
+    tab.see(frame=status["cluster"]["name"], quorate="true")
+    tab.see(summary="healthy")
+
+
+@pytest.mark.parametrize(("language", "locale"), [("en", "en-US"), ("ko", "ko-KR")])
+def test_every_view_is_accessible(server, browser, language, locale):
+    with new_tab(browser, locale=locale) as tab:
+        tab.open(server.url)
+        expect(tab.page.locator("html")).to_have_attribute("lang", language)
+        tab.terminal("node1")
+        contents = {
+            "course": "[data-exercise]",
+            "exercise": "[data-do=start-next]",
+            "guide": "article",
+            "faults": "form",
+            "snapshots": "[data-snapshot]",
+            "drill": "form .command",
+        }
+        # The colours are the same in both languages.
+        themes = ("light", "dark") if language == "en" else ("light",)
+        for view, content in contents.items():
+            tab.go(view)
+            expect(tab.see(view=view).locator(content).first).to_be_visible()
+            assert bool(HANGUL.search(tab.see(view=view).inner_text())) == (language == "ko")
+            tab.assert_accessible(themes)
+        tab.select_node("node2")
+        tab.press("why")
+        tab.see(why=True)
+        tab.assert_accessible(themes)
+        for button, content in (("journal", "pre"), ("power-off", ".command"), ("help", "dl")):
+            tab.press(button)
+            expect(tab.page.locator(f"dialog {content}").first).to_be_visible()
+            tab.assert_accessible(themes)
+            tab.page.keyboard.press("Escape")
+            expect(tab.page.locator("dialog")).to_have_count(0)
+        assert tab.find(action=True).count() == 0, "a declined action has run"
+
+
+def test_language_and_theme_outlast_a_reload(tab):
+    background = tab.page.locator("body")
+    light = background.evaluate("(body) => getComputedStyle(body).backgroundColor")
+    tab.press("language")
+    tab.press("theme")
+    for _ in range(2):
+        expect(tab.see(exercise=True)).to_contain_text(HANGUL)  # from the server
+        expect(tab.see(summary=True)).to_contain_text(HANGUL)  # from the page
+        expect(background).not_to_have_css("background-color", light)
+        tab.page.reload()
+
+
+def test_the_keyboard_reaches_a_node_and_leaves_a_terminal(tab):
+    keyboard = tab.page.keyboard
+    tab.terminal("node1")
+    keyboard.press("Shift+Tab")
+    expect(tab.find(tab="node1")).to_be_focused()
+    keyboard.press("ArrowRight")
+    rows = tab.see(terminal="node2", status="connected")
+    keyboard.press("Tab")
+    expect(rows.locator("textarea")).to_be_focused()
+    node = tab.find(node="node4")
+    for _ in range(30):
+        keyboard.press("Shift+Tab")
+        if node.evaluate("(node) => node === document.activeElement"):
+            break
+    keyboard.press("Enter")
+    expect(tab.see(details="node")).to_be_focused()
+    keyboard.press("Escape")
+    expect(node).to_be_focused()
+
+
+# -- terminals ------------------------------------------------------------------------------------
+
+
+def test_a_terminal_survives_a_reload(tab):
+    tab.run("node2", "kept=$((6 * 7)); echo before-$kept")
+    tab.press("add-terminal")
+    tab.run("node2~2", 'test -z "$kept"')
+    tab.page.reload()
+    tab.see(terminal="node2~2", status="connected")
+    tab.press("close-terminal")
+    expect(tab.find(tab="node2~2")).to_have_count(0)
+    expect(tab.terminal("node2")).to_contain_text("before-42")
+    tab.run("node2", 'test "$kept" = 42')
+
+
+def test_a_terminal_follows_the_size_of_its_pane(tab):
+    def size():
+        rows = tab.run("node1", "echo size=$(stty size)")
+        lines, columns = map(int, re.findall(r"size=(\d+) (\d+)", rows.inner_text())[-1])
+        assert lines == rows.locator("> div").count()
+        return lines, columns
+
+    before = size()
+    assert before[1] >= 80
+    tab.page.set_viewport_size({"width": 1920, "height": 1080})
+    expect(tab.terminal("node1").locator("> div")).not_to_have_count(before[0])
+    assert all(new > old for new, old in zip(size(), before, strict=True))
+
+
+def test_korean_input_and_paste_arrive_unchanged(lab, tab):
+    rows = tab.terminal("node1")
+    tab.page.keyboard.type("echo ")
+    ime = tab.page.context.new_cdp_session(tab.page)
+    for steps, typed in (("ㅎ하한", "echo 한"), ("ㄱ그글", "echo 한글")):
+        for text in steps:
+            ime.send("Input.imeSetComposition", {"text": text, "selectionStart": 1, "selectionEnd": 1})
+        ime.send("Input.insertText", {"text": steps[-1]})
+        expect(rows).to_contain_text(typed)
+    tab.type(" >/root/typed; stty -echo; echo ready-$?; cat >/root/pasted; stty echo; echo end-$?")
+    expect(rows).to_contain_text("ready-0")
+    pasted = "".join(f"{number} 붙여 넣기\n" for number in range(5000))  # more than one message
+    tab.page.evaluate("(text) => navigator.clipboard.writeText(text)", pasted)
+    tab.page.keyboard.press("Control+v")
+    tab.page.keyboard.press("Control+d")
+    expect(rows).to_contain_text("end-0")
+    assert lab.on("node1", "cat", "/root/typed").stdout == "한글\n"
+    assert lab.on("node1", "cat", "/root/pasted").stdout == pasted
+
+
+def test_endless_output_can_be_interrupted(tab):
+    rows = tab.terminal("node1")
+    tab.type("seq 100000; yes endless")  # far more than the server sends without acknowledgements
+    expect(rows).to_contain_text(re.compile(r"(endless\s*){5}"))
+    tab.page.keyboard.press("Control+c")
+    tab.run("node1", "true")
+
+
+def test_the_labctl_terminal_runs_commands_for_this_lab(tab):
+    tab.terminal("_labctl")
+    tab.type("labctl snapshot create typed")
+    tab.go("snapshots")
+    snapshot = tab.see(snapshot="typed")
+    expect(tab.find(busy=True)).to_have_count(0)
+    tab.find(snapshot, do="delete").click()
+    tab.agree("snapshot delete typed")
+    expect(snapshot).to_have_count(0)
+
+
+# -- failures -------------------------------------------------------------------------------------
+
+
+def test_a_resource_moves_when_its_node_loses_power(lab, tab):
+    tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
+    first = tab.node_of("app")
+    tab.run(first, "old_shell=yes")
+    tab.cut_power(first)
+    tab.see(terminal=first, status="waiting")
+    second = tab.node_of("app", not_on=first)
+    assert second in lab.on(second, "crm_resource", "--resource=app", "--locate").stdout
+
+    failover = tab.see(failover=True, done="true")
+    phases = [one.get_attribute("data-phase") for one in tab.find(failover, phase=True).all()]
+    assert phases[:2] == ["detect", "fence"]
+    assert "start" in phases
+    assert float(failover.get_attribute("data-seconds")) > 0
+    tab.assert_accessible()
+
+    tab.see(node=first, state="online")
+    tab.run(first, 'test -z "$old_shell"')
+    tab.find(resource="app").click()
+    expect(tab.see(why=True)).to_contain_text(second)
+    tab.assert_accessible()
+
+
+def test_a_split_shows_what_each_side_believes(lab, tab):
+    all_online(tab)
+    lab.on("node1", "pcs", "property", "set", "stonith-enabled=false")  # or the split would end at once
+    tab.go("faults")
+    tab.page.select_option("[name=kind]", "cut")
+    tab.page.check("[name=nodes][value=node3]")
+    tab.page.check("[name=split]")
+    tab.press("inject")
+    tab.agree("fault inject cut", "node3/node1,node2,node4")
+    expect(tab.see(belief="node1,node2,node4", quorate="true")).to_contain_text("node3")
+    tab.see(belief="node3", quorate="false")
+    tab.see(summary="split")
+    tab.assert_accessible()
+    tab.press("heal")
+    tab.finished("fault.heal")
+    expect(tab.find(belief=True)).to_have_count(0)
+    assert lab.json("status")["faults"] == []
+
+
+def test_a_restore_from_the_command_line_is_shown(lab, tab):
+    tab.run("node1", "pcs resource create later ocf:pacemaker:Dummy")
+    tab.node_of("later")
+    restore = lab.begin_snapshot("restore", "fresh")
+    expect(tab.see(busy=True)).to_contain_text("snapshot restore")
+    tab.see(toast="changed")
+    assert restore.end() == 0, restore.said
+    all_online(tab)
+    expect(tab.find(resource="later")).to_have_count(0)
+    tab.run("node1", "! crm_resource --resource later --locate")
+
+
+def test_a_refused_action_shows_its_error(tab):
+    tab.go("snapshots")
+    tab.page.fill("[name=name]", "fresh")
+    tab.press("create")
+    tab.see(action="snapshot.create", state="failed")
+    expect(tab.page.locator(".toast [data-problem^='snapshot.']")).to_contain_text("fresh")
+    expect(tab.page.locator("[name=name]")).to_have_value("fresh")
+    tab.assert_accessible()
+
+
+def test_the_page_recovers_from_a_restart_of_the_server(lab, blank):
+    with serving(lab.name) as first:
+        blank.open(first.url)
+        blank.terminal("node1")
+    expect(blank.see(connection="lost").get_by_role("alert").first).to_contain_text(f"web --lab {lab.name}")
+    blank.assert_accessible()
+    with serving(lab.name):
+        blank.see(toast="restarted")
+        blank.see(connection="open")
+        blank.run("node1", "true")
+
+
+def test_a_drill_ends_with_its_chart(server, tab):
+    tab.go("drill")
+    tab.press("drill")
+    with tab.page.expect_response(re.compile("/operations")) as started:
+        tab.agree("drill failover")
+    operation = started.value.json()["id"]
+    tab.see(running="drill")
+    tab.page.reload()
+    tab.go("drill")
+    tab.finished("drill")
+    tab.see(verdict="good")
+    row = tab.find(tab.see(chart="drill"), gap=True)
+    [fault] = server.get(f"operations/{operation}")["result"]["faults"]
+    shown = re.search(r"\d+\.\d", row.locator(".value").text_content())
+    assert float(shown[0]) == pytest.approx(fault["gap"], abs=0.051)
+    assert row.locator(".mark").count() == 3
+    assert row.locator(".outage").bounding_box()["width"] > 10
+    tab.assert_accessible()
+
+
+# -- the course -----------------------------------------------------------------------------------
+
+
+def test_a_student_solves_first_resource(lab, tab):
+    exercise = COURSE.find("day2/first-resource")
+    start_exercise(tab, exercise.id)
+    expect(tab.find(tab.see(task=1, state="failed"), check=True).first).to_be_visible()
+    tab.press("hint")
+    tab.see(hint=1)
+    tab.press("check")
+    tab.see(grade="failed")
+    tab.assert_accessible()
+
+    first, *others = [convert.solution_step(place(lab), exercise, step) for step in exercise.solution]
+    tab.run(first.nodes[0], first.command)
+    tab.see(task=1, state="done")  # without a click
+    assert tab.find(task=len(exercise.tasks), state="done").count() == 0
+    for step in others:
+        tab.run(step.nodes[0], step.command)
+    assert tab.node_of("vip", not_on="node3") in ALL
+    tab.see(ready=True)
+    tab.press("check")
+    tab.see(grade="passed")
+
+    tab.page.reload()
+    expect(tab.find(task=True, state="done")).to_have_count(len(exercise.tasks))
+    tab.see(debrief=True).locator("details.card > summary").click()
+    expect(tab.see(debrief=True)).to_contain_text("echo status")  # the student's own commands
+    tab.see(do="start-next")
+    tab.assert_accessible()
+    tab.press("guide")
+    expect(tab.page.locator("article").get_by_text(exercise.id).first).to_be_in_viewport()
+    tab.go("course")
+    tab.see(exercise=exercise.id, state="done")
+
+
+def test_markup_in_exercises_and_journals_stays_text(lab, tab):
+    start_exercise(tab, "own/markup")
+    expect(tab.see(check="done")).to_contain_text(MARKUP)
+    tab.press("hint")
+    expect(tab.see(hint=1)).to_have_text(MARKUP)
+    tab.press("solution")
+    tab.agree("solve")
+    expect(tab.see(solution=True)).to_contain_text(MARKUP)
+    tab.assert_no_markup()
+    tab.assert_accessible()
+
+    tab.find(tab.see(solution=True), do="type").click()
+    expect(tab.see(terminal="node1")).to_contain_text("touch /root/done")
+    assert not lab.on("node1", "test", "-e", "/root/done", check=False).ok, "it ran without Enter"
+    tab.type("")
+    tab.see(task=1, state="done")
+
+    lab.on("node1", "systemd-cat", "echo", MARKUP)
+    tab.select_node("node1")
+    tab.press("journal")
+    expect(tab.see(dialog="journal")).to_contain_text(MARKUP)
+    tab.assert_no_markup()
+
+
+def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):
+    other = make_lab(f"{lab.name}-qdevice")
+    choose_exercise(tab, "day2/qdevice")
+    expect(tab.see(dialog="course.continue").locator(".command")).to_contain_text(other.name)
+    tab.assert_accessible()
+    tab.agree()
+    expect(tab.page.locator("select.lab")).to_have_value(other.name, timeout=1_200_000)
+    tab.see(assignment="day2/qdevice")
+    tab.run("qdevice", "test $(hostname -s) = qdevice")
+
+    tab.page.select_option("select.lab", lab.name)
+    tab.see(do="open-lab")
+    assert tab.find(node="qdevice").count() == 0
+    tab.press("open-lab")
+    tab.see(node="qdevice")
+
+
+# -- the end --------------------------------------------------------------------------------------
+
+
+def test_a_removed_lab_can_be_created_again(lab, tab):
+    tab.terminal("node1")
+    lab.down()
+    tab.see(removed="true")
+    tab.assert_accessible()
+    tab.press("up")
+    tab.see(running="up")
+    tab.finished("up")
+    all_online(tab)
+    tab.run("node1", "true")

@@ -1,0 +1,136 @@
+"""The page in Chromium with generated states, which replace the server's event socket."""
+
+from __future__ import annotations
+
+import json
+import re
+from urllib.parse import urlsplit
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.rig import page_states as states
+from tests.rig.page import MARKUP, chromium, new_tab
+from tests.rig.web import serving
+
+
+@pytest.fixture(scope="module")
+def server(calm):
+    with serving(calm.name) as client:
+        yield client
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with chromium() as launched:
+        yield launched
+
+
+@pytest.fixture
+def tab(browser):
+    with new_tab(browser) as opened:
+        yield opened
+
+
+def show(tab, server, state, path="/"):
+    """Open the page with this state instead of the lab's. Returns the addresses of its sockets."""
+    opened = []
+
+    def feed(socket):
+        opened.append(socket.url)
+        if "/events" in socket.url:
+            socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
+            socket.send(json.dumps({"type": "state", "state": state.document()}))
+
+    tab.page.route_web_socket(re.compile(""), feed)
+    tab.open(server.address(f"{path}#token={server.token}"))
+    return opened
+
+
+def boxes(locator):
+    return [one.locator("> rect").bounding_box() for one in locator.all()]
+
+
+def overlap(a, b):
+    return all(
+        a[at] < b[at] + b[size] and b[at] < a[at] + a[size] for at, size in (("x", "width"), ("y", "height"))
+    )
+
+
+@pytest.mark.parametrize(
+    "state",
+    [
+        states.sixteen_nodes,
+        states.two_sites,
+        states.split_brain,
+        states.one_link_down,
+        states.without_cluster,
+    ],
+)
+def test_every_node_is_visible_without_scrolling(server, tab, state):
+    show(tab, server, state())
+    nodes = tab.find(node=True)
+    expect(nodes).to_have_count(len(state().nodes))
+    for node in nodes.all():
+        expect(node).to_be_in_viewport(ratio=1)
+    for drawn in (boxes(nodes), boxes(tab.find(resource=True))):
+        assert not any(overlap(a, b) for index, a in enumerate(drawn) for b in drawn[:index])
+    tab.assert_accessible()
+
+
+def test_sites_have_their_own_resources(server, tab):
+    show(tab, server, states.two_sites())
+    expect(tab.see(frame="siteA")).to_contain_text("web-ticket")
+    expect(tab.see(frame="siteB")).not_to_contain_text("web-ticket")
+    expect(tab.see(resource="web", state="stopped")).to_contain_text("siteB")
+    assert tab.node_of("web") == "node1"
+
+
+def test_a_split_brain_shows_the_resource_twice(server, tab):
+    show(tab, server, states.split_brain())
+    for node in ("node1", "node3"):
+        tab.see(resource="vip", on=node, state="started")
+
+
+def test_a_broken_link_is_marked_at_its_nodes(server, tab):
+    show(tab, server, states.one_link_down())
+
+    def ports(network):
+        return [one.get_attribute("data-port") for one in tab.find(tab.see(network=network), of=True).all()]
+
+    assert ports("internal") == ["up", "up", "up", "down"]
+    assert ports("storage") == ["partial", "partial", "up", "up"]
+
+
+def test_markup_in_names_stays_text(server, tab):
+    show(tab, server, states.with_markup(MARKUP))
+    tab.find(resource=MARKUP).click()
+    expect(tab.see(details="resource")).to_contain_text(MARKUP)
+    for part in (".cluster", ".storage[role=button]"):
+        tab.page.locator(part).click()
+        expect(tab.see(details=True)).to_contain_text(MARKUP)
+        tab.assert_no_markup()
+
+
+@pytest.mark.parametrize("state", [states.absent, states.starting, states.stopped])
+def test_a_lab_that_is_not_running_says_what_to_do(server, tab, state):
+    show(tab, server, state())
+    tab.see(busy=True) if state().busy else tab.see(do="up")
+    tab.assert_accessible()
+
+
+def test_the_page_works_below_a_path_prefix(server, tab):
+    paths = []
+
+    def gateway(route):
+        paths.append(urlsplit(route.request.url).path)
+        route.fulfill(response=route.fetch(url=route.request.url.replace("/students/kim/", "/")))
+
+    tab.page.route("**/*", gateway)
+    sockets = show(tab, server, states.two_sites(), "/students/kim/")
+    tab.go("guide")
+    expect(tab.page.locator("article")).to_be_visible()
+    assert len(sockets) == 2
+    assert [
+        path for path in [*paths, *(urlsplit(url).path for url in sockets)] if "/students/kim/" not in path
+    ] == []

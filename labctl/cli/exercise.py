@@ -15,7 +15,7 @@ from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption,
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, showing_progress
-from labctl.errors import BAD_FILE, OK, BadFile
+from labctl.errors import BAD_FILE, OK, BadFile, LabError
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Joined, Text
 
@@ -166,10 +166,23 @@ def start(
     machines or another scenario, labctl offers a second lab, where the other course commands then find it.
     """
     session = open_course(lab, course, lang)
-    target = second_lab.agree(session, name, reset=reset, yes=yes, other_lab=other_lab, quiet=as_json)
-    with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
-        course_there = open_course(lab, course, None, context)
-        result = course_there.start(name, reset=reset, other_lab=target, lock_timeout=wait)
+
+    def begin(target: str | None) -> Started:
+        with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
+            chosen = open_course(lab, course, None, context)
+            return chosen.start(name, reset=reset, other_lab=target, lock_timeout=wait)
+
+    def agree() -> str | None:
+        return second_lab.agree(session, name, reset=reset, yes=yes, other_lab=other_lab, quiet=as_json)
+
+    try:
+        result = begin(None)
+    except LabError as error:
+        if error.code not in second_lab.REFUSALS or not (target := agree()):
+            raise
+        result = begin(target)
+    if result.exercise is None and result.skipped and (target := agree()):
+        result = begin(target)
     if as_json:
         course_output.document(result)
     elif result.exercise is None:

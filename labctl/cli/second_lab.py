@@ -13,6 +13,9 @@ if TYPE_CHECKING:
     from labctl.api.course.results import LabOffer
     from labctl.api.course.session import Course
 
+# The errors of Course.start() after which a second lab may help.
+REFUSALS = frozenset({"exercise.needs_unmet", "exercise.no_capacity"})
+
 
 def agree(
     course: Course, name: str | None, *, reset: bool, yes: bool, other_lab: str | None, quiet: bool

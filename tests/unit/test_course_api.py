@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import functools
 import json
 
 import pytest
@@ -274,21 +275,22 @@ def test_next_steps_name_what_is_left(paths):
     assert after(*in_containers)[:2] == (True, True)
 
 
-def test_the_commands_follow_an_exercise_into_a_second_lab(course, directory, paths):
+def test_the_commands_follow_an_exercise_into_a_second_lab(course, directory, paths, monkeypatch):
     """Lab x, which runs, is the second lab of a lab with one node."""
+    monkeypatch.setattr(environment, "variable_names", functools.cache(environment.variable_names))
     home, stored = Lab("home").course([directory]), resolved.known(paths)
     small = stored.lab.model_copy(update={"name": "home", "nodes": stored.lab.nodes[:1]})
     home.lab.paths.root.mkdir()
     resolved.save(home.lab.paths, stored.model_copy(update={"lab": small}))
     with raises_code("exercise.needs_unmet"):
-        home.start("extra")
-    offer = home.offer("extra")
+        home.start(NAME)
+    offer = home.offer(NAME)
     assert (offer.exercise, offer.lab, offer.exists) == (NAME, "home-nodes-2", False)
     with raises_code("exercise.lab_unusable"):
-        Lab("home", Context(student="lee")).course([directory]).start("extra", other_lab="x")
+        Lab("home", Context(student="lee")).course([directory]).start(NAME, other_lab="x")
     assert home.start("extra/zother", other_lab="x").lab == "x"
-    assert (home.active_lab(), home.hint().lab, home.exercises().active) == ("x", "x", "extra/zother")
-    assert (home.offer(), home.offer("extra"), home.start("extra").resumed) == (None, None, True)
+    assert (home.active_lab(), home.hint().lab, home.current().id) == ("x", "x", "extra/zother")
+    assert (home.offer(), home.start("extra").resumed) == (None, True)
     assert home.start(reset=True).lab == "x"
     assert "--lab home" in home.finish().next.suggestions[0].command
     course.lab.course([directory]).start(NAME)

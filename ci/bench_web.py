@@ -34,7 +34,7 @@ def measure(nodes: int, family: str) -> dict[str, Any]:
     try:
         lab = Lab.up(LAB, nodes=nodes, family=family, snapshot=False)
         with serving(LAB, "--port", "0") as client:
-            figures = {"change": _changes(lab, client), "echo": _page_echo(client), "ssh": _ssh_echo()}
+            figures = {"change": _changes(lab, client), **_echoes(client)}
             # One period of the watchers' refresh, so that each window contains one.
             seconds = REFRESH_SECONDS_PER_NODE * nodes
             return figures | {f"idle {tabs}": _idle(lab, client, tabs, seconds) for tabs in (1, 5)}
@@ -67,10 +67,13 @@ def _changes(lab: Lab, client: Any) -> list[float]:
     return delays
 
 
-def _page_echo(client: Any) -> list[float]:
-    """With a bare socket, as ssh is measured with a bare pty: a client library would add its own threads."""
+def _echoes(client: Any) -> dict[str, list[float]]:
+    """Keys alternate between the page's terminal and ssh, so that both meet the same load.
+
+    The client is a bare socket, as ssh has a bare pty: a library would add its own threads.
+    """
     request = [
-        f"GET /api/labs/{LAB}/terminals/node1 HTTP/1.1",
+        f"GET /api/labs/{LAB}/terminals/node1?cols=1000 HTTP/1.1",
         "Host: 127.0.0.1",
         "Upgrade: websocket",
         "Connection: Upgrade",
@@ -78,35 +81,33 @@ def _page_echo(client: Any) -> list[float]:
         f"Sec-WebSocket-Key: {'A' * 22}==",
         f"Sec-WebSocket-Protocol: labctl, token.{client.token}",
     ]
-    with socket.create_connection(("127.0.0.1", client.port)) as connection:
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection.sendall("\r\n".join([*request, "", ""]).encode())
-        return _echo(connection.fileno(), b"\x82\x81\0\0\0\0x")  # a masked binary frame (RFC 6455, 5.2)
-
-
-def _ssh_echo() -> list[float]:
     argv = [sys.executable, "-m", "labctl", "ssh", "node1", "--lab", LAB]
-    with contextlib.closing(HostTerminal(argv, (1000, 24))) as terminal:
-        return _echo(terminal.fileno(), b"x")
-
-
-def _echo(fd: int, key: bytes) -> list[float]:
-    def read_until(wanted: bytes) -> None:
-        seen = b""
-        while wanted not in seen:
-            if not (select.select([fd], [], [], 60)[0] and (data := os.read(fd, 65536))):
-                raise LabError("The terminal does not respond.", details=repr(seen))
-            seen += data
-
-    read_until(b"# ")
-    times = []
-    for _ in range(KEYS):
-        time.sleep(0.03)
-        began = time.perf_counter()
-        os.write(fd, key)
-        read_until(b"x")
-        times.append(time.perf_counter() - began)
+    with (
+        socket.create_connection(("127.0.0.1", client.port)) as page,
+        contextlib.closing(HostTerminal(argv, (1000, 24))) as ssh,
+    ):
+        page.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        page.sendall("\r\n".join([*request, "", ""]).encode())
+        frame = b"\x82\x81\0\0\0\0x"  # binary and masked (RFC 6455, 5.2)
+        keys = {"echo": (page.fileno(), frame), "ssh": (ssh.fileno(), b"x")}
+        for fd, _ in keys.values():
+            _read_until(fd, b"# ")
+        times: dict[str, list[float]] = {name: [] for name in keys}
+        for name, (fd, key) in [*keys.items()] * KEYS:
+            time.sleep(0.03)
+            began = time.perf_counter()
+            os.write(fd, key)
+            _read_until(fd, b"x")
+            times[name].append(time.perf_counter() - began)
     return times
+
+
+def _read_until(fd: int, wanted: bytes) -> None:
+    seen = b""
+    while wanted not in seen:
+        if not (select.select([fd], [], [], 60)[0] and (data := os.read(fd, 65536))):
+            raise LabError("The terminal does not respond.", details=repr(seen))
+        seen += data
 
 
 def _idle(lab: Lab, client: Any, tabs: int, seconds: float) -> dict[str, float]:
@@ -155,7 +156,7 @@ def table(rounds: Sequence[Mapping[str, Any]]) -> str:
         ["a resource's start or stop arrives after, seconds", spread(pooled("change")), "≤ 1"],
         ["key echo, ms", f"{echo:.2f}", ""],
         ["key echo of `labctl ssh`, ms", f"{ssh:.2f}", ""],
-        ["key echo, times ssh", f"{echo / ssh:.1f}", "≤ 2"],
+        ["key echo, times ssh", f"{echo / ssh:.2f}", "≤ 2"],
         ["one idle tab, cores", spread(idle(1, "cores"), digits=3), "≤ 0.05"],
         ["one idle tab, MiB", spread(idle(1, "MiB"), digits=0), "≤ 100"],
         ["of which the server, MiB", spread(idle(1, "server MiB"), digits=0), ""],

@@ -115,6 +115,8 @@ def listen(port: int | None, previous: Address | None) -> tuple[socket.socket, A
         except OSError as error:
             reason = os.strerror(error.errno or 0).lower()
             continue
+        # Connections inherit it. asyncio sets it only for sockets that were created with IPPROTO_TCP.
+        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         found = listener.getsockname()[1]
         same = previous and previous.port == found
         return listener, previous if previous and same else Address(found, secrets.token_urlsafe(32))

@@ -13,7 +13,7 @@ from labctl.errors import LabError, UsageError
 from labctl.text import Text
 from labctl.web import protocol
 from labctl.web.board import Reader
-from labctl.web.calls import until_first_ends, until_set
+from labctl.web.calls import until_first_ends
 from labctl.web.site import site_of
 from labctl.web.terminal import Terminal, Viewer
 
@@ -84,7 +84,8 @@ async def _show(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:
         if state != opened.state:
             state = opened.state
             await _send(socket, type="status", state=state)
-        await until_set(viewer.wake)
+        await viewer.wake.wait()
+        viewer.wake.clear()
     await socket.close(protocol.CLOSE_ENDED)
 
 

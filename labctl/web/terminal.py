@@ -55,7 +55,7 @@ class Terminal:
         self._end = 0  # the offset after the last byte of output
         self._input = bytearray()
         self._fd: int | None = None
-        self._reading = False
+        self._reading = self._writing = False
         self._unwatched = 0
         self._wake = asyncio.Event()
         self._loop = asyncio.get_running_loop()
@@ -191,7 +191,7 @@ class Terminal:
         if self._fd is not None:
             self._loop.remove_reader(self._fd)
             self._loop.remove_writer(self._fd)
-        self._fd, self._reading = None, False
+        self._fd, self._reading, self._writing = None, False, False
         self._wake.set()
 
     def _read(self, fd: int) -> None:
@@ -229,18 +229,21 @@ class Terminal:
                 self._loop.remove_reader(self._fd)
 
     def _write(self) -> None:
-        if self._fd is None or not self._input:
+        if self._fd is None:
             return
         try:
-            del self._input[: os.write(self._fd, self._input[:CHUNK_BYTES])]
+            if self._input:
+                del self._input[: os.write(self._fd, self._input[:CHUNK_BYTES])]
         except BlockingIOError:
             pass
         except OSError:  # the reader notices the end
             self._input.clear()
-        if self._input:
-            self._loop.add_writer(self._fd, self._write)
-        else:
-            self._loop.remove_writer(self._fd)
+        if bool(self._input) != self._writing:
+            self._writing = bool(self._input)
+            if self._writing:
+                self._loop.add_writer(self._fd, self._write)
+            else:
+                self._loop.remove_writer(self._fd)
 
     def _append(self, data: bytes) -> None:
         self._scrollback += data

@@ -30,6 +30,8 @@ from tests.rig.host_snapshot import (
     of_the_lab,
     snapshot,
 )
+from tests.rig.page import chromium, new_tab
+from tests.rig.web import serving
 from tests.rig.writer import Writer, digest
 
 NAME = "t-quick"
@@ -141,6 +143,27 @@ def test_a_killed_corosync_ends_in_fencing(lab: Driver) -> None:
     lab.await_restart("node4", before["node4"])
     lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
     assert [node for node in ALL if lab.started(node) != before[node]] == ["node4"]
+
+
+def test_the_page_shows_a_resource_move_after_a_power_cut(lab: Driver) -> None:
+    """The short form of tests/lab/test_page.py."""
+    app = ("crm_resource", "--resource=app")
+    before = lab.started("node4")
+    with serving(lab.name) as server, chromium() as browser, new_tab(browser) as tab:
+        tab.open(server.url)
+        tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
+        # The following tests need the other nodes' disks at once.
+        if tab.node_of("app") != "node4":
+            lab.on("node1", *app, "--move", f"--node=node4{FQDN}")
+            tab.see(resource="app", on="node4", state="started")
+            lab.on("node1", *app, "--clear")
+        tab.cut_power("node4")
+        shown = tab.node_of("app", not_on="node4")
+        assert lab.on(shown, *app, "--locate", "--quiet").stdout.split() == [shown + FQDN]
+        tab.see(phase="fence")
+    lab.await_restart("node4", before)
+    lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
+    lab.on("node1", *app, "--delete", "--resource-type=primitive")
 
 
 def test_a_frozen_writer_that_is_fenced_never_writes_again(lab: Driver) -> None:

@@ -10,5 +10,6 @@ find lab .ci ci examples images labctl/guest tests -type f ! -name '*.py[co]' -p
     xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh$/ { print FILENAME } { nextfile }' |
     xargs -d '\n' shellcheck
 # Scripts that are sourced, or passed to `sh -c`.
-grep -L '^#!' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck --shell=sh
+grep -LE '^#(!| shellcheck shell=)' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck --shell=sh
+grep -l '^# shellcheck shell=' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck
 find images \( -name family.sh -o -name finish.sh -o -name prepare.sh \) -exec shellcheck --shell=sh {} +

@@ -11,8 +11,8 @@ __all__ = ["cell_len", "chop_cells", "fold", "fold_script", "shortened"]
 
 # A word, which includes any code in backticks; or a labctl command that ends the text after a colon.
 WORDS = re.compile(r"(?<=: )(?:labctl|\S*/lab) [a-z][^`\n]*[^.\s`]$|(?:`[^`\n]*`|[^\s`]|`)+")
-# A word of the shell, with any quoted parts; an unclosed quote or a comment takes the rest of the line.
-SHELL_WORD = re.compile(r"""#.*|(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|['"].*|\S)+""")
+# A word of the shell, with any quotes and arithmetic; an unclosed quote or a comment takes the rest.
+SHELL_WORD = re.compile(r"""#.*|(?:\\.|\$\(\(.*?\)\)|'[^']*'|"(?:\\.|[^"\\])*"|['"].*|\S)+""")
 QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*"|(?:^|(?<=\s))#[^\n]*""", re.DOTALL)
 HERE_DOCUMENT = re.compile(r"""(?<!<)<<-?\s*['"\\]?(\w+)""")
 CONTINUED = " \\"

@@ -137,12 +137,13 @@ def test_a_lab_file_needs_a_known_family_but_a_stored_lab_does_not(define, tmp_p
 
 
 def test_no_module_knows_a_family_by_name():
-    """Except as the course's user and password, and as a distribution of the host."""
+    """Except as the course's user and password, as a distribution of the host, and as that of the slides."""
     other_meanings = {
         "description/sections.py",
         "cluster/passwords.py",
         "host/packages.py",
         "image/base_image.py",
+        "lab/prompt_advice.py",
     }
     package, names = sources() / "labctl", families()
     naming = {

@@ -36,6 +36,7 @@ VARIABLES = {
     "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](acceptance.md).",
     "LABCTL_CONSTRAINTS": "The file of pinned versions that `./lab` installs. Default: `constraints.txt`; "
     "`/dev/null` takes the newest versions.",
+    "LABCTL_CLASS": "As `--class`.",
     "LABCTL_COURSE": "As `--course`; separate several directories with colons.",
     "LABCTL_DEBUG": "`1`: as `--debug`.",
     "LABCTL_FAMILY_PATH": "Directories with [your own families](extending.md#a-node-family), separated by "

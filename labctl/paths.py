@@ -19,6 +19,7 @@ from labctl.text import Text
 
 SOCKET_PATH_MAX = 107
 DEFAULT_LAB = "default"
+DEFAULT_CLASS = "class"
 
 
 def state_root() -> Path:
@@ -131,6 +132,11 @@ def lab_paths(lab: str) -> LabPaths:
 def lab_flag(lab: str) -> str:
     """The option that names this lab in a command to type; nothing for the default one."""
     return "" if lab == DEFAULT_LAB else f" --lab {lab}"
+
+
+def class_flag(name: str) -> str:
+    """The option that names this class in a command to type; nothing for the default one."""
+    return "" if name == DEFAULT_CLASS else f" --class {name}"
 
 
 def for_lab(lab: str, command: str) -> str:

@@ -11,7 +11,7 @@ from labctl.context import Context
 from labctl.errors import LabError
 from labctl.lab import resolved
 from labctl.lab.down import labs
-from labctl.paths import lab_paths
+from labctl.paths import lab_paths, labs_root
 from labctl.text import Text
 
 
@@ -35,6 +35,13 @@ class LabList(Result):
 def ls(_: Context) -> LabList:
     """All labs, including those with a damaged record."""
     return LabList(labs=[_info(name) for name in labs()])
+
+
+@operation
+def states(_: Context) -> dict[str, bool]:
+    """Whether each lab is running, by name. Unlike Lab.running for each, it lists the processes once."""
+    running = set(bubble.running(labs_root()))
+    return {name: name in running for name in labs()}
 
 
 def _info(name: str) -> LabInfo:

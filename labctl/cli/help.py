@@ -32,6 +32,7 @@ def sections() -> dict[str, tuple[str, ...]]:
             "debrief",
             "finish",
             "progress",
+            "class",
         ),
         Text("Host and tools"): ("doctor", "build", "image", "podman", "virsh", "schema", "completion"),
     }

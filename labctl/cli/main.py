@@ -20,6 +20,7 @@ from labctl.api.handle import ROOT_REQUIRED
 from labctl.cli import (
     agent,
     build,
+    classes,
     completion,
     course,
     cp,
@@ -77,7 +78,7 @@ app = typer.Typer(
 for commands in (
     up, down, ls, twin, status, validate, why, wait, execute, cp, engines, forward,
     power, fault, drill, ssh_config, logs, agent, build, completion, doctor, image, snapshot,
-    course, web, schema,
+    course, classes, web, schema,
 ):  # fmt: skip
     commands.register(app)
 

@@ -54,7 +54,7 @@ def create_app(
     app = Starlette(
         routes=[Mount("/api", api, middleware=guards), *more_routes],
         middleware=[Middleware(SameOrigin, hosts)],
-        exception_handlers={LabError: _lab_error, HTTPException: _http_error},
+        exception_handlers=ERROR_HANDLERS,
         lifespan=lifespan,
     )
     app.state.site = site
@@ -86,3 +86,6 @@ def _lab_error(request: Request, error: Exception) -> Response:
 def _http_error(request: Request, error: Exception) -> Response:
     assert isinstance(error, HTTPException)  # noqa: S101
     return error_response(request, UsageError(error.detail, code="web.no_route"), error.status_code)
+
+
+ERROR_HANDLERS = {LabError: _lab_error, HTTPException: _http_error}

@@ -58,7 +58,8 @@ def _respond(request: Request, value: object, status: int = 200) -> Response:
     return json_response(value, site_of(request).language(request), status)
 
 
-async def _action(request: Request) -> Action:
+async def body_of(request: Request) -> bytes:
+    """Raises UsageError if it is too large."""
     body = b""
     async for chunk in request.stream():
         body += chunk
@@ -67,7 +68,11 @@ async def _action(request: Request) -> Action:
                 Text("The request is larger than {limit} bytes.", limit=protocol.MAX_MESSAGE_BYTES),
                 code="web.too_large",
             )
-    return protocol.parsed(ACTION, body)
+    return body
+
+
+async def _action(request: Request) -> Action:
+    return protocol.parsed(ACTION, await body_of(request))
 
 
 async def describe_server(request: Request) -> Response:

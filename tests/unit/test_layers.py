@@ -97,9 +97,14 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "web": (("labctl.web",), ("api", "text", "errors", "context", "paths", "files")),
+    "classroom": (
+        ("labctl.classroom",),
+        ("api", "web", "yamlfile", "text", "errors", "context", "run", "wait", "paths", "files"),
+    ),
     "cli": (
         ("labctl.cli", "labctl.__main__"),
-        ("api", "web", "console", "text", "errors", "context", "run", "wait", "paths", "packaged", "files"),
+        ("api", "web", "classroom", "console", "text", "errors", "context", "run", "wait", "paths",
+         "packaged", "files"),
     ),
 }  # fmt: skip
 

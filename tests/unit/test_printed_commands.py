@@ -26,6 +26,7 @@ QUOTED = re.compile(r"`((?:labctl|\./lab) [^`]*)`")
 INDENTED = re.compile(r"^ {4}((?:labctl|\./lab) .*?)(?: {2,}.*)?$", re.MULTILINE)
 VALUE = "\0"  # a part that is known only at run time
 PLACEHOLDER = re.compile(r"\{[^{}]*\}|\b[A-Z][A-Z_]+\b…?|…|\b(?:이름|노드)\b")
+CLASS_FLAG = re.compile(r"\bclass_flag\(")
 LAB_FLAG = re.compile(r"flag\b|\bflag\(")
 # Titles of locks, spinners and JUnit suites, and a sentence.
 NOT_COMMANDS = {
@@ -109,7 +110,9 @@ def refused(lines):
 
 def literal(node):
     if isinstance(node, ast.FormattedValue):
-        return " --lab x" if LAB_FLAG.search(ast.unparse(node.value)) else VALUE
+        if CLASS_FLAG.search(source := ast.unparse(node.value)):
+            return " --class x"
+        return " --lab x" if LAB_FLAG.search(source) else VALUE
     return "".join(map(literal, node.values)) if isinstance(node, ast.JoinedStr) else node.value
 
 

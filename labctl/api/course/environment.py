@@ -106,6 +106,14 @@ def variable_names() -> frozenset[str]:
     return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
 
 
+def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
+    """The values that the built-in lab, with this scenario, has for a family."""
+    from labctl.description.load import load_lab
+
+    lab = load_lab("default", scenario=scenario)
+    return of_lab(lab, _family_variables(family), _machine_variables(lab, Pace()))
+
+
 def _machine_variables(lab: Lab, pace: Pace) -> dict[str, str]:
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},

@@ -5,7 +5,7 @@ import { SnapshotsView } from "./actions/snapshots.js";
 import { ExerciseView } from "./course/exercise.js";
 import { GuideView } from "./course/guide.js";
 import { CourseView } from "./course/listing.js";
-import { ConnectionBanner, Gate } from "./frame/gate.js";
+import { ConnectionBanner, Gate, VisitorBanner } from "./frame/gate.js";
 import { Rail } from "./frame/rail.js";
 import { StatusBar } from "./frame/status.js";
 import { PicturePane } from "./picture/pane.js";
@@ -47,6 +47,7 @@ function Workspace() {
       <${Rail} view=${preferences.panel && view} />
       <div class="body">
         <${ConnectionBanner} />
+        <${VisitorBanner} />
         <main>
           <section
             class="panel"

@@ -1,5 +1,6 @@
 // What the page shows without a connection to its server.
 import { t } from "../state/language.js";
+import { inClass } from "../state/server.js";
 import { state } from "../state/store.js";
 import { Command, commandFor } from "../ui/command.js";
 import { Empty, Notice } from "../ui/controls.js";
@@ -27,6 +28,13 @@ function Reason() {
   const command = html`
     <${Command} text=${webCommand()} target=${null} />
   `;
+  if (inClass && state.connection !== "connecting" && state.connection !== "open") {
+    const title =
+      state.connection === "lost" ? t("The server does not answer.") : t("This page needs its access link");
+    return html`
+      <${Empty} icon="key" tone="warn" title=${title}><p>${t("Please ask your teacher.")}</p><//>
+    `;
+  }
   if (state.connection === "unauthorized") {
     return html`
       <${Empty} icon="key" tone="warn" title=${t("This page needs its access link")}>
@@ -48,12 +56,23 @@ function Reason() {
   `;
 }
 
+export function VisitorBanner() {
+  if (!state.visitors) return null;
+  return html`
+    <${Notice} tone="warn" role="alert" data-visitors>
+      <p>${t("Your teacher is viewing this lab and can type in its terminals.")}</p>
+    <//>
+  `;
+}
+
 export function ConnectionBanner() {
   if (state.connection !== "lost") return null;
-  const text = t(
-    "The server does not answer, so this page is out of date. If it was stopped, run `{command}` again; the page reconnects by itself.",
-    { command: webCommand() },
-  );
+  const text = inClass
+    ? t("The server does not answer.")
+    : t(
+        "The server does not answer, so this page is out of date. If it was stopped, run `{command}` again; the page reconnects by itself.",
+        { command: webCommand() },
+      );
   return html`
     <${Notice} tone="bad" icon="split" role="alert">
       <p><${Prose} text=${text} /></p>

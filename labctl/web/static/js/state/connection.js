@@ -70,6 +70,8 @@ function receive(message) {
       return update({ course: message, view: state.view ?? (message.active ? "exercise" : "course") });
     case "terminals":
       return update({ terminals: message.terminals });
+    case "visitors":
+      return update({ visitors: message.count });
     case "operation":
       return receiveOperation(message.operation);
   }

@@ -50,6 +50,24 @@ export async function request(method, path, { query, body } = {}) {
   throw new RequestError(response.status, answer?.error ?? { code: "page.http", message });
 }
 
+/** Saves a file that needs the token, which a link cannot send. */
+export async function download(path, name) {
+  const headers = { Authorization: `Bearer ${token.get()}` };
+  const response = await fetch(address(path), { headers }).catch(() => null);
+  if (!response?.ok) {
+    const problem = (await response?.json().catch(() => null))?.error;
+    throw new RequestError(response?.status ?? 0, problem ?? { message: t("The server does not answer.") });
+  }
+  const href = URL.createObjectURL(await response.blob());
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+export const tokenFragment = () => `#token=${token.get()}`;
+
+/** Whether a class's gateway serves the page, whose user cannot run commands on the host. */
+export const inClass = /^\/\d+\/$/.test(location.pathname);
+
 export function openSocket(path, query) {
   const url = address(path, query);
   url.protocol = url.protocol.replace("http", "ws");

@@ -8,6 +8,7 @@ export const labDefaults = () => ({
   terminals: [],
   operations: new Map(),
   removed: false, // the lab has existed since the page was opened
+  visitors: 0, // in a class, 1 while the teacher is in the lab
   selection: null, // {kind, name}: what the details panel shows
 });
 

@@ -1,0 +1,173 @@
+"""Teaching material that needs neither a lab nor root: the timetable, and tasks and answers to print."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+
+from pydantic import Field
+
+from labctl.api.course import results
+from labctl.api.course.environment import printed_variables
+from labctl.api.course.selection import load_catalog
+from labctl.api.result import Message, Result, optional
+from labctl.context import Context, current
+from labctl.course import catalog, timetable
+from labctl.course.exercise import Exercise, SolutionStep
+from labctl.course.needs import NEED_SCENARIO, NEED_VM
+from labctl.course.variables import fill
+from labctl.image.family import load_family
+from labctl.text import MappedText, Text
+
+
+class TimetableEntry(Result):
+    id: str
+    title: Message
+    minutes: int | None
+    lab: str = Field(description="`default`, `vm`, or the scenario that the exercise needs.")
+
+
+class TimetableDay(Result):
+    id: str
+    title: Message
+    minutes: int = Field(description="Of the core exercises.")
+    core: list[TimetableEntry]
+    optional: list[TimetableEntry]
+
+
+class Timetable(Result):
+    """The exercises that a class does on each day."""
+
+    minutes_per_day: int = Field(description="The most that a day's core exercises take.")
+    days: list[TimetableDay]
+
+
+class Answers(Result):
+    hints: list[Message]
+    solution: list[results.SolutionStep]
+    cases: dict[str, list[results.SolutionStep]] = Field(description="The further steps of each case.")
+    lesson: results.Lesson | None
+
+
+class Sheet(Result):
+    """One exercise on paper."""
+
+    id: str
+    title: Message
+    minutes: int | None
+    nodes: list[str]
+    aim: Message
+    tasks: list[Message]
+    notes: list[Message]
+    question: Message | None
+    answers: Answers | None = optional(description="Only with --answers.")
+
+
+class Handout(Result):
+    """Exercises with the addresses of the built-in lab and the commands of one family."""
+
+    family: str
+    sheets: list[Sheet]
+
+
+def course_timetable(*, courses: Iterable[Path | str] = (), context: Context | None = None) -> Timetable:
+    """courses: directories with a teacher's exercises, which are listed as optional."""
+    course = load_catalog(context or current(), [*map(Path, courses)])
+    return Timetable(
+        minutes_per_day=timetable.MINUTES_PER_DAY,
+        days=[
+            TimetableDay(
+                id=day.id,
+                title=catalog.TITLES[day.id].text if day.id in catalog.TITLES else day.id,
+                minutes=sum(exercise.minutes or 0 for exercise in day.core),
+                core=[*map(_entry, day.core)],
+                optional=[*map(_entry, day.optional)],
+            )
+            for day in timetable.days(course)
+        ],
+    )
+
+
+def handout(
+    names: Sequence[str] = (),
+    *,
+    family: str,
+    answers: bool = False,
+    courses: Iterable[Path | str] = (),
+    context: Context | None = None,
+) -> Handout:
+    """names: exercises, days of the timetable or "path"; by default all days. Raises UsageError."""
+    course = load_catalog(context or current(), [*map(Path, courses)])
+    groups = {day.id: (*day.core, *day.optional) for day in timetable.days(course)}
+    names = names or list(groups)
+    groups[catalog.PATH] = course.of_day(catalog.PATH)
+    chosen = [each for name in names for each in (groups[name] if name in groups else [course.find(name)])]
+    family = load_family(family.lower()).name
+    scenarios = {_scenario(exercise) for exercise in chosen}
+    variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
+    unique = {exercise.word: exercise for exercise in chosen}.values()
+    return Handout(
+        family=family, sheets=[_sheet(each, variables[_scenario(each)], answers=answers) for each in unique]
+    )
+
+
+def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
+    """Raises UsageError unless this is an exercise, a day or "path"."""
+    course = load_catalog(current(), [*map(Path, courses)], only=[name])
+    if not course.is_day(name):
+        course.find(name)
+
+
+def _scenario(exercise: Exercise) -> str | None:
+    return next((need for need in exercise.needs if need in NEED_SCENARIO), None)
+
+
+def _needs_vms(exercise: Exercise) -> bool:
+    return not NEED_VM.isdisjoint(exercise.needs)
+
+
+def _entry(exercise: Exercise) -> TimetableEntry:
+    lab = "vm" if _needs_vms(exercise) else _scenario(exercise) or "default"
+    return TimetableEntry(id=exercise.id, title=exercise.title.text, minutes=exercise.minutes, lab=lab)
+
+
+def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -> Sheet:
+    variables = {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
+
+    def text(words: str) -> Text:
+        return MappedText(words, lambda translated: fill(translated, variables, shell=False))
+
+    def step(one: SolutionStep) -> results.SolutionStep:
+        nodes = exercise.targets(one.on)
+        return results.SolutionStep(
+            why=text(one.why.text),
+            nodes=list(nodes),
+            all_nodes=len(nodes) > 1 and nodes == exercise.nodes,
+            command=fill(one.run, variables),
+        )
+
+    debrief, modes = exercise.debrief, ("any", "vm" if _needs_vms(exercise) else "container")
+    lesson = None
+    if debrief:
+        lesson = results.Lesson(
+            remember=text(debrief.remember.text),
+            question=text(debrief.question.text),
+            answer=text(debrief.answer.text),
+        )
+    key = Answers(
+        hints=[text(hint.text) for hint in exercise.hints],
+        solution=[*map(step, exercise.solution)],
+        cases={name: [*map(step, case.solution)] for name, case in exercise.cases.items() if case.solution},
+        lesson=lesson,
+    )
+    return Sheet(
+        id=exercise.id,
+        title=exercise.title.text,
+        minutes=exercise.minutes,
+        nodes=list(exercise.nodes),
+        aim=text(exercise.aim.text),
+        tasks=[text(task.text) for task in exercise.tasks],
+        notes=[text(note.text.text) for note in exercise.notes if note.mode in modes],
+        question=lesson.question if lesson else None,
+        answers=key if answers else None,
+    )

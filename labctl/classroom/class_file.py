@@ -1,0 +1,53 @@
+"""The input of `class up`: a roster, or a class file that names one."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from pydantic import Field
+
+from labctl.classroom import roster
+from labctl.classroom.record import NAME, GatewaySettings, LabSettings, Model
+from labctl.language import Code
+from labctl.yamlfile.validate import load
+
+
+class ClassFile(Model):
+    """docs/class.md describes every key. One that is left out keeps the class's current value."""
+
+    roster: Path
+    name: str | None = Field(default=None, pattern=f"^{NAME}$", examples=["ha-2027"])
+    language: Code | None = None
+    courses: tuple[Path, ...] | None = None
+    lab: LabSettings | None = None
+    gateway: GatewaySettings | None = None
+
+
+@dataclass(frozen=True)
+class Description:
+    """settings: values for the fields of a ClassRecord, with absolute paths."""
+
+    name: str | None
+    entries: list[roster.Entry]
+    settings: dict[str, object]
+
+
+def read(path: Path) -> Description:
+    """Raises BadFile."""
+    if path.suffix.lower() not in (".yaml", ".yml"):
+        return Description(None, roster.read(path), {})
+    file, directory = load(path, ClassFile), path.absolute().parent
+    settings = {
+        "language": file.language,
+        "courses": file.courses and tuple(directory / course for course in file.courses),
+        "lab": file.lab and _anchored(file.lab, directory),
+        "gateway": file.gateway and _anchored(file.gateway, directory),
+    }
+    given: dict[str, object] = {key: value for key, value in settings.items() if value is not None}
+    return Description(file.name, roster.read(directory / file.roster), given)
+
+
+def _anchored(section: Model, directory: Path) -> Model:
+    paths = {key: directory / value for key, value in section if isinstance(value, Path)}
+    return section.model_copy(update=paths)

@@ -1,0 +1,202 @@
+"""The gateway: /ID/ is a student's page, /teacher/ the teacher's. A token opens one of them.
+
+The teacher's token also opens the students' pages, which then show that the teacher is there.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+import secrets
+from collections.abc import AsyncIterator, Iterator
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import anyio.to_thread
+from starlette.applications import Starlette
+from starlette.datastructures import Headers
+from starlette.middleware import Middleware
+from starlette.responses import FileResponse
+from starlette.routing import Mount, Route
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from labctl.classroom import labs, teacher
+from labctl.classroom.record import Store, Student, new_token
+from labctl.context import Cancellation, Context
+from labctl.errors import LabError, NotPermitted
+from labctl.text import Text
+from labctl.web.app import ERROR_HANDLERS, STATIC, create_app, page_routes
+from labctl.web.guard import LOOPBACK, SameOrigin, refuse
+
+TEACHER = "teacher"
+RELOAD_SECONDS = 1.0
+THREADS_PER_STUDENT = 8  # an open page keeps one for its observer, and each action another
+log = logging.getLogger(__name__)
+
+
+@dataclass(eq=False)
+class Connection:
+    """An open WebSocket. revoked: set when its token is no longer valid."""
+
+    page: str
+    token: str
+    send: Send
+    is_events: bool
+    accepted: bool = False
+    revoked: asyncio.Event = field(default_factory=asyncio.Event)
+
+
+class Gateway:
+    """Authorizes each request to /PAGE/api/, and passes it on to that page's application."""
+
+    def __init__(self, store: Store, context: Context) -> None:
+        self._store, self._context = store, replace(context, cancel=Cancellation(), on_event=None)
+        self._secret = new_token()  # between the gateway and the students' applications
+        self._apps: dict[str, Starlette] = {}
+        self._connections: dict[str, set[Connection]] = {}
+        self._teacher = teacher.Teacher(store, self._context)
+        self._load()
+
+    @property
+    def hosts(self) -> tuple[str, ...]:
+        return (*LOOPBACK, self._record.gateway.host_name)
+
+    @contextlib.asynccontextmanager
+    async def running(self, _: Starlette) -> AsyncIterator[None]:
+        follower = asyncio.create_task(self._follow())
+        yield
+        follower.cancel()
+        self._context.cancel.cancel()
+        await asyncio.gather(self._teacher.close(), *(app.state.site.close() for app in self._apps.values()))
+
+    async def _follow(self) -> None:
+        """Ends the connections of a revoked link even if no request arrives."""
+        while True:
+            students = len(self._record.students)
+            anyio.to_thread.current_default_thread_limiter().total_tokens = (
+                40 + THREADS_PER_STUDENT * students
+            )
+            await asyncio.sleep(RELOAD_SECONDS)
+            self._reload()
+
+    def _reload(self) -> None:
+        try:
+            if self._revision != self._store.revision():
+                self._load()
+        except (LabError, OSError) as error:
+            log.error("cannot read the class: %s", error)
+
+    def _load(self) -> None:
+        self._revision = self._store.revision()  # first, so that a change in between is read again
+        self._record = self._store.load()
+        self._students = {student.id: student for student in self._record.enrolled}
+        for page, connections in self._connections.items():
+            for connection in connections:
+                if connection.token not in self._tokens(page):
+                    connection.revoked.set()
+
+    def _tokens(self, page: str) -> tuple[str, ...]:
+        if student := self._students.get(page):
+            return student.token, self._record.token
+        return (self._record.token,) if page == TEACHER else ()
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        self._reload()
+        page = scope["path_params"]["page"]
+        given = _token_of(scope).encode()
+        token = next((one for one in self._tokens(page) if secrets.compare_digest(one.encode(), given)), None)
+        if token is None:
+            error = NotPermitted(
+                Text("This link is not valid."),
+                fix=Text("ask your teacher for your link"),
+                code="web.wrong_token",
+            )
+            return await refuse(scope, receive, send, error, 401)
+        if page == TEACHER:
+            return await self._teacher.router(scope, receive, send)
+        app, inner = self._app_of(self._students[page]), self._for_student(scope)
+        if scope["type"] == "websocket":
+            connection = Connection(page, token, send, scope["path"].endswith("/events"))
+            return await self._serve_socket(app, inner, receive, connection)
+        return await app(inner, receive, send)
+
+    def _app_of(self, student: Student) -> Starlette:
+        if student.id not in self._apps:
+            lab = labs.lab_of(self._record, student, self._context)
+            self._apps[student.id] = create_app(
+                lab, self._secret, hosts=self.hosts, courses=self._record.courses
+            )
+        return self._apps[student.id]
+
+    def _for_student(self, scope: Scope) -> Scope:
+        """The request as the student's application expects it: at its own /api, with its own token."""
+        headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]
+        headers.append((b"authorization", f"Bearer {self._secret}".encode()))
+        return {**scope, "headers": headers, "root_path": scope["root_path"].removesuffix("/api")}
+
+    async def _serve_socket(self, app: ASGIApp, scope: Scope, receive: Receive, own: Connection) -> None:
+        revoked = asyncio.ensure_future(own.revoked.wait())
+
+        async def receive_until_revoked() -> Message:
+            received = asyncio.ensure_future(receive())
+            try:
+                await asyncio.wait((received, revoked), return_when=asyncio.FIRST_COMPLETED)
+            finally:
+                received.cancel()
+            return {"type": "websocket.disconnect", "code": 1008} if revoked.done() else received.result()
+
+        async def send(message: Message) -> None:
+            await own.send(message)
+            if message["type"] == "websocket.accept":
+                own.accepted = True
+                await self._announce_visitors(own)
+
+        try:
+            with self._registered(own):
+                await app(scope, receive_until_revoked, send)
+        finally:
+            revoked.cancel()
+            await self._announce_visitors(own)
+
+    @contextlib.contextmanager
+    def _registered(self, connection: Connection) -> Iterator[None]:
+        self._connections.setdefault(connection.page, set()).add(connection)
+        try:
+            yield
+        finally:
+            self._connections[connection.page].remove(connection)
+
+    async def _announce_visitors(self, changed: Connection) -> None:
+        """Tell the student's tabs whether the teacher has any connection to their lab."""
+        connections = self._connections[changed.page]
+        count = int(any(one.token == self._record.token for one in connections))
+        message = {"type": "websocket.send", "text": json.dumps({"type": "visitors", "count": count})}
+        is_student = changed.page in self._students and changed.token == self._students[changed.page].token
+        for one in [changed] if is_student else list(connections):
+            if one in connections and one.accepted and one.is_events and one.token != self._record.token:
+                with contextlib.suppress(OSError, RuntimeError):  # it is closing
+                    await one.send(message)
+
+
+def _token_of(scope: Scope) -> str:
+    if scope["type"] == "websocket":
+        offered = [one for one in scope["subprotocols"] if one.startswith("token.")]
+        return offered[0].removeprefix("token.") if offered else ""
+    return Headers(scope=scope).get("authorization", "").removeprefix("Bearer ")
+
+
+def create_gateway(store: Store, context: Context, vendor: Path) -> Starlette:
+    """vendor: the directory of the page's libraries."""
+    gateway = Gateway(store, context)
+    return Starlette(
+        routes=[
+            Route(f"/{TEACHER}/", lambda _: FileResponse(STATIC / "teacher.html")),
+            Mount("/{page}/api", gateway),
+            Mount("/{page}", routes=page_routes(vendor)),
+        ],
+        middleware=[Middleware(SameOrigin, gateway.hosts)],
+        exception_handlers=ERROR_HANDLERS,
+        lifespan=gateway.running,
+    )

@@ -1,0 +1,115 @@
+"""What the teacher sees: who is working on what, and everyone's grades. Neither needs the labs to run."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from datetime import datetime
+
+from labctl.api.course import students as progress
+from labctl.api.course.results import Export, Record
+from labctl.api.course.teaching import course_timetable
+from labctl.api.handle import operation
+from labctl.api.ls import states
+from labctl.classroom import process
+from labctl.classroom.record import Store, Student
+from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, LabState, StudentStatus
+from labctl.classroom.spreadsheet import to_csv
+from labctl.context import Context
+from labctl.text import Text
+
+
+@operation
+def status(context: Context, name: str) -> ClassStatus:
+    """Reads one small file per student."""
+    store = Store(name)
+    record, gateway = store.load(), process.find(store)
+    running = states(context)
+    return ClassStatus(
+        name=name,
+        time=time.time(),
+        gateway=gateway.settings.url if gateway else None,
+        students=[_status(record.lab_of(student), student, running, context) for student in record.enrolled],
+    )
+
+
+def _status(lab: str, student: Student, running: Mapping[str, bool], context: Context) -> StudentStatus:
+    export = progress.record(context, lab)
+    started = {name: one for name, one in export.exercises.items() if one.started}
+    name = max(started, key=lambda name: started[name].started, default="")
+    attempt = started[name] if name and not started[name].finished else None
+    passed = bool(attempt and attempt.passed >= attempt.started)
+    failing = export.activity[name].failing if attempt and not passed and name in export.activity else {}
+    checks = [FailingCheck(id=key, task=one.task, since=_epoch(one.since)) for key, one in failing.items()]
+    return StudentStatus(
+        **student.model_dump(include={"id", "name", "number"}),
+        lab=lab,
+        state=_state(student, running.get(lab)),
+        exercise=name if attempt else None,
+        started=_epoch(attempt.started) if attempt else None,
+        passed=passed,
+        failing=sorted(checks, key=lambda one: (one.task is None, one.task or 0)),
+        hints=attempt.shown if attempt else 0,
+        solved=bool(attempt and attempt.helped),
+        done=_done(export),
+    )
+
+
+def _state(student: Student, running: bool | None) -> LabState:
+    if running:
+        return "running" if student.ready else "starting"
+    return "absent" if running is None else "stopped"
+
+
+@operation
+def report(context: Context, name: str) -> ClassGrades:
+    """Includes the students whose labs were removed."""
+    record = Store(name).load()
+    students = [_grades(one, progress.record(context, record.lab_of(one))) for one in record.students]
+    started = {exercise for one in students for exercise in one.exercises}
+    days = course_timetable(context=context).days
+    known = [one.id for day in days for one in (*day.core, *day.optional) if one.id in started]
+    return ClassGrades(name=name, exercises=[*known, *sorted(started.difference(known))], students=students)
+
+
+def _grades(student: Student, export: Export) -> Grades:
+    return Grades(
+        **student.model_dump(include={"id", "name", "number"}),
+        done=_done(export),
+        hints=sum(one.hints for one in export.exercises.values()),
+        solved=[name for name, one in export.activity.items() if one.solves or export.exercises[name].solved],
+        exercises=export.exercises,
+    )
+
+
+def as_csv(grades: ClassGrades, context: Context) -> bytes:
+    """A row per student and a column per exercise, in the context's language."""
+
+    def cell(record: Record | None) -> str:
+        if record is None:
+            return ""
+        if not record.passed:
+            return context.translate(Text("started"))
+        return context.translate(Text("passed with the solution") if record.solved else Text("passed"))
+
+    headings = (
+        Text("id"),
+        Text("name"),
+        Text("number"),
+        Text("passed"),
+        Text("hints"),
+        Text("solutions used"),
+    )
+    rows: list[list[str | int]] = [[*map(context.translate, headings), *grades.exercises]]
+    for one in grades.students:
+        cells = [cell(one.exercises.get(name)) for name in grades.exercises]
+        rows.append([one.id, one.name, one.number, one.done, one.hints, len(one.solved), *cells])
+    return to_csv(rows)
+
+
+def _done(export: Export) -> int:
+    return sum(bool(one.passed) for one in export.exercises.values())
+
+
+def _epoch(timestamp: str) -> float:
+    return datetime.fromisoformat(timestamp).timestamp()

@@ -1,0 +1,164 @@
+"""The gateway as a process: its socket and certificate, and starting and stopping it in the background."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import os
+import re
+import socket
+import ssl
+import sys
+import threading
+from collections.abc import Iterator
+
+import psutil
+
+from labctl import run
+from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, Model, Store
+from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
+from labctl.paths import class_flag
+from labctl.text import ProgressCallback, Text
+from labctl.wait import wait_until
+
+START_SECONDS, STOP_SECONDS = 120.0, 30.0
+
+
+class Running(Model):
+    """The content of the gateway's lock file. created: tells the process from a later one with its id."""
+
+    pid: int
+    created: float
+    settings: GatewaySettings
+
+
+def require_valid(settings: GatewaySettings) -> None:
+    """Raises UsageError, BadFile."""
+    if settings.listen and not (settings.certificate and settings.key):
+        raise UsageError(
+            Text("The gateway needs TLS to listen on {address}.", address=settings.listen),
+            details=Text("Without it, anyone on the network could read a link and become root on this host."),
+            fix=Text("add --certificate FILE and --key FILE; docs/class.md shows how to get them"),
+            code="class.tls_required",
+        )
+    try:
+        everywhere = ipaddress.ip_address(settings.listen or LOOPBACK).is_unspecified
+    except ValueError:
+        raise UsageError(
+            Text("{address!r} is not an IP address.", address=settings.listen),
+            fix=Text("give the address with --listen, and the name for the links with --host"),
+            code="class.invalid_address",
+        ) from None
+    if (everywhere and not settings.host) or not re.fullmatch(r"[A-Za-z0-9.:-]*", settings.host or ""):
+        raise UsageError(
+            Text("The links need the name or address under which students reach this host."),
+            fix=Text("add --host NAME"),
+            code="class.host_required",
+        )
+    if settings.certificate:
+        try:  # the password keeps OpenSSL from prompting for one
+            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(settings.certificate, settings.key, "")
+        except OSError as error:
+            raise BadFile(
+                Text("Cannot load the certificate {path} and its key.", path=settings.certificate),
+                details=str(error),
+                fix=Text("use a PEM certificate and its unencrypted PEM key"),
+                code="class.bad_certificate",
+            ) from None
+
+
+def listen(settings: GatewaySettings) -> socket.socket:
+    """Raises HostLacks."""
+    address = settings.listen or LOOPBACK
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    try:
+        return socket.create_server((address, settings.port), family=family, backlog=1024)
+    except OSError as error:
+        raise HostLacks(
+            Text(
+                "Cannot listen on port {port} of {address} ({reason}).",
+                port=settings.port,
+                address=address,
+                reason=os.strerror(error.errno or 0).lower(),
+            ),
+            fix=Text("choose another port with --port"),
+            code="host.port_unavailable",
+        ) from None
+
+
+@contextlib.contextmanager
+def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
+    """Make this process the class's gateway; yields its socket. Raises Busy, HostLacks."""
+    with contextlib.ExitStack() as stack:
+        try:
+            file = stack.enter_context(store.locked("gateway", 0))
+        except TimedOut:
+            raise Busy(
+                Text("The gateway of class {name} is already running.", name=store.name),
+                fix=f"labctl class serve --stop{class_flag(store.name)}",
+                code="class.gateway_running",
+            ) from None
+        listener = stack.enter_context(listen(record.gateway))
+        me = Running(pid=os.getpid(), created=_created(os.getpid()), settings=record.gateway)
+        os.ftruncate(file, 0)
+        os.write(file, me.model_dump_json().encode())
+        stack.callback(os.ftruncate, file, 0)
+        yield listener
+
+
+def find(store: Store) -> Running | None:
+    """The gateway, if it accepts connections."""
+    with contextlib.suppress(OSError, ValueError, psutil.Error):
+        found = Running.model_validate_json((store.directory / "gateway.lock").read_bytes())
+        if (
+            _created(found.pid) == found.created
+            and psutil.Process(found.pid).status() != psutil.STATUS_ZOMBIE
+        ):
+            return found
+    return None
+
+
+def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
+    """Start the gateway unless it runs with these settings. Raises HostLacks, ActionFailed, TimedOut."""
+    from labctl.web.server import libraries
+
+    if (running := find(store)) and running.settings == record.gateway:
+        return
+    stop(store)
+    listen(record.gateway).close()  # reports a busy port here instead of in the log
+    libraries(say)
+    say(Text("starting the gateway"))
+    log = store.directory / "gateway.log"
+    argv = [sys.executable, "-P", "-m", "labctl", "class", "serve", "--class", store.name]
+    child = run.spawn(argv, log_file=log)
+    threading.Thread(target=child.wait, daemon=True).start()  # reaps it if it ends before this process
+    wait_until(
+        Text("the gateway to start"),
+        lambda: find(store) or child.returncode is not None,
+        timeout=START_SECONDS,
+        every=0.1,
+    )
+    if not find(store):
+        raise ActionFailed(
+            Text("The gateway did not start."),
+            details=log.read_text(errors="replace")[-2000:],
+            fix=f"labctl class serve{class_flag(store.name)}",
+            code="class.gateway_failed",
+        )
+
+
+def stop(store: Store) -> None:
+    """Stop the gateway if it is running. It is killed if its students' actions do not end in time."""
+    if (running := find(store)) is None:
+        return
+    with contextlib.suppress(psutil.NoSuchProcess):
+        gateway = psutil.Process(running.pid)
+        for end in (gateway.terminate, gateway.kill):
+            end()
+            with contextlib.suppress(TimedOut), store.locked("gateway", STOP_SECONDS):
+                return
+
+
+def _created(pid: int) -> float:
+    """Seconds between the host's boot and the process's start, which setting the clock does not change."""
+    return round(psutil.Process(pid).create_time() - psutil.boot_time(), 1)

@@ -1,0 +1,206 @@
+"""The stored state of a class: its settings, its students and the secrets of their links."""
+
+from __future__ import annotations
+
+import re
+import secrets
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
+from pathlib import Path
+from typing import Final, Literal
+
+from pydantic import BaseModel, ConfigDict, Field, ValidationError
+
+from labctl import files
+from labctl.classroom.roster import MAX_STUDENTS, Entry
+from labctl.classroom.spreadsheet import clean
+from labctl.errors import BadFile, UsageError, unknown
+from labctl.language import Code
+from labctl.paths import class_flag, state_root
+from labctl.text import Text
+
+DEFAULT_PORT: Final = 8700
+LOOPBACK: Final = "127.0.0.1"
+# So short that a second lab's name begins with that of the student's lab (labctl.course.needs).
+NAME: Final = r"[a-z][a-z0-9-]{0,9}"
+WRITE_SECONDS: Final = 30.0
+
+
+def new_token() -> str:
+    return secrets.token_urlsafe(24)
+
+
+class Model(BaseModel):
+    model_config = ConfigDict(frozen=True, extra="forbid")
+
+
+class LabSettings(Model):
+    """The options of `labctl up` for every student's lab."""
+
+    file: Path | None = None
+    scenario: str | None = None
+    nodes: int | None = Field(default=None, strict=True)
+    family: str | None = None
+    storage: Literal["userspace", "none"] = "userspace"  # only one lab of a host can have lio
+
+
+class GatewaySettings(Model):
+    """listen: None for 127.0.0.1.  host: the name in the links."""
+
+    listen: str | None = None
+    port: int = Field(default=DEFAULT_PORT, ge=1, le=65535)
+    host: str | None = None
+    certificate: Path | None = None
+    key: Path | None = None
+
+    @property
+    def host_name(self) -> str:
+        name = (self.host or self.listen or LOOPBACK).lower()
+        return f"[{name}]" if ":" in name else name
+
+    @property
+    def url(self) -> str:
+        return f"{'https' if self.certificate else 'http'}://{self.host_name}:{self.port}"
+
+
+class Student(Model):
+    """id: unique in the class.  ready: their lab has been started completely.  token: "" after `down`."""
+
+    id: str = Field(pattern=r"^[0-9]{2,3}$")
+    name: str
+    number: str = ""
+    token: str = Field(default_factory=new_token)
+    ready: bool = False
+
+
+class ClassRecord(Model):
+    """key: makes the names of its labs differ from those of all other labs.  family: that of its labs."""
+
+    format: Literal[1] = 1
+    name: str
+    key: str = Field(default_factory=lambda: secrets.token_hex(2))
+    token: str = Field(default_factory=new_token)
+    language: Code = "en"
+    courses: tuple[Path, ...] = ()
+    lab: LabSettings = LabSettings()
+    family: str | None = None
+    gateway: GatewaySettings = GatewaySettings()
+    students: tuple[Student, ...] = ()
+
+    @property
+    def enrolled(self) -> list[Student]:
+        """The students who have a link. The others have only grades."""
+        return [student for student in self.students if student.token]
+
+    def lab_of(self, student: Student) -> str:
+        """The name of the student's lab, and of their progress record."""
+        return f"{self.name}-{self.key}-{student.id}"
+
+    def select(self, words: Sequence[str]) -> list[Student]:
+        """The students with these ids, numbers or names; all enrolled ones by default. Raises UsageError."""
+        return list(dict.fromkeys(map(self._find, words))) if words else self.enrolled
+
+    def _find(self, word: str) -> Student:
+        wanted = clean(word).casefold()
+        found = [one for one in self.students if one.id == wanted.zfill(2)] or [
+            one for one in self.students if wanted and wanted in (one.number.casefold(), one.name.casefold())
+        ]
+        if not found:
+            names = [one.name for one in self.students]
+            fix = f"labctl class status{class_flag(self.name)}"
+            raise unknown(Text("student"), word, (), also=names, fix=fix, code="class.student_not_found")
+        if len(found) > 1:
+            raise UsageError(
+                Text("Several students are named {name!r}.", name=word),
+                fix=Text("use one of their ids: {ids}", ids=", ".join(one.id for one in found)),
+                code="class.ambiguous_student",
+            )
+        return found[0]
+
+    def with_students(self, ids: Sequence[str], change: Callable[[], dict[str, object]]) -> ClassRecord:
+        students = [one.model_copy(update=change()) if one.id in ids else one for one in self.students]
+        return self.model_copy(update={"students": tuple(students)})
+
+    def with_roster(self, entries: Sequence[Entry]) -> tuple[ClassRecord, list[Student]]:
+        """The class with everyone on the roster enrolled, and the enrolled students who are not on it.
+
+        Students are recognized by their number, else by their name; namesakes by their order.
+        """
+        unmatched = {one.id: one for one in self.students}
+        by_number = {one.number.casefold(): one for one in self.students if one.number}
+        known = [by_number.get(entry.number.casefold()) for entry in entries]
+        for student in filter(None, known):
+            del unmatched[student.id]
+        by_name: dict[str, list[Student]] = {}
+        for student in unmatched.values():
+            by_name.setdefault(student.name.casefold(), []).append(student)
+        students = {one.id: one for one in self.students}
+        for entry, numbered in zip(entries, known, strict=True):
+            namesakes = by_name.get(entry.name.casefold(), [])
+            found = numbered or next(
+                (one for one in namesakes if one.id in unmatched and not (one.number and entry.number)), None
+            )
+            if found is None and len(students) >= MAX_STUDENTS:
+                raise UsageError(
+                    Text("A class has at most {most} students.", most=MAX_STUDENTS), code="class.too_large"
+                )
+            found = found or Student(id=f"{len(students) + 1:02}", name=entry.name)
+            unmatched.pop(found.id, None)
+            values = {"name": entry.name, "number": entry.number or found.number}
+            students[found.id] = found.model_copy(update={**values, "token": found.token or new_token()})
+        absent = [one for one in unmatched.values() if one.token]
+        return self.model_copy(update={"students": tuple(students.values())}), absent
+
+
+class Store:
+    """The directory of one class in the state directory."""
+
+    def __init__(self, name: str) -> None:
+        if not re.fullmatch(NAME, name):
+            raise UsageError(
+                Text("{name!r} is not a valid class name.", name=name),
+                details=Text("Use at most 10 lowercase letters, digits and dashes, starting with a letter."),
+                code="class.invalid_name",
+            )
+        self.name = name
+        self.directory = state_root() / "classes" / name
+        self.file = self.directory / "class.json"
+
+    def find(self) -> ClassRecord | None:
+        """Raises BadFile."""
+        try:
+            return ClassRecord.model_validate_json(self.file.read_bytes())
+        except FileNotFoundError:
+            return None
+        except ValidationError:
+            raise BadFile(
+                Text("{path} is damaged, or was written by a newer version of labctl.", path=self.file),
+                fix=Text("upgrade labctl, or restore the file from a backup"),
+                code="class.damaged",
+            ) from None
+
+    def load(self) -> ClassRecord:
+        """Raises UsageError, BadFile."""
+        if (record := self.find()) is None:
+            names = sorted(path.parent.name for path in self.directory.parent.glob("*/class.json"))
+            fix = f"labctl class status --class {names[0]}" if names else "labctl class up roster.csv"
+            raise unknown(Text("class"), self.name, names, fix=fix, code="class.not_found")
+        return record
+
+    def revision(self) -> tuple[int, int]:
+        """Differs after every change, because a write replaces the file. Raises OSError."""
+        status = self.file.stat()
+        return status.st_ino, status.st_mtime_ns
+
+    def change(self, how: Callable[[ClassRecord], ClassRecord]) -> ClassRecord:
+        """Update the record, or create it, under a lock."""
+        with self.locked("record", WRITE_SECONDS):
+            record = how(self.find() or ClassRecord(name=self.name))
+            files.write(self.file, record.model_dump_json(indent=1) + "\n", mode=0o600)
+            return record
+
+    def locked(self, purpose: str, timeout: float) -> AbstractContextManager[int]:
+        """Raises TimedOut."""
+        self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+        what = Text("access to class {name}", name=self.name)
+        return files.locked(self.directory / f"{purpose}.lock", what, timeout=timeout)

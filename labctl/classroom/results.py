@@ -1,0 +1,92 @@
+"""The results of the `class` commands."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from labctl.api.course.results import Record
+from labctl.api.result import Result
+from labctl.web.protocol import Problem
+
+LabState = Literal["running", "starting", "stopped", "absent"]
+Step = Literal["none", "start", "exercise", "fault", "heal", "reset", "remove", "stop"]
+
+
+class Person(Result):
+    id: str
+    name: str
+    number: str = Field(description="The student number or e-mail address from the roster; may be empty.")
+
+
+class Outcome(Person):
+    """What was done with one student's lab, or would be done with --dry-run."""
+
+    lab: str
+    step: Step
+    error: Problem | None = None
+
+
+class Outcomes(Result):
+    name: str = Field(description="Of the class.")
+    dry_run: bool
+    students: list[Outcome]
+
+    @property
+    def failed(self) -> list[Outcome]:
+        return [one for one in self.students if one.error]
+
+
+class Link(Person):
+    url: str
+
+
+class Links(Result):
+    """Each URL contains a secret."""
+
+    name: str = Field(description="Of the class.")
+    teacher: str
+    students: list[Link]
+
+
+class ClassStarted(Outcomes):
+    links: Links | None = Field(description="Null with --dry-run.")
+
+
+class FailingCheck(Result):
+    id: str
+    task: int | None
+    since: float = Field(description="Seconds since the epoch.")
+
+
+class StudentStatus(Person):
+    lab: str
+    state: LabState = Field(description="Of the lab.")
+    exercise: str | None = Field(description="The one started last, unless it was finished.")
+    started: float | None = Field(description="Seconds since the epoch.")
+    passed: bool
+    failing: list[FailingCheck] = Field(description="As last graded, in the order of the tasks.")
+    hints: int = Field(description="Shown in this attempt.")
+    solved: bool = Field(description="Whether this attempt used the reference solution.")
+    done: int = Field(description="Number of exercises passed.")
+
+
+class ClassStatus(Result):
+    name: str = Field(description="Of the class.")
+    time: float = Field(description="Seconds since the epoch.")
+    gateway: str | None = Field(description="Its address; null if it is not running.")
+    students: list[StudentStatus]
+
+
+class Grades(Person):
+    done: int
+    hints: int
+    solved: list[str] = Field(description="The exercises in which the reference solution was ever used.")
+    exercises: dict[str, Record] = Field(description="Those that the student has started.")
+
+
+class ClassGrades(Result):
+    name: str = Field(description="Of the class.")
+    exercises: list[str] = Field(description="Those that any student has started, in the course's order.")
+    students: list[Grades]

@@ -1,0 +1,142 @@
+"""Finds the students in a roster: a table with a column of names and, optionally, one of student numbers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.classroom.spreadsheet import Table, readings
+from labctl.errors import BadFile
+from labctl.text import Text
+
+MAX_STUDENTS = 999
+MAX_NAME = 100
+MAX_TITLE_ROWS = 30
+# Headings in order of preference, as _heading() normalizes them.
+NAME = (
+    "name",
+    "fullname",
+    "studentname",
+    "이름",
+    "성명",
+    "성함",
+    "학생명",
+    "학생이름",
+    "수강생명",
+    "교육생명",
+)
+PERSON = ("student", "participant", "학생", "수강생", "교육생")
+FIRST, LAST = ("firstname", "givenname"), ("lastname", "surname", "familyname")
+# Not "no." or "번호": a row number changes when a student is inserted.
+NUMBER = ("studentid", "studentnumber", "studentno", "idnumber", "학번", "사번", "수강번호", "id", "아이디",
+          "email", "emailaddress", "이메일", "메일")  # fmt: skip
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A student of a roster. number: their student number or e-mail address; may be empty."""
+
+    name: str
+    number: str = ""
+
+
+@dataclass(frozen=True)
+class _Columns:
+    names: tuple[int, ...]
+    between: str  # joins the parts of a name
+    number: int | None
+
+
+def read(path: Path) -> list[Entry]:
+    """The students in the order of their rows. Raises BadFile."""
+    candidates = [found for table in readings(path) if (found := _find_headings(table))]
+    if not candidates:
+        raise BadFile(
+            Text("The roster {path} has no column of names.", path=path),
+            fix=Text("write `name` or `이름` above the students' names"),
+            code="roster.no_name_column",
+        )
+    table, top, columns = candidates[0]
+    entries: list[Entry] = []
+    rows_by_number: dict[str, int] = {}
+    for row_number, row in enumerate(table[top + 1 :], top + 2):
+        entry = _entry(row, columns)
+        if row == table[top] or entry == Entry(""):  # headings repeat on each printed page
+            continue
+        if not entry.name:
+            raise _bad_row(path, row_number, Text("the name is missing"))
+        if len(entry.name) > MAX_NAME:
+            raise _bad_row(path, row_number, Text("the name has more than {most} characters", most=MAX_NAME))
+        if not entry.name.strip("? "):
+            reason = Text("the name consists of question marks; save the original as CSV UTF-8 or .xlsx")
+            raise _bad_row(path, row_number, reason)
+        first = rows_by_number.setdefault(entry.number.casefold(), row_number)
+        if entry.number and first != row_number:
+            reason = Text("{number} is also the student of row {row}", number=entry.number, row=first)
+            raise _bad_row(path, row_number, reason)
+        entries.append(entry)
+    if not 0 < len(entries) <= MAX_STUDENTS:
+        raise BadFile(
+            Text(
+                "The roster {path} has {count} students, but a class has 1 to {most}.",
+                path=path,
+                count=len(entries),
+                most=MAX_STUDENTS,
+            ),
+            code="roster.size",
+        )
+    return entries
+
+
+def _find_headings(table: Table) -> tuple[Table, int, _Columns] | None:
+    """The row of headings. A title such as "Student" may stand above it, so a weak heading counts last."""
+    for names in (NAME, PERSON):
+        for index, row in enumerate(table[:MAX_TITLE_ROWS]):
+            if columns := _columns([_heading(cell) for cell in row], names):
+                if len(row) == 1:
+                    table = _one_column(table, index)
+                return table, index, columns
+    return None
+
+
+def _one_column(table: Table, top: int) -> Table:
+    """In a file of one column, a comma belongs to the name, as in Doe, Jane."""
+    return [*table[: top + 1], *([", ".join(filter(None, row))] for row in table[top + 1 :])]
+
+
+def _columns(headings: Sequence[str], names: Collection[str]) -> _Columns | None:
+    def find(known: Collection[str]) -> int | None:
+        return next((headings.index(word) for word in known if word in headings), None)
+
+    name, first, last, number = find(names), find(FIRST), find(LAST), find(NUMBER)
+    if name is not None and headings[name] == "이름" and "성" in headings:
+        return _Columns((headings.index("성"), name), "", number)
+    if name is not None and last is not None and headings[name] == "name":
+        return _Columns((name, last), " ", number)
+    if name is not None and first is not None and last is None and headings[name] == "name":
+        return _Columns((first, name), " ", number)
+    if name is not None:
+        return _Columns((name,), "", number)
+    return None if first is None or last is None else _Columns((first, last), " ", number)
+
+
+def _heading(cell: str) -> str:
+    """Without case, spaces, punctuation and a remark in parentheses: "성 명 (Name)" is 성명."""
+    return re.sub(r"\(.*\)|[ _.*:-]", "", cell).casefold()
+
+
+def _entry(row: Sequence[str], columns: _Columns) -> Entry:
+    def cell(index: int | None) -> str:
+        return row[index] if index is not None and index < len(row) else ""
+
+    return Entry(columns.between.join(filter(None, map(cell, columns.names))), cell(columns.number))
+
+
+def _bad_row(path: Path, row: int, reason: str) -> BadFile:
+    return BadFile(
+        Text("{path}, row {row}: {reason}.", path=path, row=row, reason=reason),
+        fix=Text("correct or delete that row"),
+        code="roster.bad_row",
+    )

@@ -1,0 +1,162 @@
+"""Tables as spreadsheet programs save and open them: xlsx, and delimited text in any common encoding."""
+
+from __future__ import annotations
+
+import codecs
+import contextlib
+import csv
+import io
+import itertools
+import re
+import stat
+import unicodedata
+import warnings
+import zipfile
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from labctl.errors import BadFile
+from labctl.text import Text
+
+MAX_BYTES = 5 * 1024 * 1024
+MAX_UNPACKED_BYTES = 50 * 1024 * 1024
+MAX_ROWS = 5000  # formatted but empty rows of a sheet are ignored beyond this
+MAX_COLUMNS = 200
+DELIMITERS = ",;\t"
+ZIP, OLE = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
+# A cell that starts with one of these is a formula (OWASP, "CSV Injection"), also in its full-width form.
+FORMULA = re.compile(r"\s*[=+\-@]|[\t\r\n]")
+
+Table = list[list[str]]
+
+
+def readings(path: Path) -> Iterator[Table]:
+    """The tables that a file may contain: one per sheet, or one per possible delimiter. Raises BadFile."""
+    data = _content(path)
+    if data.startswith(OLE):
+        raise unreadable(path, Text("it is an .xls file or is protected by a password"))
+    if data.startswith(ZIP):
+        yield from _sheets(path, data)
+        return
+    text = _decode(path, data)
+    declared = re.match(r'"?sep=(.)"?[\r\n]', text)  # Excel's hint
+    if text.count('"') % 2 and re.search(r'(^|[,;\t\r\n])"[^"]*$', text):  # it would swallow the later rows
+        raise unreadable(path, Text("a quotation mark is not closed"))
+    for delimiter in declared[1] if declared else DELIMITERS:
+        rows = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, skipinitialspace=True)
+        try:
+            table = [[clean(cell) for cell in row[:MAX_COLUMNS]] for row in rows]
+        except (csv.Error, ValueError) as error:
+            raise unreadable(path, str(error)) from None
+        yield table
+
+
+def to_csv(rows: Iterable[Iterable[str | int]]) -> bytes:
+    """CSV that Excel opens as UTF-8, because of its byte order mark, and in which no cell is a formula."""
+    out = io.StringIO(newline="")
+    # Quotes also keep a cell whole where the list separator is a semicolon.
+    writer = csv.writer(out, quoting=csv.QUOTE_NONNUMERIC)
+    writer.writerows([_as_text(cell) if isinstance(cell, str) else cell for cell in row] for row in rows)
+    return out.getvalue().encode("utf-8-sig")
+
+
+def unreadable(path: Path, reason: str) -> BadFile:
+    return BadFile(
+        Text("Cannot read the roster {path}: {reason}.", path=path, reason=reason),
+        fix=Text("save the roster as .xlsx or as CSV UTF-8"),
+        code="roster.unreadable",
+    )
+
+
+def _as_text(cell: str) -> str:
+    # Excel with a semicolon as list separator would start a new cell after one.
+    parts = cell.split(";")
+    return ";".join(f"'{p}" if FORMULA.match(unicodedata.normalize("NFKC", p)) else p for p in parts)
+
+
+def _content(path: Path) -> bytes:
+    try:
+        if not stat.S_ISREG(path.stat().st_mode):
+            raise unreadable(path, Text("it is not a regular file"))
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+    except OSError as error:
+        raise BadFile(
+            Text("Cannot read the roster {path}: {reason}.", path=path, reason=error.strerror),
+            code="roster.unreadable",
+        ) from None
+    if len(data) > MAX_BYTES:
+        raise unreadable(path, Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
+    return data
+
+
+def _decode(path: Path, data: bytes) -> str:
+    """Unicode if possible; else what Excel calls CSV on a Korean or Western Windows."""
+    text = None
+    for encoding in _encodings(data):
+        with contextlib.suppress(UnicodeDecodeError):
+            text = data.decode(encoding)
+            if encoding != "cp949" or _is_korean(text):
+                break
+        text = None
+    if text is None or "\0" in text:
+        raise unreadable(path, Text("it is not a text file in UTF-8, UTF-16, CP949 or Windows-1252"))
+    return text
+
+
+def _encodings(data: bytes) -> tuple[str, ...]:
+    if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        return ("utf-32",)
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return ("utf-16",)
+    if data.startswith(codecs.BOM_UTF8):
+        return ("utf-8-sig",)
+    if b"\0" in data:  # line ends and delimiters have a zero byte in UTF-16
+        return ("utf-16-be",) if data[::2].count(0) > data[1::2].count(0) else ("utf-16-le",)
+    return ("utf-8", "cp949", "cp1252")
+
+
+def _is_korean(text: str) -> bool:
+    """Western text such as "Größe" may decode as CP949, too, but then has no word of Hangul alone."""
+    return re.search(r"(?<![A-Za-z가-힣])[가-힣]{2,}(?![A-Za-z])", text) is not None
+
+
+def _sheets(path: Path, data: bytes) -> Iterator[Table]:
+    import openpyxl  # uses defusedxml, which refuses entities
+
+    try:
+        with zipfile.ZipFile(io.BytesIO(data)) as archive:
+            if sum(member.file_size for member in archive.infolist()) > MAX_UNPACKED_BYTES:
+                raise unreadable(
+                    path, Text("it unpacks to more than {most} MiB", most=MAX_UNPACKED_BYTES >> 20)
+                )
+            if "[Content_Types].xml" not in archive.namelist():
+                raise unreadable(path, Text("it is an archive or a spreadsheet in another format than .xlsx"))
+        with warnings.catch_warnings(action="ignore"):  # about styles and extensions that it skips
+            book = openpyxl.load_workbook(io.BytesIO(data), read_only=True, data_only=True)
+            sheets = [sheet for sheet in book.worksheets if sheet.sheet_state == "visible"]
+            tables = []
+            for sheet in sorted(sheets, key=lambda sheet: sheet is not book.active):
+                sheet.reset_dimensions()  # some writers state a wrong size
+                rows = itertools.islice(sheet.iter_rows(max_col=MAX_COLUMNS, values_only=True), MAX_ROWS)
+                tables.append([[_cell(value) for value in row] for row in rows])
+    except BadFile:
+        raise
+    except Exception as error:  # noqa: BLE001 (openpyxl has no error class for a damaged file)
+        raise unreadable(
+            path, Text("the workbook is damaged ({error})", error=type(error).__name__)
+        ) from None
+    yield from tables
+
+
+def _cell(value: object) -> str:
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
+    return "" if value is None else clean(str(value))
+
+
+def clean(cell: str) -> str:
+    """One line without control or invisible characters, with Hangul composed (macOS decomposes it)."""
+    words = unicodedata.normalize("NFC", cell).split()
+    visible = ("".join(c for c in word if unicodedata.category(c)[0] != "C") for word in words)
+    return " ".join(filter(None, visible))

@@ -1,0 +1,85 @@
+"""labctl class timetable and labctl class handout, which need neither a lab nor root."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli.course_options import CourseOption, LangOption
+from labctl.cli.help import add
+from labctl.cli.options import JsonOption, cli_context
+from labctl.errors import OK
+from labctl.paths import require_output_path
+from labctl.text import Text
+
+
+def register(group: typer.Typer) -> None:
+    add(group, "timetable", timetable, result="labctl.api.course.teaching:Timetable")
+    examples = ["labctl class handout day1 --family debian --lang ko --output day1.html"]
+    add(group, "handout", handout, result="labctl.api.course.teaching:Handout", examples=examples)
+
+
+def timetable(
+    as_json: JsonOption = False,
+    lang: LangOption = None,  # noqa: ARG001 - add() reads it
+    course: CourseOption = None,
+) -> int:
+    """Show the core and optional exercises of each of the four days."""
+    from labctl.api.course.teaching import course_timetable
+
+    result = course_timetable(courses=course or (), context=cli_context())
+    if as_json:
+        console.document(result.document())
+        return OK
+    for day in result.days:
+        rows = [
+            [one.id, one.title, str(one.minutes or ""), kind, "" if one.lab == "default" else one.lab]
+            for kind, entries in ((Text("core"), day.core), (Text("optional"), day.optional))
+            for one in entries
+        ]
+        title = Text(
+            "{day}: {title} ({minutes} min of core)", day=day.id, title=day.title, minutes=day.minutes
+        )
+        headings = [Text("exercise"), Text("title"), Text("minutes"), Text("kind"), Text("second lab")]
+        console.table(headings, rows, title=title)
+    return OK
+
+
+def handout(
+    family: Annotated[
+        str, typer.Option(metavar="NAME", help="The labs' Linux distribution, as `labctl ls` shows it.")
+    ],
+    names: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[NAME]…", help="Exercises, days of the timetable, or `path`. Default: all."),
+    ] = None,
+    answers: Annotated[
+        bool, typer.Option("--answers", help="Add the hints and reference solutions.")
+    ] = False,
+    output: Annotated[
+        Path | None, typer.Option("--output", "-o", metavar="FILE", help="Write the HTML to this file.")
+    ] = None,
+    as_json: JsonOption = False,
+    lang: LangOption = None,  # noqa: ARG001 - add() reads it
+    course: CourseOption = None,
+) -> int:
+    """Write the tasks, and optionally the answers, as an HTML page to print."""
+    from labctl import files
+    from labctl.api.course import teaching
+    from labctl.classroom.handout import render
+
+    context = cli_context()
+    result = teaching.handout(
+        names or (), family=family, answers=answers, courses=course or (), context=context
+    )
+    if output:
+        require_output_path(output)
+        files.write(output, render(result, context))
+    if as_json:
+        console.document(result.document(context.language))
+    else:
+        console.line(str(output) if output else render(result, context))
+    return OK

@@ -1,0 +1,102 @@
+"""The tables of the `class` commands."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from labctl import console
+from labctl.errors import FAILED, OK, LabError
+from labctl.paths import class_flag
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.classroom.results import ClassGrades, ClassStatus, Links, Outcomes, Person, StudentStatus
+
+STEPS = {
+    "none": Text("no change"),
+    "start": Text("start the lab"),
+    "exercise": Text("start the exercise"),
+    "fault": Text("inject the fault"),
+    "heal": Text("heal all faults"),
+    "reset": Text("reset the lab"),
+    "remove": Text("remove the lab and revoke the link"),
+    "stop": Text("power the lab off"),
+}
+STATES = {
+    "running": Text("running"),
+    "starting": Text("starting"),
+    "stopped": Text("stopped"),
+    "absent": Text("missing"),
+}
+
+
+def outcomes(result: Outcomes, *, as_json: bool) -> int:
+    """Returns the exit code."""
+    if as_json:
+        console.document(result.document())
+        return FAILED if result.failed else OK
+    if result.dry_run:
+        rows = [[one.id, _who(one), one.lab, STEPS[one.step]] for one in result.students]
+        console.table([Text("id"), Text("student"), Text("lab"), Text("planned action")], rows)
+        return OK
+    done = len(result.students) - len(result.failed)
+    console.line(Text("Done for {done} of {total} students.", done=done, total=len(result.students)))
+    return failures(result)
+
+
+def failures(result: Outcomes) -> int:
+    """Print each student's error. Returns the exit code."""
+    for one in result.students:
+        if error := one.error:
+            message = Text("{id} {name}: {state}", id=one.id, name=one.name, state=error.message)
+            console.error(LabError(message, details=error.details, fix=error.fix, code=error.code))
+    return FAILED if result.failed else OK
+
+
+def links(result: Links, *, with_teacher: bool = True) -> None:
+    """Not a table, which would break a link across lines."""
+    for one in result.students:
+        console.line(f"{one.id}\t{_who(one)}\t{one.url}")
+    if with_teacher:
+        console.line(
+            Text("The teacher's link opens every lab; do not hand it out:\n{url}", url=result.teacher)
+        )
+
+
+def status(result: ClassStatus) -> None:
+    rows = [
+        [
+            one.id,
+            _who(one),
+            STATES[one.state],
+            one.exercise or "",
+            _progress(one, result.time),
+            str(one.hints or ""),
+            Text("used") if one.solved else "",
+            str(one.done),
+        ]
+        for one in result.students
+    ]
+    headings = [Text("id"), Text("student"), Text("lab"), Text("exercise"), Text("failing check")]
+    console.table([*headings, Text("hints"), Text("solution"), Text("passed")], rows)
+    if result.students and not result.gateway:
+        command = f"labctl class serve{class_flag(result.name)}"
+        console.warning(Text("The gateway is not running, so no link works: {command}", command=command))
+
+
+def grades(result: ClassGrades) -> None:
+    rows = [
+        [one.id, _who(one), str(one.done), str(one.hints), ", ".join(one.solved)] for one in result.students
+    ]
+    console.table([Text("id"), Text("student"), Text("passed"), Text("hints"), Text("solutions used")], rows)
+
+
+def _who(person: Person) -> str:
+    return f"{person.name} ({person.number})" if person.number else person.name
+
+
+def _progress(student: StudentStatus, now: float) -> str:
+    if not student.failing:
+        return Text("passed") if student.passed else ""
+    first = student.failing[0]
+    return Text("{check}, for {minutes:.0f} min", check=first.id, minutes=max(0, now - first.since) / 60)

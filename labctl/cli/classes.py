@@ -1,0 +1,304 @@
+"""labctl class: the commands that start, run and end a class."""
+
+from __future__ import annotations
+
+import gc
+import json
+import signal
+from contextlib import AbstractContextManager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from labctl import console
+from labctl.cli import class_material, class_output, fault
+from labctl.cli.course_options import LangOption
+from labctl.cli.help import Group, add
+from labctl.cli.options import JsonOption, cli_context, showing_progress
+from labctl.context import Context
+from labctl.errors import OK, UsageError
+from labctl.paths import DEFAULT_CLASS, require_output_path
+from labctl.text import Text
+
+if TYPE_CHECKING:
+    from labctl.api.lab import Lab
+
+CLASS = typer.Option("--class", metavar="NAME", envvar="LABCTL_CLASS", help="Name of the class.")
+ClassOption = Annotated[str, CLASS]
+DryRun = Annotated[bool, typer.Option("--dry-run", help="Show what would be done, and change nothing.")]
+WHO = "Id, name or student number. Default: all students."
+Students = Annotated[list[str] | None, typer.Argument(metavar="[STUDENT]…", help=WHO)]
+StudentOption = Annotated[list[str] | None, typer.Option("--student", metavar="STUDENT", help=WHO)]
+Listen = Annotated[
+    str | None,
+    typer.Option(metavar="ADDRESS", help="Listen on this IP address instead of 127.0.0.1. Requires TLS."),
+]
+Port = Annotated[
+    int | None,
+    typer.Option("--port", metavar="PORT", min=1, max=65535, help="The gateway's port. Default: 8700."),
+]
+Host = Annotated[str | None, typer.Option(metavar="NAME", help="Host name to use in the links.")]
+Certificate = Annotated[Path | None, typer.Option(metavar="FILE", help="TLS certificate chain, as PEM.")]
+Key = Annotated[Path | None, typer.Option(metavar="FILE", help="The certificate's private key, as PEM.")]
+RESULTS = "labctl.classroom.results"
+
+
+def register(app: typer.Typer) -> None:
+    group = typer.Typer(cls=Group, help="Run a class: a lab and a link per student.", no_args_is_help=True)
+    add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=["labctl class up roster.xlsx"])
+    add(group, "status", status, result=f"{RESULTS}:ClassStatus")
+    add(group, "links", links, result=f"{RESULTS}:Links", examples=["labctl class links 07 --renew"])
+    examples = ["labctl class exercise day2/first-resource"]
+    add(group, "exercise", exercise, result=f"{RESULTS}:Outcomes", examples=examples)
+    add(group, "fault", inject, result=f"{RESULTS}:Outcomes", examples=["labctl class fault power-off node2"])
+    add(group, "heal", heal, result=f"{RESULTS}:Outcomes")
+    add(group, "reset", reset, result=f"{RESULTS}:Outcomes", examples=["labctl class reset 07"])
+    examples = ["labctl class report --csv grades.csv"]
+    add(group, "report", report, result=f"{RESULTS}:ClassGrades", examples=examples)
+    add(group, "serve", serve, result=[f"{RESULTS}:Links", f"{RESULTS}:ClassStatus"])
+    add(group, "down", down, result=f"{RESULTS}:Outcomes")
+    class_material.register(group)
+    app.add_typer(group, name="class")
+
+
+def up(
+    file: Annotated[Path, typer.Argument(metavar="FILE", help="Roster (CSV or xlsx), or class file (YAML).")],
+    name: Annotated[str | None, CLASS] = None,
+    listen: Listen = None,
+    port: Port = None,
+    host: Host = None,
+    certificate: Certificate = None,
+    key: Key = None,
+    overcommit: Annotated[
+        bool,
+        typer.Option("--overcommit", help="Start the labs even if memory or disk space seems too small."),
+    ] = False,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Start a lab for every student on this host, start the gateway, and print the links.
+
+    Run it again to add students, or to continue after an interruption or a reboot. Running labs are not
+    changed. A student can become root on this host, so use it only for students whom you trust.
+    """
+    from labctl.classroom import lifecycle
+
+    gateway = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
+    with _progress("up", quiet=as_json) as context:
+        result = lifecycle.up(
+            context, file, name=name, gateway=gateway, overcommit=overcommit, dry_run=dry_run
+        )
+    if as_json or result.links is None:
+        return class_output.outcomes(result, as_json=as_json)
+    class_output.links(result.links)
+    return class_output.failures(result)
+
+
+def status(name: ClassOption = DEFAULT_CLASS, as_json: JsonOption = False) -> int:
+    """Show each student's lab, exercise, failing check and use of help."""
+    from labctl.classroom import grades
+
+    result = grades.status(cli_context(), name)
+    if as_json:
+        console.document(result.document())
+    else:
+        class_output.status(result)
+    return OK
+
+
+def links(
+    students: Students = None,
+    name: ClassOption = DEFAULT_CLASS,
+    renew: Annotated[
+        bool, typer.Option("--renew", help="Revoke these students' links, and make new ones.")
+    ] = False,
+    renew_teacher: Annotated[
+        bool, typer.Option("--renew-teacher", help="Revoke the teacher's link, and make a new one.")
+    ] = False,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Print the links of the teacher and the students."""
+    from labctl.classroom import lifecycle
+
+    result = lifecycle.links(
+        cli_context(), name, students or (), renew=renew, renew_teacher=renew_teacher, dry_run=dry_run
+    )
+    if as_json:
+        console.document(result.document())
+    else:
+        class_output.links(result, with_teacher=renew_teacher or not students)
+    return OK
+
+
+def exercise(
+    target: Annotated[str, typer.Argument(metavar="EXERCISE", help="Exercise, day, or `path`.")],
+    students: StudentOption = None,
+    name: ClassOption = DEFAULT_CLASS,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Start an exercise in every lab. Students who are already working on it continue."""
+    from labctl.classroom import labs
+
+    with _progress("exercise", quiet=as_json) as context:
+        result = labs.act(
+            context, name, students or (), "exercise", lambda one: labs.start_exercise(one, target),
+            dry_run=dry_run,
+        )  # fmt: skip
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def inject(
+    kind: Annotated[str, fault.KIND],
+    nodes: Annotated[list[str] | None, fault.NODES] = None,
+    duration: Annotated[str, fault.DURATION] = "",
+    between: Annotated[str, fault.BETWEEN] = "",
+    daemon: Annotated[str, fault.DAEMON] = "",
+    disk: Annotated[str, fault.DISK] = "",
+    amount: Annotated[str, fault.AMOUNT] = "",
+    students: StudentOption = None,
+    name: ClassOption = DEFAULT_CLASS,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Inject a fault into every lab."""
+    from labctl.classroom import labs
+
+    def work(lab: Lab) -> None:
+        labs.working_lab(lab).inject_fault(
+            kind, *nodes or (), duration=duration, between=between, daemon=daemon, disk=disk, amount=amount
+        )
+
+    with _progress("fault", quiet=as_json) as context:
+        result = labs.act(context, name, students or (), "fault", lambda _: work, dry_run=dry_run)
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def heal(
+    students: StudentOption = None,
+    name: ClassOption = DEFAULT_CLASS,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Heal all faults in every lab."""
+    from labctl.classroom import labs
+
+    with _progress("heal", quiet=as_json) as context:
+        result = labs.act(context, name, students or (), "heal", lambda _: labs.heal, dry_run=dry_run)
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def reset(
+    students: Annotated[list[str], typer.Argument(metavar="STUDENT", help="Id, name or student number.")],
+    name: ClassOption = DEFAULT_CLASS,
+    recreate: Annotated[
+        bool, typer.Option("--recreate", help="Remove the lab with its snapshots, and create it again.")
+    ] = False,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Reset a student's lab to the start of their exercise. Their grades and their link are kept."""
+    from labctl.classroom import labs
+
+    with _progress("reset", quiet=as_json) as context:
+        result = labs.act(
+            context, name, students, "reset", lambda one: labs.reset(one, recreate=recreate), dry_run=dry_run
+        )
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def report(
+    name: ClassOption = DEFAULT_CLASS,
+    csv: Annotated[
+        Path | None, typer.Option("--csv", metavar="FILE", help="Also write the grades for a spreadsheet.")
+    ] = None,
+    as_json: JsonOption = False,
+    lang: LangOption = None,  # noqa: ARG001 - add() reads it
+) -> int:
+    """Show the grades. They remain after `class down`."""
+    from labctl import files
+    from labctl.classroom import grades
+
+    result = grades.report(cli_context(), name)
+    if csv:
+        require_output_path(csv)
+        with files.replacing(csv) as file:
+            file.write(grades.as_csv(result, cli_context()))
+    if as_json:
+        console.document(result.document())
+    else:
+        class_output.grades(result)
+    return OK
+
+
+def serve(
+    name: ClassOption = DEFAULT_CLASS,
+    listen: Listen = None,
+    port: Port = None,
+    host: Host = None,
+    certificate: Certificate = None,
+    key: Key = None,
+    stop: Annotated[bool, typer.Option("--stop", help="Stop the running gateway instead.")] = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Run the gateway in the foreground until Ctrl-C. `class up` starts it in the background."""
+    from labctl.classroom import grades, lifecycle
+    from labctl.classroom.serve import serve as run_gateway
+
+    context = cli_context()
+    changes = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
+    if stop:
+        if changes:
+            raise UsageError(Text("--stop takes no other settings."), fix="labctl class serve --stop")
+        lifecycle.stop_gateway(context, name)
+        if as_json:
+            console.document(grades.status(context, name).document())
+        return OK
+
+    def ready() -> None:
+        result = lifecycle.links(context, name)
+        if as_json:  # one line, because a script reads it while the gateway keeps running
+            console.line(json.dumps(result.document()))
+        else:  # without the token, because this may be a log
+            console.line(Text("The gateway listens at {url}.", url=result.teacher.partition("/teacher/")[0]))
+
+    gc.set_threshold(2000)  # main() has tuned the collector for short commands
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
+    with suppress(KeyboardInterrupt):
+        run_gateway(context, name, changes, ready)
+    return OK
+
+
+def down(
+    students: Students = None,
+    name: ClassOption = DEFAULT_CLASS,
+    keep: Annotated[
+        bool, typer.Option("--keep", help="Only power the labs off, and keep their content and the links.")
+    ] = False,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Remove the labs, revoke the links and stop the gateway. The grades are kept.
+
+    With STUDENT, the other students and the gateway continue.
+    """
+    from labctl.classroom import lifecycle
+
+    with _progress("down", quiet=as_json) as context:
+        result = lifecycle.down(context, name, students or (), keep=keep, dry_run=dry_run)
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def _given(**options: object) -> dict[str, object]:
+    """The options that were given, with absolute paths."""
+    return {
+        name: value.absolute() if isinstance(value, Path) else value
+        for name, value in options.items()
+        if value is not None
+    }
+
+
+def _progress(verb: str, *, quiet: bool) -> AbstractContextManager[Context]:
+    return showing_progress(f"labctl class {verb}", quiet=quiet)

@@ -1,0 +1,36 @@
+"""Divides the exercises into the core and the optional ones of each day."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from pydantic import RootModel
+
+from labctl.course.catalog import Catalog
+from labctl.course.exercise import Exercise
+from labctl.yamlfile.validate import load
+
+MINUTES_PER_DAY: Final = 210  # half of a seven-hour day
+
+
+@dataclass(frozen=True)
+class Day:
+    id: str
+    core: tuple[Exercise, ...]
+    optional: tuple[Exercise, ...]
+
+
+def days(course: Catalog) -> list[Day]:
+    """Every exercise once. An optional one stays on the day of its id."""
+    core = load(Path(__file__).with_suffix(".yaml"), RootModel[dict[str, list[str]]]).root
+    scheduled = {name for names in core.values() for name in names}
+    return [
+        Day(
+            day,
+            tuple(map(course.find, core.get(day, ()))),
+            tuple(exercise for exercise in course.of_day(day) if exercise.id not in scheduled),
+        )
+        for day in course.days
+    ]

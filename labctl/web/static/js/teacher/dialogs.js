@@ -1,0 +1,202 @@
+// The teacher's actions. Each asks first, and shows its command.
+import { t } from "../state/language.js";
+import { useQuery } from "../state/query.js";
+import { download, request } from "../state/server.js";
+import { state, update } from "../state/store.js";
+import { Button, Field, Loading, Notice } from "../ui/controls.js";
+import { Dialog } from "../ui/dialog.js";
+import { html, useState } from "../ui/html.js";
+
+const close = () => update({ dialog: null });
+const fail = ({ problem }) => update({ toast: { problem } });
+
+export const downloadGrades = () => download("api/grades.csv", `${state.status.name}-grades.csv`).catch(fail);
+
+/** action: the request; null while it is incomplete. */
+function Confirm({ name, title, action, command, children }) {
+  function agree() {
+    update({ dialog: null, toast: null });
+    request("POST", "api/actions", { body: action }).then(
+      (job) => update({ status: { ...state.status, job } }),
+      fail,
+    );
+  }
+  const footer = html`
+    <${Button} onClick=${close}>${t("Cancel")}<//>
+    <${Button} kind="danger" data-do="agree" disabled=${!action} onClick=${agree}>${title}<//>
+  `;
+  const option = state.status.name === "class" ? "" : ` --class ${state.status.name}`;
+  return html`
+    <${Dialog} name=${name} title=${title} footer=${footer} onClose=${close}>
+      ${children}
+      ${action &&
+      html`
+        <div class="command">
+          <pre><code>labctl class ${command}${option}</code></pre>
+        </div>
+      `}
+    <//>
+  `;
+}
+
+function Pending({ problem }) {
+  return problem
+    ? html`
+        <${Notice} tone="bad" role="alert"><p>${problem.message}</p><//>
+      `
+    : html`
+        <${Loading} />
+      `;
+}
+
+function Select({ label, name, value, onChange, children }) {
+  return html`
+    <${Field} label=${label}>
+      <select name=${name} value=${value} onChange=${(event) => onChange(event.target.value)}>
+        <option value="">${t("Choose…")}</option>
+        ${children}
+      </select>
+    <//>
+  `;
+}
+
+export function ExerciseDialog() {
+  const { data, problem } = useQuery("api/choices");
+  const [name, setName] = useState("");
+  const option = (exercise, mark) => html`
+    <option value=${exercise.id}>${exercise.title}${mark}</option>
+  `;
+  return html`
+    <${Confirm}
+      name="exercise"
+      title=${t("Start an exercise")}
+      command=${`exercise ${name}`}
+      action=${name && { step: "exercise", name }}
+    >
+      <p>
+        ${t("Every lab is reset to its start. Grades are kept, and students who are working on it continue.")}
+      </p>
+      ${data
+        ? html`
+            <${Select} label=${t("Exercise")} name="exercise" value=${name} onChange=${setName}>
+              ${data.days.map(
+                (day) => html`
+                  <optgroup label=${`${day.id}: ${day.title}`}>
+                    ${day.core.map((one) => option(one, ""))}
+                    ${day.optional
+                      .filter((one) => one.lab === "default")
+                      .map((one) => option(one, ` (${t("optional")})`))}
+                  </optgroup>
+                `,
+              )}
+            <//>
+          `
+        : html`
+            <${Pending} problem=${problem} />
+          `}
+    <//>
+  `;
+}
+
+export function FaultDialog() {
+  const { data, problem } = useQuery("api/choices");
+  const [name, setName] = useState("");
+  const [node, setNode] = useState("");
+  const kind = data?.faults.find((one) => one.kind === name);
+  const nodes = kind?.options.includes("nodes") ? [node] : [];
+  const action = kind &&
+    nodes.every(Boolean) && { step: "fault", fault: { action: "fault.inject", kind: name, nodes } };
+  return html`
+    <${Confirm}
+      name="fault"
+      title=${t("Inject a fault")}
+      action=${action}
+      command=${["fault", name, ...nodes].join(" ")}
+    >
+      <p>${t("The fault is injected into every lab, and stays until it is healed.")}</p>
+      ${data
+        ? html`
+            <${Select} label=${t("Fault")} name="kind" value=${name} onChange=${setName}>
+              ${data.faults.map(
+                (one) => html`
+                  <option value=${one.kind}>${one.kind}</option>
+                `,
+              )}
+            <//>
+          `
+        : html`
+            <${Pending} problem=${problem} />
+          `}
+      ${kind &&
+      html`
+        <p class="muted">${kind.about}</p>
+      `}
+      ${nodes.length > 0 &&
+      html`
+        <${Select} label=${t("Node")} name="node" value=${node} onChange=${setNode}>
+          ${data.nodes.map(
+            (one) => html`
+              <option value=${one}>${one}</option>
+            `,
+          )}
+        <//>
+      `}
+    <//>
+  `;
+}
+
+export function HealDialog() {
+  return html`
+    <${Confirm} name="heal" title=${t("Heal all faults")} action=${{ step: "heal" }} command="heal">
+      <p>${t("This also heals the faults that students have injected themselves.")}</p>
+    <//>
+  `;
+}
+
+export function ResetDialog({ student }) {
+  return html`
+    <${Confirm}
+      name="reset"
+      title=${t("Reset")}
+      action=${{ step: "reset", students: [student.id] }}
+      command=${`reset ${student.id}`}
+    >
+      <p>
+        ${t("The lab of {name} is reset to the start of the exercise. Grades are kept.", {
+          name: student.name,
+        })}
+      </p>
+    <//>
+  `;
+}
+
+export function LinksDialog() {
+  const { data, problem } = useQuery("api/links");
+  return html`
+    <${Dialog} name="links" title=${t("Students' links")} wide onClose=${close}>
+      <p>
+        ${t(
+          "A link gives access to a lab. Send each student only their own, and do not show this list on a projector.",
+        )}
+      </p>
+      ${data
+        ? html`
+            <table class="links">
+              <tbody>
+                ${data.students.map(
+                  ({ id, name, url }) => html`
+                    <tr>
+                      <th scope="row">${id} ${name}</th>
+                      <td>${url}</td>
+                    </tr>
+                  `,
+                )}
+              </tbody>
+            </table>
+          `
+        : html`
+            <${Pending} problem=${problem} />
+          `}
+    <//>
+  `;
+}

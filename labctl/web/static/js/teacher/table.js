@@ -1,0 +1,148 @@
+// One row per student.
+import { t } from "../state/language.js";
+import { tokenFragment } from "../state/server.js";
+import { update } from "../state/store.js";
+import { Badge, Button, Empty, Notice } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { ResetDialog } from "./dialogs.js";
+
+const STUCK_SECONDS = 15 * 60;
+
+export const isStuck = (student, now) =>
+  student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
+
+export function Failure({ problem, ...attributes }) {
+  return html`
+    <${Notice} tone="bad" role="alert" ...${attributes}>
+      <p>${problem.message}</p>
+      ${problem.fix &&
+      html`
+        <p><code>${problem.fix}</code></p>
+      `}
+    <//>
+  `;
+}
+
+function LabState({ student, waiting }) {
+  const [tone, icon, text] = waiting
+    ? ["info", "spinner", t("Waiting for your action")]
+    : {
+        running: ["good", "play", t("Running")],
+        starting: ["info", "spinner", t("Starting")],
+        stopped: ["warn", "power", t("Powered off")],
+        absent: ["bad", "failed", t("Missing")],
+      }[student.state];
+  return html`
+    <${Badge} tone=${tone} icon=${icon}>${text}<//>
+  `;
+}
+
+function Progress({ student, now }) {
+  if (student.passed)
+    return html`
+      <${Badge} tone="good" icon="done" data-passed>${t("Passed")}<//>
+    `;
+  if (!student.failing.length) return null;
+  const [{ id, task, since }] = student.failing;
+  const stuck = isStuck(student, now);
+  return html`
+    <div class="row wrap" data-failing=${id}>
+      ${task && t("Task {number}", { number: task })}
+      <code>${id}</code>
+      <${Badge} tone=${stuck ? "warn" : "neutral"} icon=${stuck ? "alert" : "clock"}>
+        ${t("{minutes} min", { minutes: Math.max(0, Math.floor((now - since) / 60)) })}
+      <//>
+    </div>
+  `;
+}
+
+function Row({ student, status: { time, job } }) {
+  const reset = () =>
+    update({
+      dialog: () => html`
+        <${ResetDialog} student=${student} />
+      `,
+    });
+  return html`
+    <tr data-student=${student.id} data-exercise=${student.exercise}>
+      <th scope="row">
+        <span class="muted">${student.id}</span>
+        ${student.name}
+        <span class="muted">${student.number}</span>
+      </th>
+      <td><${LabState} student=${student} waiting=${job?.waiting.includes(student.id)} /></td>
+      <td>${student.exercise}</td>
+      <td><${Progress} student=${student} now=${time} /></td>
+      <td data-hints=${student.hints}>${student.hints || ""}</td>
+      <td>
+        ${student.solved &&
+        html`
+          <${Badge} tone="warn" icon="bulb" data-solved>${t("Used")}<//>
+        `}
+      </td>
+      <td>${student.done}</td>
+      <td>
+        <div class="row">
+          <a
+            class="button"
+            data-do="join"
+            href=${`../${student.id}/${tokenFragment()}`}
+            target="_blank"
+            rel="noopener"
+          >
+            <${Icon} name="terminal" />
+            ${t("Join")}
+            <span class="unseen">${student.name}</span>
+          </a>
+          <${Button} icon="restart" data-do="reset" disabled=${job?.waiting.length > 0} onClick=${reset}>
+            ${t("Reset")}
+            <span class="unseen">${student.name}</span>
+          <//>
+        </div>
+      </td>
+    </tr>
+  `;
+}
+
+export function StudentTable({ status }) {
+  if (!status.students.length) {
+    return html`
+      <${Empty} icon="list" title=${t("The class has no students")}>
+        <code>labctl class up roster.csv</code>
+      <//>
+    `;
+  }
+  const headings = [
+    t("Student"),
+    t("Lab"),
+    t("Exercise"),
+    t("Failing check"),
+    t("Hints"),
+    t("Solution"),
+    t("Exercises passed"),
+  ];
+  return html`
+    <div class="card class-table">
+      <table>
+        <thead>
+          <tr>
+            ${headings.map(
+              (heading) => html`
+                <th scope="col">${heading}</th>
+              `,
+            )}
+            <th scope="col"><span class="unseen">${t("Actions")}</span></th>
+          </tr>
+        </thead>
+        <tbody>
+          ${status.students.map(
+            (student) => html`
+              <${Row} key=${student.id} student=${student} status=${status} />
+            `,
+          )}
+        </tbody>
+      </table>
+    </div>
+  `;
+}

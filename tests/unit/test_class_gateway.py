@@ -1,0 +1,165 @@
+"""A class's gateway as a real process on loopback, and `class` commands. No lab is started."""
+
+from __future__ import annotations
+
+import json
+import socket
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import pytest
+import requests
+from websockets.exceptions import ConnectionClosed, InvalidStatus
+
+from labctl.classroom import grades, lifecycle, process
+from labctl.classroom.record import GatewaySettings, Store
+from labctl.classroom.roster import Entry
+from labctl.context import Context
+from tests.rig.classroom import PageClient, certificate_for, free_port
+from tests.rig.errors import raises_code
+
+NAME = "ha"
+
+
+@pytest.fixture(scope="module")
+def context(tmp_path_factory):
+    made = Context(state_dir=tmp_path_factory.mktemp("c"))
+    with made.active():
+        store = Store(NAME)
+        gateway = GatewaySettings(port=free_port())
+        entries = [Entry("=Kim"), Entry("이수민"), Entry("Oh")]
+        record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update={"gateway": gateway}))
+        process.start(store, record, made.say)
+    yield made
+    lifecycle.stop_gateway(made, NAME)
+
+
+def page(context, student, *, as_=None):
+    """A client of a student's page or the teacher's, by default with its own token."""
+    links = lifecycle.links(context, NAME)
+    urls = {"teacher": links.teacher, **{one.id: one.url for one in links.students}}
+    labs = {one.id: one.lab for one in grades.status(context, NAME).students}
+    client = PageClient(urls[student], labs.get(student))
+    client.token = urlsplit(urls[as_ or student]).fragment.removeprefix("token=")
+    return client
+
+
+def refused(client, path="events"):
+    with pytest.raises(InvalidStatus) as caught, client.socket(path):
+        pass
+    return caught.value.response.status_code
+
+
+def test_a_link_opens_its_own_page(context):
+    own = page(context, "01")
+    assert own.get("/api/session")["labs"] == [own.lab]
+    assert own.request("GET", "/js/main.js").ok
+    with own.events() as events:
+        assert events.until("state")["phase"] == "absent"
+
+
+def test_a_link_opens_no_other_page_or_lab(context):
+    other = page(context, "02", as_="01")
+    assert other.request("GET", "/api/session").status_code == 401
+    assert refused(other) == refused(other, "terminals/node1") == 401
+    for path in ("/api/status", "/api/links", "/api/grades.csv"):
+        assert page(context, "teacher", as_="01").request("GET", path).status_code == 401
+    own = page(context, "01")
+    assert own.request("GET", f"/api/labs/{other.lab}/snapshots").json()["error"]["code"] == "lab.not_found"
+    assert own.request("GET", f"/api/%2e%2e/%2e%2e/02/api/labs/{other.lab}/snapshots").status_code == 404
+
+
+@pytest.mark.parametrize("headers", [{"Host": "example.test"}, {"Origin": "http://example.test"}])
+def test_another_host_or_origin_is_refused(context, headers):
+    assert page(context, "teacher").request("GET", "/api/status", headers=headers).status_code == 403
+
+
+def test_the_student_sees_the_teacher_come_and_go(context):
+    with page(context, "01").events() as events:
+        events.until("visitors", lambda one: one["count"] == 0)
+        with page(context, "01", as_="teacher").terminal("node1"):
+            events.until("visitors", lambda one: one["count"] == 1)
+        events.until("visitors", lambda one: one["count"] == 0)
+
+
+def test_renewing_a_link_closes_its_page_and_no_other(context):
+    old = page(context, "02")
+    with old.socket("events") as closed, page(context, "01").socket("events") as kept:
+        lifecycle.links(context, NAME, ["이수민"], renew=True)
+        with pytest.raises(ConnectionClosed):  # noqa: PT012
+            for _ in range(100):
+                closed.recv(60)
+        assert kept.ping().wait(60)
+    assert old.request("GET", "/api/session").status_code == 401
+    assert page(context, "02").get("/api/session")
+
+
+def test_a_failed_action_names_each_students_error(context):
+    teacher = page(context, "teacher")
+    job = teacher.act(step="heal", students=["01", "02"])
+    assert {one["id"]: one["error"]["code"] for one in job["outcomes"]} == dict.fromkeys(
+        ("01", "02"), "lab.not_found"
+    )
+    assert teacher.act(step="exercise", name="nothing")["error"]["code"] == "exercise.not_found"
+
+
+def test_a_removed_student_has_grades_but_no_link(context):
+    old = page(context, "03")
+    assert lifecycle.down(context, NAME, ["Oh"], dry_run=True).students[0].step == "remove"
+    assert old.get("/api/session")
+    assert not lifecycle.down(context, NAME, ["Oh"]).failed
+    for old.token in (old.token, ""):  # noqa: B020
+        assert old.request("GET", "/api/session").status_code == 401
+    rows = page(context, "teacher").request("GET", "/api/grades.csv").content.decode("utf-8-sig").splitlines()
+    assert [row.split(",")[1] for row in rows[1:]] == ['"\'=Kim"', '"이수민"', '"Oh"']
+
+
+def test_a_dry_run_changes_nothing_and_capacity_is_checked_first(tmp_path):
+    own, file = Context(state_dir=tmp_path / "state"), tmp_path / "c.yaml"
+    (tmp_path / "r.csv").write_text("name\n" + "Kim\n" * 999)
+    file.write_text(json.dumps({"roster": "r.csv", "lab": {"nodes": 16}}))
+    planned = lifecycle.up(own, file, overcommit=True, dry_run=True)
+    assert len({one.lab for one in planned.students if one.step == "start"}) == 999
+    assert not own.state_dir.exists()
+    with raises_code("class.no_capacity"):
+        lifecycle.up(own, file)
+    with raises_code("class.not_found"):
+        grades.status(own, "class")
+
+
+def test_a_second_up_or_down_is_refused(context):
+    with context.active(), Store(NAME).locked("lifecycle", 0), raises_code("class.busy"):
+        lifecycle.down(context, NAME)
+
+
+@pytest.mark.parametrize(
+    ("values", "code"),
+    [
+        ({"listen": "127.0.0.1"}, "class.tls_required"),
+        ({"listen": "lab.example.test", "certificate": "c", "key": "k"}, "class.invalid_address"),
+        ({"listen": "::", "certificate": "c", "key": "k"}, "class.host_required"),
+        ({"certificate": Path(__file__)}, "class.bad_certificate"),
+    ],
+)
+def test_unsafe_or_unusable_settings_are_refused(values, code):
+    with raises_code(code):
+        process.require_valid(GatewaySettings(**values))
+
+
+def test_other_settings_restart_the_gateway_with_tls(context, tmp_path):
+    certificate, key = certificate_for("localhost", tmp_path)
+    tls = GatewaySettings(
+        listen="127.0.0.1", port=free_port(), host="localhost", certificate=certificate, key=key
+    )
+    with context.active():
+        store = Store(NAME)
+        before = store.load().gateway.port
+        process.start(store, store.change(lambda now: now.model_copy(update={"gateway": tls})), context.say)
+    url, _, token = lifecycle.links(context, NAME).teacher.partition("#token=")
+    with requests.Session() as session:
+        session.trust_env = False
+        headers = {"Authorization": f"Bearer {token}"}
+        answer = session.get(f"{url}api/status", headers=headers, verify=certificate, timeout=60)
+    assert answer.json()["gateway"] == f"https://localhost:{tls.port}"
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", before), 10)

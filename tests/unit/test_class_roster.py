@@ -1,0 +1,149 @@
+"""Rosters as spreadsheets save them, the students of a class over time, and CSV for Excel."""
+
+from __future__ import annotations
+
+import csv
+import io
+import unicodedata
+import zipfile
+
+import openpyxl
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from labctl.classroom import class_file, roster, spreadsheet
+from labctl.classroom.record import ClassRecord
+from labctl.classroom.roster import Entry
+from tests.rig.errors import raises_code
+
+KOREAN = [Entry("김민수", "2701"), Entry("김민수", "2702"), Entry("이똠방", "2703")]
+ROWS = [
+    ["2027년 고가용성 과정"],
+    [],
+    ["번호", "학번", "성 명"],
+    [1, 2701, "김민수"],
+    ["", "", ""],
+    [2, 2702, " 김민수"],
+    ["번호", "학번", "성 명"],
+    [3, 2703, "이똠방"],
+]
+
+
+@pytest.fixture
+def read(tmp_path):
+    def read(content, name="roster.csv"):
+        (tmp_path / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+        return roster.read(tmp_path / name)
+
+    return read
+
+
+def workbook(*sheets):
+    book, out = openpyxl.Workbook(), io.BytesIO()
+    for rows in sheets:
+        sheet = book.create_sheet()
+        for row in rows:
+            sheet.append(row)
+    book.save(out)
+    return out.getvalue()
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "cp949"])
+@pytest.mark.parametrize(("delimiter", "end"), [(",", "\r\n"), (";", "\n"), ("\t", "\r")])
+def test_text_in_any_form(read, encoding, delimiter, end):
+    assert read(end.join(delimiter.join(map(str, row)) for row in ROWS).encode(encoding)) == KOREAN
+
+
+def test_a_workbook_whose_roster_is_not_its_first_sheet_or_has_another_suffix(read):
+    assert read(workbook([["notes"]], ROWS), "ROSTER.CSV") == KOREAN
+
+
+@pytest.mark.parametrize(
+    ("text", "names"),
+    [
+        ("Name\nKim\n\nKim\n", ["Kim", "Kim"]),
+        ("name\nDoe, Jane\n", ["Doe, Jane"]),
+        ('sep=;\nNo.;Full name\n1;"Doe; Jane"\n', ["Doe; Jane"]),
+        ("First name,Last name\nJane,Doe\n", ["Jane Doe"]),
+        ("성,이름\n김,민수\n", ["김민수"]),
+        ("Student\nname,group\nKim,a\n", ["Kim"]),
+        (unicodedata.normalize("NFD", "이름\n김민수\n"), ["김민수"]),
+        ('name,x\n"Kim\x1b[2J\n\u202eLee",1\n', ["Kim[2J Lee"]),
+        ("name\nGröße Müller\n".encode("cp1252"), ["Größe Müller"]),
+    ],
+)
+def test_names(read, text, names):
+    assert [entry.name for entry in read(text)] == names
+
+
+def bomb():
+    out = io.BytesIO()
+    with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
+        archive.writestr("[Content_Types].xml", bytes(spreadsheet.MAX_UNPACKED_BYTES + 1))
+    return out.getvalue()
+
+
+@pytest.mark.parametrize(
+    ("content", "code"),
+    [
+        ("Kim\nLee\n", "roster.no_name_column"),
+        ("", "roster.no_name_column"),
+        ("name\n", "roster.size"),
+        ("name\n" + "Kim\n" * 1000, "roster.size"),
+        ("name,id\nKim,1\n,2\n", "roster.bad_row"),
+        ("name,email\nKim,a@example.test\nLee,A@example.test\n", "roster.bad_row"),
+        ("name\n???\n", "roster.bad_row"),
+        ('name,id\n"Kim,1\nLee,2\n', "roster.unreadable"),
+        (spreadsheet.OLE + bytes(100), "roster.unreadable"),
+        (lambda: workbook(ROWS)[:-200], "roster.unreadable"),
+        (bomb, "roster.unreadable"),
+        (lambda: b"x" * (spreadsheet.MAX_BYTES + 1), "roster.unreadable"),
+    ],
+    ids=range(12),
+)
+def test_what_is_refused(read, content, code):
+    with raises_code(code):
+        read(content() if callable(content) else content)
+
+
+def test_a_class_file_has_paths_relative_to_itself(tmp_path):
+    (tmp_path / "r.csv").write_text("name\nKim\n")
+    (tmp_path / "c.YML").write_text("roster: r.csv\nname: ha\nlab: {file: lab.yaml, nodes: 3}\n")
+    found = class_file.read(tmp_path / "c.YML")
+    assert (found.name, found.entries, list(found.settings)) == ("ha", [Entry("Kim")], ["lab"])
+    assert found.settings["lab"].file == tmp_path / "lab.yaml"
+
+
+def test_students_keep_their_id_and_link_when_the_roster_changes():
+    first, _ = ClassRecord(name="c").with_roster([Entry("Kim"), Entry("Kim"), Entry("Lee", "7"), Entry("Oh")])
+    edited = [Entry("Ahn"), Entry("Yi", "7"), Entry("KIM", "1"), Entry("Kim", "2"), Entry("Kim", "3")]
+    second, absent = first.with_roster(edited)
+    assert [(one.id, one.name, one.number) for one in second.students] == [
+        ("01", "KIM", "1"), ("02", "Kim", "2"), ("03", "Yi", "7"), ("04", "Oh", ""), ("05", "Ahn", ""),
+        ("06", "Kim", "3"),
+    ]  # fmt: skip
+    assert [one.token for one in second.students[:4]] == [one.token for one in first.students]
+    assert [one.name for one in absent] == ["Oh"]
+    assert second.with_roster(edited[::-1])[0] == second
+
+
+def test_a_student_is_selected_by_id_number_or_a_name_of_their_own():
+    record, _ = ClassRecord(name="c").with_roster(KOREAN)
+    assert [one.id for one in record.select(["2", "2701", unicodedata.normalize("NFD", "이똠방")])] == [
+        "02", "01", "03",
+    ]  # fmt: skip
+    with raises_code("class.ambiguous_student"):
+        record.select(["김민수"])
+    with raises_code("class.student_not_found"):
+        record.select([""])
+
+
+@settings(derandomize=True, max_examples=150, deadline=None)
+@given(st.text('=+-@\uff1d \t;,"\n1김', max_size=8))
+def test_no_exported_cell_is_a_formula(cell):
+    data = spreadsheet.to_csv([[cell, 3]])
+    assert data.startswith(b"\xef\xbb\xbf")
+    [[text, number]] = csv.reader(io.StringIO(data.decode("utf-8-sig"), newline=""))
+    assert (text.replace("'", ""), number) == (cell, "3")
+    assert not any(part.strip().startswith(tuple("=+-@\uff1d")) for part in text.split(";"))

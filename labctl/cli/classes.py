@@ -168,7 +168,13 @@ def inject(
 
     def work(lab: Lab) -> None:
         labs.working_lab(lab).inject_fault(
-            kind, *nodes or (), duration=duration, between=between, daemon=daemon, disk=disk, amount=amount
+            kind,
+            *nodes or (),
+            duration=duration or None,
+            between=between,
+            daemon=daemon,
+            disk=disk,
+            amount=amount,
         )
 
     with _progress("fault", quiet=as_json) as context:

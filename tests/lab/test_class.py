@@ -122,7 +122,6 @@ def test_a_lesson_in_the_browser(file):
         expect(teacher.page.locator("h1")).to_contain_text(HANGUL)
         teacher.assert_no_markup()
         teacher.assert_accessible()
-        teacher.page.screenshot(path=file.with_name("teacher.png"))
         with teacher.page.expect_download() as download:
             teacher.press("grades")
         assert "김민수" in download.value.path().read_text("utf-8-sig")

@@ -27,7 +27,7 @@ function Header() {
   return html`
     <header class="row">
       <img src="favicon.svg" alt="" width="28" height="28" />
-      <h1 class="grow">
+      <h1 class="grow row">
         ${t("Teacher's page")}
         <span class="muted">${state.status?.name}</span>
       </h1>
@@ -123,7 +123,7 @@ function Content() {
     html`
       <${Notice} tone="bad" icon="split" role="alert">
         <p>
-          ${t("The server does not answer.")}
+          ${t("The server does not answer.")}${" "}
           <code>labctl class serve</code>
         </p>
       <//>

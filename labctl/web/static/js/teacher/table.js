@@ -67,9 +67,11 @@ function Row({ student, status: { time, job } }) {
   return html`
     <tr data-student=${student.id} data-exercise=${student.exercise}>
       <th scope="row">
-        <span class="muted">${student.id}</span>
-        ${student.name}
-        <span class="muted">${student.number}</span>
+        <div class="row">
+          <span class="muted">${student.id}</span>
+          ${student.name}
+          <span class="muted">${student.number}</span>
+        </div>
       </th>
       <td><${LabState} student=${student} waiting=${job?.waiting.includes(student.id)} /></td>
       <td>${student.exercise}</td>
@@ -87,17 +89,22 @@ function Row({ student, status: { time, job } }) {
           <a
             class="button"
             data-do="join"
+            aria-label=${`${t("Join")}: ${student.name}`}
             href=${`../${student.id}/${tokenFragment()}`}
             target="_blank"
             rel="noopener"
           >
             <${Icon} name="terminal" />
             ${t("Join")}
-            <span class="unseen">${student.name}</span>
           </a>
-          <${Button} icon="restart" data-do="reset" disabled=${job?.waiting.length > 0} onClick=${reset}>
+          <${Button}
+            icon="restart"
+            data-do="reset"
+            aria-label=${`${t("Reset")}: ${student.name}`}
+            disabled=${job?.waiting.length > 0}
+            onClick=${reset}
+          >
             ${t("Reset")}
-            <span class="unseen">${student.name}</span>
           <//>
         </div>
       </td>
@@ -132,7 +139,7 @@ export function StudentTable({ status }) {
                 <th scope="col">${heading}</th>
               `,
             )}
-            <th scope="col"><span class="unseen">${t("Actions")}</span></th>
+            <th scope="col">${t("Actions")}</th>
           </tr>
         </thead>
         <tbody>

@@ -421,9 +421,9 @@ def test_markup_in_exercises_and_journals_stays_text(lab, tab):
 def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):
     other = make_lab(f"{lab.name}-qdevice")
     choose_exercise(tab, "day2/qdevice")
-    expect(tab.see(dialog="course.continue").locator(".command")).to_contain_text(other.name)
+    tab.see(dialog="course.continue")
     tab.assert_accessible()
-    tab.agree()
+    tab.agree("exercise day2/qdevice --yes")
     expect(tab.page.locator("select.lab")).to_have_value(other.name, timeout=1_200_000)
     tab.see(assignment="day2/qdevice")
     tab.run("qdevice", "test $(hostname -s) = qdevice")

@@ -81,7 +81,9 @@ def _attempt(work: Work, lab: Lab) -> LabError | None:
 
 def start(record: ClassRecord, lab: Lab) -> str:
     """Create, continue or repair the lab. Returns its family."""
-    options: dict[str, Any] = dict(record.lab) | {"family": record.lab.family or record.family}
+    options: dict[str, Any] = dict(record.lab)
+    if (record.lab.family or "auto").lower() == "auto":
+        options["family"] = record.family
     if lab.exists:
         with contextlib.suppress(LabError):  # a start that was killed early has stored no options
             lab.resolved()

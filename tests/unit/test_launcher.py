@@ -359,6 +359,13 @@ def test_the_package_managers_output_goes_to_a_log(only_apt: Clone, words: tuple
     assert "Unpacking" in (only_apt.root / ".venv-packages.log").read_text()
 
 
+def test_of_the_class_commands_only_up_installs(only_apt: Clone) -> None:
+    lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in"))
+    for words, calls in ((("status",), 0), (("up", "roster.csv"), 1)):
+        assert only_apt.lab("class", *words).rc == 0
+        assert sum(line.startswith("apt") for line in only_apt.log()) == calls
+
+
 def test_a_failed_installation_shows_its_reason_and_names_the_log(only_apt: Clone) -> None:
     lacking(only_apt, "conmon", apt_get="echo 'E: broken mirror'; exit 100")
     result = only_apt.lab("up")

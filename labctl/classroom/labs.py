@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from labctl.api.course.following import attempt_state
 from labctl.api.course.teaching import require_known
 from labctl.api.handle import operation
 from labctl.api.lab import Lab
@@ -49,7 +50,7 @@ def for_each(
     dry_run: bool = False,
     on_outcome: Callable[[Outcome], object] = lambda _: None,
 ) -> Outcomes:
-    """Do the work in each student's lab. The current context must be active; it is told of each result."""
+    """Do the work in each student's lab. Each result is reported to the active context."""
     context = current()
 
     def one(student: Student) -> Outcome:
@@ -104,7 +105,7 @@ def reset(record: ClassRecord, *, recreate: bool = False) -> Work:
     """Back to the start of the active exercise, or else to the state of a new lab."""
 
     def work(lab: Lab) -> None:
-        exercise = lab.course(record.courses).exercises().active
+        exercise = attempt_state(lab).active
         if recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
             start(record, lab)

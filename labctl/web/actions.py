@@ -199,8 +199,7 @@ class Drill(LabAction):
         return {key: value for key, value in given.items() if value not in (None, "")}
 
 
-class StartExercise(CourseAction):
-    action: Literal["course.start"]
+class ExerciseAction(CourseAction):
     name: Word | None = None
     reset: bool = False
 
@@ -211,23 +210,21 @@ class StartExercise(CourseAction):
     def words(self) -> list[str]:
         return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
 
+
+class StartExercise(ExerciseAction):
+    action: Literal["course.start"]
+
     def on_course(self, course: Course) -> Result:
         return course.start(self.name, reset=self.reset)
 
 
-class ContinueElsewhere(CourseAction):
+class ContinueElsewhere(ExerciseAction):
     """Like course.start, but it creates or resets the second lab that the exercise needs."""
 
     action: Literal["course.continue"]
-    name: Word | None = None
-    reset: bool = False
-
-    @property
-    def destructive(self) -> bool:
-        return True
 
     def words(self) -> list[str]:
-        return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset), "--yes"]
+        return [*super().words(), "--yes"]
 
     def run(self, lab: Lab, settings: Settings) -> Result:
         by_launcher = settings.program != "labctl"  # an installed labctl never installs packages unasked

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import itertools
 import re
-import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -13,11 +12,11 @@ from typing import Any
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
 from labctl.web import vendor
+from tests.rig.web import browser_program
 
 SECONDS = 240  # for any one thing, on a slow machine
 SCREEN = {"width": 1366, "height": 768}
 THEMES = ("light", "dark")
-PROGRAMS = ("chromium", "chromium-browser", "google-chrome")
 PROMPT = re.compile(r"[#$>]\s*$")
 HANGUL = re.compile("[가-힣]")
 MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>"
@@ -28,8 +27,7 @@ AXE_RUN = """async () => (await axe.run({resultTypes: ["violations"]})).violatio
 
 @contextmanager
 def chromium() -> Iterator[Browser]:
-    program = next(filter(None, map(shutil.which, PROGRAMS)), None)
-    assert program, "Chromium is not installed; `./lab test` installs it"
+    program = browser_program()
     expect.set_options(timeout=SECONDS * 1000)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(

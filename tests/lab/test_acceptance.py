@@ -18,7 +18,7 @@ from labctl.lab.down import labs
 from labctl.paths import image_store, state_root
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver, labctl, refused
+from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.host_snapshot import of_the_lab
 
 SECONDS = 1200
@@ -43,10 +43,8 @@ def family(image, tmp_path, monkeypatch):
     monkeypatch.delenv("LABCTL_ACCEPTANCE", raising=False)
     store = ImageStore(image_store())
     store.graph_root.mkdir(parents=True)
-    run(["cp", "-al", source / "overlay", store.graph_root], timeout=PATIENCE)
-    run(
-        ["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=PATIENCE
-    )
+    run(["cp", "-al", source / "overlay", store.graph_root], timeout=TIMEOUT)
+    run(["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=TIMEOUT)
     for tag in store.names("localhost/labctl/node"):
         store.podman("untag", tag, tag, timeout=60)
     ranks = iter(range(-99, 0))
@@ -147,7 +145,7 @@ def test_an_interrupted_fallback_leaves_no_lab_and_no_verdict(family, tmp_path, 
     wait_until(
         "the temporary lab to be removed",
         lambda: not labs() and not any(of_the_lab(NAME).values()),
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
         every=1,
         last_seen=lambda: str(of_the_lab(NAME)),
     )

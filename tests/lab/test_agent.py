@@ -251,7 +251,7 @@ def test_an_interrupted_test_leaves_nothing(lab, write, tmp_path, during, number
             return lab.on("node1", "test", "-e", state, check=False).ok
         return any(each.is_promoted for each in lab.view(*NODES).resources)
 
-    wait_until(during, reached, timeout=lab.patience, every=0.5, last_seen=lambda: begun.said)
+    wait_until(during, reached, timeout=lab.timeout, every=0.5, last_seen=lambda: begun.said)
     begun.signal(number)
     assert begun.end() == (INTERRUPTED if number == signal.SIGINT else -number)
     if number == signal.SIGKILL:

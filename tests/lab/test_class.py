@@ -14,7 +14,7 @@ from labctl.errors import BUSY, FAILED
 from labctl.paths import state_root, students_root
 from labctl.wait import wait_until
 from tests.rig.classroom import PageClient, free_port
-from tests.rig.driver import LABCTL, PATIENCE, Begun, labctl
+from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
 
 NAME, EXERCISE = "t-class", "own/file"
@@ -78,7 +78,7 @@ def file(image, tmp_path_factory):
 @pytest.mark.timeout(1800)
 def test_up_continues_after_a_kill_and_leaves_running_labs_alone(file):
     killed = Begun([*LABCTL, "class", "up", str(file), "--class", NAME], file.with_name("up.log"), None)
-    wait_until("the first lab", labs, timeout=PATIENCE, every=0.5)
+    wait_until("the first lab", labs, timeout=TIMEOUT, every=0.5)
     assert labctl("class", "up", str(file), "--class", NAME, check=False).rc == BUSY
     links = class_("links")
     killed.signal(signal.SIGKILL)

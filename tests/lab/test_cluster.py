@@ -15,7 +15,7 @@ from labctl.bubble.outside import outbound_command
 from labctl.engine.base import State
 from labctl.run import run, spawn
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, LABCTL, PATIENCE, ROOT, Driver
+from tests.rig.driver import ALL, LABCTL, ROOT, TIMEOUT, Driver
 
 
 def test_ssh_with_the_labs_key(calm: Driver) -> None:
@@ -169,7 +169,7 @@ def test_forward_reaches_a_node(calm: Driver) -> None:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]
     begun = calm.begin("forward", f"{port}:node2:22")
-    wait_until("the forwarded port", lambda: _tcp("127.0.0.1", port), timeout=PATIENCE)
+    wait_until("the forwarded port", lambda: _tcp("127.0.0.1", port), timeout=TIMEOUT)
     with socket.create_connection(("127.0.0.1", port), timeout=10) as connection:
         assert connection.recv(64).startswith(b"SSH-2.0-")
     begun.signal(signal.SIGINT)

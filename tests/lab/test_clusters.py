@@ -11,7 +11,7 @@ from labctl.course.exercise import Exercise
 from labctl.engine.base import State
 from labctl.wait import wait_until
 from tests.rig.contract import IN_SCENARIOS, Starts, hold
-from tests.rig.driver import ALL, FQDN, PATIENCE, Driver, dos
+from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos
 
 SITES = (ALL[:2], ALL[2:])
 
@@ -82,7 +82,7 @@ def test_a_cluster_takes_the_device(qdevice: Driver) -> None:
     def votes() -> bool:
         return "Total votes:      5" in qdevice.on("node1", "corosync-quorumtool", "-s", check=False).stdout
 
-    wait_until("the device to vote", votes, timeout=PATIENCE)
+    wait_until("the device to vote", votes, timeout=TIMEOUT)
     assert validated(qdevice) == []
     qdevice.on("node1", "pcs", "quorum", "device", "remove")
 

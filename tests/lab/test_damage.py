@@ -11,7 +11,7 @@ import pytest
 
 from labctl.errors import BAD_FILE, BUSY, FAILED, INTERRUPTED, OK
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver, labctl, refused
+from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 
 TWO = ("--nodes", "2", "--until", "nodes")
@@ -93,9 +93,9 @@ def test_two_at_once(make_lab: MakeLab) -> None:
         refused(lab("down", check=False), BUSY, str(begun.pid))
         second = lab.log / "second"
         second.mkdir()
-        patient = Driver("t-two")
-        patient.log = second
-        waiting = patient.begin("up", *TWO, "--wait", str(int(PATIENCE)))
+        waiter = Driver("t-two")
+        waiter.log = second
+        waiting = waiter.begin("up", *TWO, "--wait", str(int(TIMEOUT)))
         waiting.await_words("waiting for `labctl up --lab t-two`")
     finally:
         begun.signal(signal.SIGCONT)
@@ -117,7 +117,7 @@ def test_a_killed_start_still_sets_the_labs_passwords(make_lab: MakeLab, tmp_pat
     file.write_text("x-lab: {credentials: {root_password: 'r00t %n \"x', hacluster_password: other}}")
     begun = lab.begin("up", *TWO, "--override", str(file))
     begun.await_words("node2: creating")
-    wait_until("a node to exist", lab.engine.observe, timeout=PATIENCE, every=0.01)
+    wait_until("a node to exist", lab.engine.observe, timeout=TIMEOUT, every=0.01)
     begun.kill()
     lab.up(*TWO, "--override", str(file))
     checks = lab.json("validate", check=False)["checks"]

@@ -15,7 +15,7 @@ from labctl.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from labctl.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.guest.scripts.drill_log import RECORD, START
 from labctl.wait import wait_until
-from tests.rig.driver import LABCTL, PATIENCE, Begun, Driver, labctl, refused
+from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 
 LONG = 900.0  # s; a drill on a slow machine
@@ -147,7 +147,7 @@ def test_a_write_that_was_lost_is_told(pair: Driver) -> None:
         command = ["sh", "-c", f'{find} && dd if=/dev/zero of="$disk" {where}']
         return any(pair.on(node, *command, check=False).ok for node in ("node1", "node2"))
 
-    wait_until("a node to overwrite it", overwritten, timeout=PATIENCE)
+    wait_until("a node to overwrite it", overwritten, timeout=TIMEOUT)
     assert one.end(LONG) == FAILED
     told = json.loads(one.said[one.said.index("{\n") :])
     assert failed(told) == {"drill.writes"}

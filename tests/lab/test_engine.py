@@ -15,7 +15,7 @@ from labctl.errors import TimedOut
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
-from tests.rig.driver import PATIENCE, Driver
+from tests.rig.driver import TIMEOUT, Driver
 from tests.rig.engine_contract import *  # noqa: F403  the tests themselves
 from tests.rig.engine_contract import NAME, TARGET, TROUBLE, Bench, State
 
@@ -61,9 +61,9 @@ def test_a_hanging_command_leaves_nothing_behind(bench: Bench) -> None:
 def test_the_console_shows_what_a_broken_init_said(bench: Bench) -> None:
     bench.make("node1", File("/usr/sbin/init", b"#!/bin/sh\necho init is broken; exit 1\n", mode=0o755))
     bench.engine.start("node1")
-    wait_until("the console", lambda: "init is broken" in bench.engine.console("node1"), timeout=PATIENCE)
+    wait_until("the console", lambda: "init is broken" in bench.engine.console("node1"), timeout=TIMEOUT)
     # It says so before it ends.
-    wait_until("node1 to be off", lambda: bench.state() is State.OFF, timeout=PATIENCE)
+    wait_until("node1 to be off", lambda: bench.state() is State.OFF, timeout=TIMEOUT)
 
 
 @ONLY_PODMAN

@@ -13,7 +13,7 @@ import pytest
 from labctl.errors import HOST_LACKS, USAGE
 from labctl.faults import active
 from labctl.wait import wait_until
-from tests.rig.driver import LABCTL, PATIENCE, Begun, Driver, labctl, refused
+from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, inject, tables
 
@@ -49,7 +49,7 @@ def test_the_labs_daemon_is_killed(lab: Driver) -> None:
     inject(lab, "cut", "node3", "--network", "storage", "--for", "20s")
     lab.inside("kill", "-9", str(daemon_of(lab)))
     assert tables(lab)
-    wait_until("its end", lambda: not active(lab.paths), timeout=PATIENCE)
+    wait_until("its end", lambda: not active(lab.paths), timeout=TIMEOUT)
     assert tables(lab) == []
 
 

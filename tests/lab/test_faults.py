@@ -14,7 +14,7 @@ from labctl import packaged
 from labctl.errors import BAD_FILE, FAILED, HOST_LACKS, NOT_PERMITTED, OK, USAGE
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import LABCTL, PATIENCE, ROOT, Driver, labctl, refused
+from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 
 TWO = ("--nodes", "2", "--until", "nodes")
@@ -244,7 +244,7 @@ def test_bmcs_that_do_not_answer_are_reported(main: Driver) -> None:
     finally:
         main.inside("nft", "delete table inet t_drop")
     main.on("node1", "pcs", "stonith", "cleanup")
-    wait_until("validate to pass again", lambda: main("validate", check=False).ok, timeout=PATIENCE, every=1)
+    wait_until("validate to pass again", lambda: main("validate", check=False).ok, timeout=TIMEOUT, every=1)
 
 
 def test_a_broken_pipe_is_no_error(calm: Driver) -> None:

@@ -9,7 +9,7 @@ import pytest
 from labctl.engine.container import mac
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, FQDN, PATIENCE
+from tests.rig.driver import ALL, FQDN, TIMEOUT
 
 pytestmark = pytest.mark.usefixtures("image")
 readonly = pytest.mark.lab(readonly=True)
@@ -28,7 +28,7 @@ def states(lab):
 
 
 def assert_only_this_node_reboots(lab, fenced, before):
-    wait_until(f"{fenced} to boot again", lambda: boots(lab)[fenced] != before[fenced], timeout=PATIENCE)
+    wait_until(f"{fenced} to boot again", lambda: boots(lab)[fenced] != before[fenced], timeout=TIMEOUT)
     for node in ALL:
         lab.wait_for_node(node)
     lab.wait_for_quorum()

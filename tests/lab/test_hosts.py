@@ -16,7 +16,7 @@ from labctl.errors import HOST_LACKS
 from labctl.host.containers_conf import candidates
 from labctl.paths import state_root
 from labctl.run import Result, run
-from tests.rig.driver import FAMILY, LABCTL, PATIENCE, ROOT, Begun, Driver, labctl, refused
+from tests.rig.driver import FAMILY, LABCTL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
 pytestmark = pytest.mark.lab
 
@@ -64,7 +64,7 @@ def test_an_interrupted_doctor_leaves_nothing(tmp_path: Path) -> None:
     began = Begun([*LABCTL, "doctor"], tmp_path / "log", None)
     folders = f"{state_root()}/.try-*/x/conf/bubble.json"
     wait = f"while ! ls {folders} >/dev/null 2>&1; do sleep 0.01; done"
-    run(["sh", "-c", wait], timeout=PATIENCE)
+    run(["sh", "-c", wait], timeout=TIMEOUT)
     began.signal(signal.SIGINT)
     assert began.end() != 0
     assert left_behind() == []
@@ -83,7 +83,7 @@ def with_unfit(tmp_path: Path) -> Unfit:
         hide = " && ".join(shlex.join(["mount", "--bind", str(unfit), place]) for place in paths)
         inside = ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", f'{hide} && exec "$@"']
         argv = [*inside, "sh", sys.executable, "-m", "labctl", *words]
-        return run(argv, timeout=PATIENCE, check=False, cwd=ROOT)
+        return run(argv, timeout=TIMEOUT, check=False, cwd=ROOT)
 
     return call
 

@@ -15,7 +15,7 @@ from labctl.errors import BAD_FILE, BUSY, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.lab import lock
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import LABCTL, PATIENCE, refused
+from tests.rig.driver import LABCTL, TIMEOUT, refused
 from tests.rig.tiny_images import empty_state, small_state, tar_of, write_archive
 
 MIB = 1024**2
@@ -52,7 +52,7 @@ def test_an_image_moves_to_another_host_with_its_id_and_files(host, tmp_path):
 def test_podman_itself_loads_the_archive(host, tmp_path):
     host.json("save", tmp_path / "node.tar.zst")
     with empty_state() as other:
-        other.store.podman("load", "--input", f"{tmp_path}/node.tar.zst", timeout=PATIENCE)
+        other.store.podman("load", "--input", f"{tmp_path}/node.tar.zst", timeout=TIMEOUT)
         assert other.current() == host.current()
 
 
@@ -74,7 +74,7 @@ def test_a_terminal_shows_a_bar(host, tmp_path):
     image = write_archive(tmp_path / "a", {"data": os.urandom(8 * MIB)})
     terminal = "import pty, sys; pty.spawn(sys.argv[1:])"
     argv = [LABCTL[0], "-c", terminal, *LABCTL, "image", "load", tmp_path / "a"]
-    assert "━" in run(argv, timeout=PATIENCE, env=host.env | {"TERM": "xterm", "NO_COLOR": ""}).stdout
+    assert "━" in run(argv, timeout=TIMEOUT, env=host.env | {"TERM": "xterm", "NO_COLOR": ""}).stdout
     assert host.current() == image
 
 
@@ -148,7 +148,7 @@ def begin_unpacking(host, file):
     write_archive(file, {f"many/{number}": b"x" for number in range(20_000)})
     loading = host.begin("load", file)
     unpacked = "overlay/**/many/0"
-    wait_until("unpacking", lambda: any(host.store.graph_root.glob(unpacked)), timeout=PATIENCE, every=0.005)
+    wait_until("unpacking", lambda: any(host.store.graph_root.glob(unpacked)), timeout=TIMEOUT, every=0.005)
     children = psutil.Process(loading.pid).children(recursive=True)
     next(child for child in children if child.name() == "podman").suspend()
     return loading

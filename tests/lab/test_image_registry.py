@@ -21,7 +21,7 @@ from labctl.image.registry import pull, pull_matching, push
 from labctl.lab.progress import Progress
 from labctl.lab.resolve import node_image
 from labctl.text import Measured
-from tests.rig.driver import PATIENCE, refused
+from tests.rig.driver import TIMEOUT, refused
 from tests.rig.registry import LOGIN, plain_http, serving
 from tests.rig.tiny_images import empty_state, small_state
 
@@ -79,7 +79,7 @@ def publish(repository, *layers, **options):
     """Put any image under the tag of the matching Debian image, with podman alone; returns its id."""
     with empty_state() as builder:
         image = builder.put("published", *layers, **options)
-        builder.store.podman("push", image, f"{repository}:{published_tag('debian')}", timeout=PATIENCE)
+        builder.store.podman("push", image, f"{repository}:{published_tag('debian')}", timeout=TIMEOUT)
     return image
 
 
@@ -97,7 +97,7 @@ def test_an_image_moves_through_a_registry(host, repository, tag):
 
 def test_an_image_can_be_pinned_by_digest(host, repository, tmp_path):
     file = tmp_path / "digest"
-    host.store.podman("push", f"--digestfile={file}", host.current(), f"{repository}:v1", timeout=PATIENCE)
+    host.store.podman("push", f"--digestfile={file}", host.current(), f"{repository}:v1", timeout=TIMEOUT)
     pinned = f"{repository}@{file.read_text()}"
     with empty_state() as other:
         refused(other.image("pull", pinned, "--family", "centos"), BAD_FILE, "debian", "centos")
@@ -186,7 +186,7 @@ def test_an_interrupted_transfer_leaves_nothing(host, link, verb, number, code):
     host.put("local", {"data": os.urandom(2 * MIB)})
     before, link.budget = host.contents(), MIB
     call = host.begin(verb, repository)
-    assert link.hangs.wait(PATIENCE), call.said
+    assert link.hangs.wait(TIMEOUT), call.said
     call.signal(number)
     assert call.end() == code
     host.await_contents(before)
@@ -213,7 +213,7 @@ def test_a_registry_that_wants_a_login_takes_that_of_sudos_caller(host, tmp_path
         assert host.contents() == before
 
         login = ("login", f"--authfile={tmp_path / file}", "--username", LOGIN[0], "--password", LOGIN[1])
-        host.store.podman(*login, "--tls-verify=false", registry.address, timeout=PATIENCE)
+        host.store.podman(*login, "--tls-verify=false", registry.address, timeout=TIMEOUT)
         user = pwd.struct_passwd(("kim", "x", 61234, 61234, "", str(tmp_path), "/bin/sh"))
         monkeypatch.setattr(reference, "caller_account", lambda: user)
         push("debian", repository, host.store, print)

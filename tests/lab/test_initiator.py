@@ -16,7 +16,7 @@ import pytest
 from labctl.errors import LabError
 from labctl.run import Result, run
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver
+from tests.rig.driver import TIMEOUT, Driver
 
 BLOCKS = "iqn.2023-02.com.example:blocks"
 TPG = f"iscsi/{BLOCKS}/tpg1"
@@ -144,7 +144,7 @@ class Writer:
 
     def await_more(self, more: int) -> None:
         before = self.acknowledged()
-        wait_until("the writer to go on", lambda: self.acknowledged() >= before + more, timeout=PATIENCE)
+        wait_until("the writer to go on", lambda: self.acknowledged() >= before + more, timeout=TIMEOUT)
 
     def stop(self) -> int:
         """End it; how many records were acknowledged."""
@@ -232,7 +232,7 @@ def lab_parted(lab: Driver, line: str) -> Result:
 
 
 def wait_for(lab: Driver, condition: str, *, node: str = "node2") -> None:
-    wait_until(condition, lambda: lab.on(node, "sh", "-c", condition, check=False).ok, timeout=PATIENCE)
+    wait_until(condition, lambda: lab.on(node, "sh", "-c", condition, check=False).ok, timeout=TIMEOUT)
 
 
 # -- the data -----------------------------------------------------------------------------------------
@@ -370,7 +370,7 @@ def test_a_reboot_brings_the_disks_back_by_name(logged_in: Driver) -> None:
         except LabError:
             return False
 
-    wait_until("node2's session", back, timeout=PATIENCE)
+    wait_until("node2's session", back, timeout=TIMEOUT)
     assert on(logged_in, "node2", links) == before
     assert on(logged_in, "node2", "systemctl is-active open-iscsi") == "active"
 
@@ -382,7 +382,7 @@ def test_a_node_that_is_killed_leaves_no_loop_device_and_no_mount(logged_in: Dri
     wait_until(
         "the loop devices to go",
         lambda: not any(Path("/sys/block", loop, "loop").exists() for loop in loops),
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
         last_seen=lambda: run(["losetup", "--list"], timeout=20).stdout,
     )
     assert "labctl-iscsi" not in Path("/proc/mounts").read_text()

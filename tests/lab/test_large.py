@@ -8,7 +8,7 @@ NODES = [f"node{number}" for number in range(1, 17)]
 @pytest.mark.timeout(1800)
 def test_sixteen_nodes_start_validate_and_fence(make_lab):
     lab = make_lab("t-large")
-    lab.patience = 900
+    lab.timeout = 900
     lab.up("--nodes", str(len(NODES)))
     assert [one for one in lab.json("validate", check=False)["checks"] if one["status"] == "failed"] == []
     assert "node" not in lab.on("node1", "stonith_admin", "--history", "*", "--verbose").stdout

@@ -14,7 +14,7 @@ from labctl.bubble.settings import made_for_libvirt
 from labctl.host.namespaces import unshare
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Begun, Driver, labctl
+from tests.rig.driver import TIMEOUT, Begun, Driver, labctl
 from tests.rig.host_snapshot import (
     MARK,
     alive,
@@ -80,7 +80,7 @@ def test_after_a_killed_bubble(lab: Driver, mark: str, kill: Callable[[Driver], 
     wait_until(
         "the processes to end",
         lambda: not marked(mark),
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
         last_seen=lambda: str(marked(mark)),
     )
     assert not lab.runs()
@@ -92,7 +92,7 @@ def test_after_a_killed_down(lab: Driver, mark: str) -> None:
     lab.up(*FRESH, "--until", "nodes", env={MARK: mark})
     inside = namespaces_below(lab.bubble().init)
     begun = lab.begin("down", env={MARK: mark})
-    wait_until("the lab to end", lambda: not lab.runs(), timeout=PATIENCE, every=0.002)
+    wait_until("the lab to end", lambda: not lab.runs(), timeout=TIMEOUT, every=0.002)
     begun.signal(signal.SIGKILL)
     begun.end()
     down_leaves_nothing(lab, mark, inside)

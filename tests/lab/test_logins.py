@@ -4,7 +4,7 @@ import json
 import shlex
 
 from labctl.run import run
-from tests.rig.driver import LABCTL, PATIENCE
+from tests.rig.driver import LABCTL, TIMEOUT
 
 
 def failures(lab):
@@ -19,7 +19,7 @@ def test_a_broken_login_fails_alone_and_its_fix_works(main):
     found = failures(main)
     assert set(found) == {("login.key", "node1"), ("login.password", "node2"), ("login.pcsd", "node3")}
     for hint in found.values():
-        run([*LABCTL, *shlex.split(hint)[1:]], stdin="centos\ncentos\n", timeout=PATIENCE)
+        run([*LABCTL, *shlex.split(hint)[1:]], stdin="centos\ncentos\n", timeout=TIMEOUT)
     assert failures(main) == {}
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from labctl.course.attempt import await_pcsd_everywhere
 from labctl.course.steps import UNLESS_SECONDS, run_steps
-from tests.rig.contract import IN_CONTAINERS, QUICK, graded, patience, place
+from tests.rig.contract import IN_CONTAINERS, QUICK, course_timeout, graded, place
 from tests.rig.driver import Driver
 from tests.rig.mutations import sample
 
@@ -38,7 +38,7 @@ def has_nothing_to_do(env, exercise, step):
 @pytest.mark.parametrize("mutation", MUTATIONS, ids=lambda mutation: mutation.id)
 def test_a_mutated_solution_fails(lab, mutation):
     exercise = mutation.exercise
-    lab("exercise", exercise.word, "--reset", timeout=patience(lab))
+    lab("exercise", exercise.word, "--reset", timeout=course_timeout(lab))
     env = place(lab)
     await_pcsd_everywhere(env)
     position, dropped = mutation.dropped or (0, None)

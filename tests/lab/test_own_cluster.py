@@ -82,7 +82,7 @@ def await_roots(lab, *expected):
         return [(one["id"], one["node"]) for one in seen] == list(expected)
 
     wait_until(
-        f"the root causes {expected}", reached, timeout=lab.patience, every=1.0, last_seen=lambda: str(seen)
+        f"the root causes {expected}", reached, timeout=lab.timeout, every=1.0, last_seen=lambda: str(seen)
     )
     return seen
 

@@ -10,7 +10,7 @@ import pytest
 from labctl import Lab
 from labctl.lab.down import labs
 from labctl.wait import wait_until
-from tests.rig.driver import FAMILY, PATIENCE, Driver
+from tests.rig.driver import FAMILY, TIMEOUT, Driver
 from tests.rig.suite import Suite
 
 HEAD = """
@@ -148,10 +148,10 @@ def test_an_interrupted_run_leaves_no_lab(suite, number, moment):
     if moment == "test":
         running.await_words("test started")
     else:
-        wait_until("the lab", lambda: any(Lab(name).running for name in suite_labs()), timeout=PATIENCE)
+        wait_until("the lab", lambda: any(Lab(name).running for name in suite_labs()), timeout=TIMEOUT)
     running.signal(number)
     if number == signal.SIGINT:
         assert running.end() == pytest.ExitCode.INTERRUPTED, running.said
     else:
         assert running.end() == -number
-        wait_until("the helper process to remove the lab", lambda: not suite_labs(), timeout=PATIENCE)
+        wait_until("the helper process to remove the lab", lambda: not suite_labs(), timeout=TIMEOUT)

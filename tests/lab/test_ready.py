@@ -18,7 +18,7 @@ def before_pcsd(lab: Driver, node: str, command: str) -> None:
 
 def assert_pcs_works(lab: Driver, nodes: int) -> None:
     """From a script on standard input, straight through the engine, so that nothing else can wait for it."""
-    status = lab.engine.node("node1").run(["sh"], stdin="pcs status pcsd", timeout=lab.patience)
+    status = lab.engine.node("node1").run(["sh"], stdin="pcs status pcsd", timeout=lab.timeout)
     assert status.stdout.count(": Online") == nodes
 
 

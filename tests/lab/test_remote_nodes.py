@@ -8,7 +8,7 @@ import pytest
 
 from labctl.cluster.remote import KEY, UNIT
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver, dos, labctl
+from tests.rig.driver import TIMEOUT, Driver, dos, labctl
 
 REMOTE, NAME = "remote1", "remote1.example.com"
 
@@ -48,7 +48,7 @@ def await_app(lab):
     def runs():
         return is_online(lab) and lab.on(REMOTE, "test", "-e", "/run/Dummy-app.state", check=False).ok
 
-    wait_until("app to run on the remote node", runs, timeout=PATIENCE, every=1.0)
+    wait_until("app to run on the remote node", runs, timeout=TIMEOUT, every=1.0)
 
 
 def resources(lab):

@@ -17,7 +17,7 @@ from labctl.errors import BUSY, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.paths import lab_paths
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, PATIENCE, ROOT, Begun, Driver, labctl, refused
+from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
 NAME = "t-snap"
 BASE = "base"
@@ -62,12 +62,12 @@ def is_frozen(lab: Driver) -> bool:
 
 
 def await_frozen(lab: Driver, begun: Begun) -> None:
-    wait_until("the lab to be frozen", lambda: is_frozen(lab), timeout=PATIENCE, every=0.001,
+    wait_until("the lab to be frozen", lambda: is_frozen(lab), timeout=TIMEOUT, every=0.001,
                last_seen=lambda: begun.said)  # fmt: skip
 
 
 def await_thawed(lab: Driver) -> None:
-    wait_until("the lab to go on", lambda: not is_frozen(lab), timeout=PATIENCE, every=0.02)
+    wait_until("the lab to go on", lambda: not is_frozen(lab), timeout=TIMEOUT, every=0.02)
 
 
 # -- a snapshot and the way back -----------------------------------------------------------------
@@ -97,7 +97,7 @@ def test_a_lab_that_is_broken_in_every_way(kept: Driver) -> None:
 
 def test_a_lab_that_does_not_run(kept: Driver) -> None:
     run(["kill", "-KILL", str(kept.bubble().init)], timeout=10)
-    wait_until("the lab to end", lambda: not kept.runs(), timeout=PATIENCE)
+    wait_until("the lab to end", lambda: not kept.runs(), timeout=TIMEOUT)
     kept.snapshot("create", "switched-off")
     kept.snapshot("restore", "switched-off")
     kept.await_online(*ALL)
@@ -214,7 +214,7 @@ def test_a_full_disk(kept: Driver, options: str, code: str) -> None:
     result = run(
         ["unshare", "--mount", "--propagation", "private", "sh", "-c", script, "sh", options,
          kept.paths.snapshots, *command],
-        timeout=PATIENCE, check=False, cwd=ROOT,
+        timeout=TIMEOUT, check=False, cwd=ROOT,
     )  # fmt: skip
     refused(result, HOST_LACKS, error=code, fix="labctl snapshot delete")
     assert not is_frozen(kept)

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, FQDN, PATIENCE, Driver, refused
+from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, refused
 from tests.rig.labs import MakeLab
 from tests.rig.writer import Writer
 
@@ -99,7 +99,7 @@ def test_a_target_that_is_gone_is_served_again_with_its_data(main: Driver, how: 
     }
     assert "storage.target" in failed
     assert [action["do"] for action in main.up_json()["actions"]] == ["serve-disks"]
-    again = main.on("node4", "dd", "if=/dev/sdb", "bs=512", "count=1", "iflag=direct", timeout=PATIENCE)
+    again = main.on("node4", "dd", "if=/dev/sdb", "bs=512", "count=1", "iflag=direct", timeout=TIMEOUT)
     assert "precious" in again.stdout
 
 
@@ -109,7 +109,7 @@ def test_a_killed_target_comes_back_by_itself(main: Driver) -> None:
     wait_until(
         "the target to be started again",
         lambda: main.engine.appliances()["target"].started != before and main.engine.is_on("target"),
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
     )
     assert main.on("node1", "dd", "if=/dev/sdb", "of=/dev/null", "bs=4096", "count=1", "iflag=direct").ok
     assert main.up_json()["actions"] == []

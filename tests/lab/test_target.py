@@ -13,7 +13,7 @@ from labctl.guest.command import BUNDLE
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.rig import learner_target
-from tests.rig.driver import PATIENCE, Driver, refused
+from tests.rig.driver import TIMEOUT, Driver, refused
 from tests.rig.learner_target import (
     ADDRESS,
     BLOCKS,
@@ -127,7 +127,7 @@ def test_what_is_in_use_is_not_removed(lab: Driver) -> None:
         assert "--logout" in said
     writer.await_progress()
     writer.signal("TERM")
-    wait_until("the session to end", lambda: not sessions(lab), timeout=PATIENCE)
+    wait_until("the session to end", lambda: not sessions(lab), timeout=TIMEOUT)
     assert "Deleted LUN 1." in cli(lab, f"{TPG}/luns", "delete", "1")
     assert lab.on("node1", "test", "-e", IMAGE).ok, "the image stays"
 
@@ -136,7 +136,7 @@ def test_what_is_in_use_is_not_removed(lab: Driver) -> None:
 def test_a_writer_waits_for_the_target_and_goes_on(lab: Driver, how: str) -> None:
     writer = Writer(lab)
     lab.on("node1", *how.split())
-    wait_until("the session to be back", lambda: served(lab) and bool(sessions(lab)), timeout=PATIENCE)
+    wait_until("the session to be back", lambda: served(lab) and bool(sessions(lab)), timeout=TIMEOUT)
     writer.await_progress()
     assert writer.alive()
 
@@ -150,7 +150,7 @@ def test_after_a_boot_what_was_saved_is_back(lab: Driver) -> None:
     soon = ["--on-active=300ms", "--timer-property=AccuracySec=10ms"]  # a timer's own accuracy is a minute
     lab.on("node1", "systemd-run", "--quiet", *soon, "systemctl", "reboot")
     lab.await_restart("node1", before)
-    wait_until("the target to serve", lambda: "Lun:3" in listing(lab).stdout, timeout=PATIENCE)
+    wait_until("the target to serve", lambda: "Lun:3" in listing(lab).stdout, timeout=TIMEOUT)
     assert io(lab, "read -P 9 0 64k").ok
     assert "unsaved" not in cli(lab, "ls")
 
@@ -164,7 +164,7 @@ def test_without_a_saved_configuration_it_is_lost(lab: Driver) -> None:
 
 def test_a_bad_image_is_named_and_the_others_serve(lab: Driver) -> None:
     sh(lab, "node1", f"rm {IMAGE}; truncate -s 1M {DISKS}/sdc.img; systemctl kill -s KILL labctl-tgtd")
-    wait_until("the target to serve", lambda: "Lun:3" in listing(lab).stdout, timeout=PATIENCE)
+    wait_until("the target to serve", lambda: "Lun:3" in listing(lab).stdout, timeout=TIMEOUT)
     assert re.findall(r"Lun:(\d) +Type:DIRECT", listing(lab).stdout) == ["3"]
     done = lab.on("node1", "labctl-target", "apply", "/etc/target/saveconfig.json", check=False)
     assert done.rc == 1
@@ -209,7 +209,7 @@ def test_after_a_cut_nothing_of_that_address_reaches_the_disk(lab: Driver, how: 
     if how == "STOP":
         # It could log in anew when it went on; a fenced node is dead.
         lab.on("node2", "systemctl", "kill", "--signal=KILL", "t-writer", check=False)
-        wait_until("the writer to be gone", lambda: not writer.alive(), timeout=PATIENCE)
+        wait_until("the writer to be gone", lambda: not writer.alive(), timeout=TIMEOUT)
     assert changed(lab) == after
 
 
@@ -217,19 +217,19 @@ def test_a_peer_that_takes_nothing_cannot_hold_the_target_up(lab: Driver) -> Non
     words = ["python3", "-c", TAKES_NOTHING]
     lab.on("node2", "systemd-run", "--quiet", "--unit=t-peer", "--collect", *words)
     asked = ["test", "-e", "/run/t-asked"]
-    wait_until("the peer to ask", lambda: lab.on("node2", *asked, check=False).ok, timeout=PATIENCE)
+    wait_until("the peer to ask", lambda: lab.on("node2", *asked, check=False).ok, timeout=TIMEOUT)
     done = cut(lab, ADDRESS["node2"])
     assert done.ok, done.describe()
     assert sessions(lab) == []
     lab.on("node2", "systemctl", "restart", "t-peer", check=False)
     lab.on("node2", "sh", "-c", "systemctl stop t-peer; rm -f /run/t-asked", check=False)
     lab.on("node2", "systemd-run", "--quiet", "--unit=t-peer2", "--collect", *words)
-    wait_until("the peer to ask again", lambda: lab.on("node2", *asked, check=False).ok, timeout=PATIENCE)
+    wait_until("the peer to ask again", lambda: lab.on("node2", *asked, check=False).ok, timeout=TIMEOUT)
     # Without anybody cutting it off, the target frees itself.
     own = f"iscsi-ls -s -i {NODE2} iscsi://127.0.0.1"
     wait_until(
         "the target to answer", lambda: "Lun:3" in lab.on("node1", *own.split(), check=False).stdout,
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
     )  # fmt: skip
 
 

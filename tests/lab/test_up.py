@@ -10,7 +10,7 @@ import pytest
 from labctl.engine.base import State
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, FQDN, PATIENCE, Driver, dos, labctl
+from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.labs import MakeLab
 
 RECORD = "record"
@@ -125,9 +125,9 @@ def test_a_killed_service_of_the_lab_comes_back_by_itself(main: Driver, service:
     wait_until(
         f"{service} to be back",
         lambda: pids_in_the_bubble(main, service) not in ([], [before]),
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
     )
-    wait_until("podman to answer", lambda: main("podman", "--", "ps", check=False).ok, timeout=PATIENCE)
+    wait_until("podman to answer", lambda: main("podman", "--", "ps", check=False).ok, timeout=TIMEOUT)
     main.up()
     main.await_online(*ALL)
     # The BMCs are labd's, and it imports for a second or more before it listens.
@@ -135,7 +135,7 @@ def test_a_killed_service_of_the_lab_comes_back_by_itself(main: Driver, service:
     wait_until(
         "the BMC to answer",
         lambda: "is on" in main.on("node1", *status, check=False).stdout,
-        timeout=PATIENCE,
+        timeout=TIMEOUT,
     )
 
 
@@ -145,7 +145,7 @@ def test_a_killed_bubble_is_like_a_host_that_rebooted(main: Driver) -> None:
     main.on("node1", "sh", "-c", "echo kept > /root/a-file && sync")
     configured = {main.member(node).conf for node in ALL}
     run(["kill", "-KILL", str(main.bubble().init)], timeout=10)
-    wait_until("the lab to be gone", lambda: not main.runs(), timeout=PATIENCE)
+    wait_until("the lab to be gone", lambda: not main.runs(), timeout=TIMEOUT)
     assert main("exec", "node1", "--", "true", check=False).rc == 1
     assert main.json("status")["state"] == "stopped"
     main.engine.close()

@@ -24,7 +24,7 @@ from labctl.paths import state_root
 from labctl.run import run
 from labctl.wait import wait_until
 from labctl.web.app import STATIC
-from tests.rig.driver import PATIENCE, ROOT, labctl, refused
+from tests.rig.driver import ROOT, TIMEOUT, labctl, refused
 from tests.rig.web import Client, serving
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3)]
@@ -87,14 +87,14 @@ def test_a_killed_server_leaves_nothing_and_its_successor_serves_the_same_page(l
     with serving(lab.name) as first, first.terminal("node1") as terminal:
         terminal.type("echo go$((1 + 1)); sleep 4321\r")
         terminal.expect("go2")
-        wait_until("the processes", lambda: processes(lab, "labctl_watche[r]"), timeout=PATIENCE)
+        wait_until("the processes", lambda: processes(lab, "labctl_watche[r]"), timeout=TIMEOUT)
         second_call = json.loads(labctl("web", "--lab", lab.name, "--json", "--no-open").stdout)
         assert second_call["url"] == first.url
         other_port = labctl("web", "--lab", lab.name, "--port", str(first.port + 1), check=False)
         refused(other_port, BUSY, error="web.already_running")
         first.process.kill()
         left = "sleep 432[1]|labctl_watche[r]|journalctl.*--follo[w]"
-        wait_until("the processes to end", lambda: not processes(lab, left), timeout=PATIENCE)
+        wait_until("the processes to end", lambda: not processes(lab, left), timeout=TIMEOUT)
     with serving(lab.name) as second:
         assert second.url == first.url
 
@@ -111,7 +111,7 @@ def test_the_browser_runs_as_the_user_and_gets_no_token(lab):
         (directory / "browser").chmod(0o755)
         env = {"SUDO_UID": str(nobody.pw_uid), "BROWSER": f"{name}/browser"}
         with serving(lab.name, "--open", env=env) as client:
-            wait_until("the browser", (directory / "out").exists, timeout=PATIENCE)
+            wait_until("the browser", (directory / "out").exists, timeout=TIMEOUT)
             user, url = (directory / "out").read_text().split()
             assert (int(user), client.token in url) == (nobody.pw_uid, False)
             response = client.request("GET", url.partition(str(client.port))[2])
@@ -156,7 +156,7 @@ def test_the_ways_into_a_virtual_machine(lab):
         os.write(terminal.fileno(), b'until stty size | grep 99; do sleep 0.1; done; echo "$LANG"\r')
         output = b""
         while not re.search(rb"33 99\s+C.UTF-8", output):
-            assert select.select([terminal], [], [], PATIENCE)[0], output
+            assert select.select([terminal], [], [], TIMEOUT)[0], output
             output += os.read(terminal.fileno(), 4096)
 
     def watch():
@@ -164,7 +164,7 @@ def test_the_ways_into_a_virtual_machine(lab):
             lab.engine() as engine,
             contextlib.closing(Feed(transport, machine, engine, lambda: None)) as feed,
         ):
-            assert wait_until("a report", lambda: feed.report, timeout=PATIENCE).membership.view.quorate
+            assert wait_until("a report", lambda: feed.report, timeout=TIMEOUT).membership.view.quorate
 
     watch()
     lab.node("node1").run("nft", "add table ip t; add chain ip t c { type filter hook input priority 0; }")

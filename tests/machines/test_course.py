@@ -20,7 +20,7 @@ from tests.rig.contract import COURSE, IN_MACHINES, IN_SCENARIOS, Starts, hold
 from tests.rig.driver import Driver
 
 NAME = "t-machines"
-PATIENCE = 1800.0
+TIMEOUT = 1800.0
 DIFFERENT = [COURSE.find(each) for each in ("day1/snapshot", "day1/network")]
 EVERY = os.environ.get("LABCTL_TEST_MACHINES") == "all"
 ANYWHERE = [each for each in COURSE.exercises if each not in IN_SCENARIOS]
@@ -31,7 +31,7 @@ EXERCISES = ANYWHERE if EVERY else [*DIFFERENT, *IN_MACHINES]
 def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver(NAME)
     made.log = tmp_path_factory.mktemp(NAME)
-    made.patience = PATIENCE
+    made.timeout = TIMEOUT
     made.up("--mode", "vm", "--storage", "lio")
     yield made
     made.down()

@@ -14,7 +14,7 @@ BUILD_SECONDS = 3600
 @pytest.mark.timeout(BUILD_SECONDS + 2 * UP_SECONDS)
 def test_two_machines_form_a_cluster_and_share_the_disks(make_lab):
     lab = make_lab("t-vm-13")
-    lab.patience = UP_SECONDS
+    lab.timeout = UP_SECONDS
     words = ("--family", "debian13", "--mode", "vm", "--nodes", "2", "--no-snapshot")
     lab("up", *words, timeout=BUILD_SECONDS + UP_SECONDS)
     assert "deb13" in lab.on("node1", "uname", "-r").stdout

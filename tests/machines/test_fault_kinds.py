@@ -10,13 +10,13 @@ from tests.rig.driver import FAMILY, Driver
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, inject
 
-PATIENCE = 1800.0  # s; emulated, on a machine with other work
+TIMEOUT = 1800.0  # s; emulated, on a machine with other work
 
 
 @pytest.fixture(scope="module")
 def _main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver("t-faults")
-    made.log, made.patience = tmp_path_factory.mktemp("t-faults"), PATIENCE
+    made.log, made.timeout = tmp_path_factory.mktemp("t-faults"), TIMEOUT
     made("up", "--mode", "vm", "--storage", "lio", "--family", FAMILY, "--nodes", "3", "--no-snapshot")
     yield made
     made.down()

@@ -142,9 +142,9 @@ def test_an_emulated_machine_loads_a_program_to_the_same_address_each_time(vm: D
 def test_who_logs_in_to_an_emulated_machine_waits_for_systemd_as_its_services_do(vm: Driver) -> None:
     if vm.engine.pace > EMULATED:
         [services] = said(vm, "systemctl", "show-environment", nodes=["node1"]).values()
-        patience = [line for line in services.splitlines() if line.startswith("SYSTEMD_BUS_TIMEOUT=")]
-        assert patience
-        assert set(patience) <= set(vm.on("node1", "env").stdout.splitlines())
+        timeout = [line for line in services.splitlines() if line.startswith("SYSTEMD_BUS_TIMEOUT=")]
+        assert timeout
+        assert set(timeout) <= set(vm.on("node1", "env").stdout.splitlines())
 
 
 def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
@@ -155,8 +155,8 @@ def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
 
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
     asked = "import pcs.settings as found; print(found.default_request_timeout)"
-    patience = f"{60 * vm.engine.pace:.0f}" if vm.engine.pace > EMULATED else "60"
-    assert set(said(vm, "python3", "-c", asked).values()) == {f"{patience}\n"}
+    timeout = f"{60 * vm.engine.pace:.0f}" if vm.engine.pace > EMULATED else "60"
+    assert set(said(vm, "python3", "-c", asked).values()) == {f"{timeout}\n"}
 
 
 def test_validate_passes(vm: Driver) -> None:

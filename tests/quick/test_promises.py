@@ -16,7 +16,7 @@ from labctl.engine.base import State
 from labctl.image.family import auto_families
 from labctl.wait import wait_until
 from tests.rig.contract import QUICK, Starts, hold
-from tests.rig.driver import ALL, FAMILY, FQDN, PATIENCE, Driver, dos, labctl
+from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.host_snapshot import (
     MARK,
     OF_ALL_LABS,
@@ -181,7 +181,7 @@ def test_a_frozen_writer_that_is_fenced_never_writes_again(lab: Driver) -> None:
     assert lab.state("node3") is not State.FROZEN
     assert written > writer.acknowledged() >= 20
     # Pacemaker fences it, too, and would do so to a node that came back before.
-    wait_until("the cluster to know that node3 is off", lambda: known_off(lab, "node3"), timeout=PATIENCE)
+    wait_until("the cluster to know that node3 is off", lambda: known_off(lab, "node3"), timeout=TIMEOUT)
     # Power comes back when the others have noticed that the node is gone: at times after the agent's 20 s.
     with_power = lab.on(
         "node1", "fence_ipmilan", *BMC_OF_NODE3, "--action=on", "--power-timeout=60", check=False

@@ -30,7 +30,7 @@ from labctl.course.steps import run_steps
 from labctl.errors import FAILED, LabError
 from labctl.wait import wait_until
 from tests.fakes.course import differences
-from tests.rig.driver import ALL, PATIENCE, Driver
+from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.harmless import run_harmless_commands
 
 COURSE = catalog.load(variables=variable_names())
@@ -67,8 +67,8 @@ class Starts:
         key = (_driver(lab), exercise.start)
         with self._looking:
             if key not in self._known:
-                lab("exercise", exercise.word, *options, timeout=patience(lab))
-                lab("finish", *options, timeout=patience(lab))  # nothing was done yet
+                lab("exercise", exercise.word, *options, timeout=course_timeout(lab))
+                lab("finish", *options, timeout=course_timeout(lab))  # nothing was done yet
                 self.look(lab, exercise.start)
             return self._known[key]
 
@@ -111,9 +111,9 @@ class Contracts:
             self._free.put(lab)
 
 
-def patience(lab: Driver) -> float:
+def course_timeout(lab: Driver) -> float:
     """Seconds that one command of the course may take in this lab."""
-    return max(LONG, lab.patience)
+    return max(LONG, lab.timeout)
 
 
 def place(lab: Driver) -> ExerciseEnv:
@@ -134,14 +134,14 @@ def settled_print(here: ExerciseEnv) -> Prints:
         last = print_of(here)  # a node whose tools are slow tells of no unit
         return all(told.get("unit pcsd") == "active, enabled" for told in last.values())
 
-    wait_until("pcsd to be started everywhere", settled, timeout=PATIENCE)
+    wait_until("pcsd to be started everywhere", settled, timeout=TIMEOUT)
     return last
 
 
 def graded(lab: Driver, *words: str, course: Path | None = None) -> dict[str, Any]:
     """check --json; its exit code must say the same as the document."""
     options = ["--course", str(course)] if course else []
-    result = lab("check", "--json", *options, *words, check=False, timeout=patience(lab))
+    result = lab("check", "--json", *options, *words, check=False, timeout=course_timeout(lab))
     assert "Traceback" not in result.stderr, result.stderr
     document: dict[str, Any] = json.loads(result.stdout)
     assert result.rc == (FAILED if document["failed"] else 0), result.describe()
@@ -163,7 +163,7 @@ def hold(lab: Driver, exercise: Exercise, starts: Starts, course: Path | None = 
     with journals_on_failure(lab, exercise):
         before = starts.of(lab, exercise, *options)
         judged(lab, exercise, course)
-        lab("finish", *options, timeout=patience(lab))
+        lab("finish", *options, timeout=course_timeout(lab))
         left = differences(before, settled_print(place(lab)))
         assert left == [], left
 
@@ -188,11 +188,11 @@ def judged(lab: Driver, exercise: Exercise, course: Path | None = None) -> None:
     """The part of it that is about verdicts; the exercise stays under way."""
     options = ["--course", str(course)] if course else []
     proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
-    lab("exercise", exercise.word, *options, timeout=patience(lab))
+    lab("exercise", exercise.word, *options, timeout=course_timeout(lab))
     assert set(wrong(graded(lab, course=course))) == set(exercise.at_start)
-    lab("solve", *options, timeout=patience(lab))
+    lab("solve", *options, timeout=course_timeout(lab))
     assert not wrong(graded(lab, "--quick", course=course))
-    lab("solve", *options, timeout=patience(lab))
+    lab("solve", *options, timeout=course_timeout(lab))
     run_harmless_commands(place(lab), exercise)
     document = graded(lab, course=course)
     assert document["done"], ("after a second solution and harmless commands", wrong(document))
@@ -203,14 +203,14 @@ def judged(lab: Driver, exercise: Exercise, course: Path | None = None) -> None:
             also_right(lab, exercise, way, course)
     for miss in exercise.near_miss:
         if miss.after == "start":
-            lab("exercise", exercise.word, "--reset", *options, timeout=patience(lab))
+            lab("exercise", exercise.word, "--reset", *options, timeout=course_timeout(lab))
         run_steps(place(lab), exercise, miss.steps)
         quick = [] if miss.fails in proofs else ["--quick"]
         found = wrong(graded(lab, *quick, course=course))
         assert any(miss.says in message for message in found.get(miss.fails, ())), (miss.why.en, found)
     for way in exercise.also_right:
         if way.after == "start":
-            lab("exercise", exercise.word, "--reset", *options, timeout=patience(lab))
+            lab("exercise", exercise.word, "--reset", *options, timeout=course_timeout(lab))
             also_right(lab, exercise, way, course)
 
 

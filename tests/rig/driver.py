@@ -33,13 +33,13 @@ ROOT = Path(__file__).parents[2]
 LABCTL = (sys.executable, "-m", "labctl")
 FAMILY = os.environ.get("LABCTL_FAMILY", "auto")
 ALL = ("node1", "node2", "node3", "node4")
-PATIENCE = 240.0  # s; what a slow machine may take for any one thing
+TIMEOUT = 240.0  # s; for any single command or wait, on a slow machine
 FQDN = ".example.com"
 NO_ANSWER = 125  # podman's own exit code for a command that it could not start
 
 
 def labctl(
-    *words: str, timeout: float = PATIENCE, check: bool = True, env: Mapping[str, str] | None = None
+    *words: str, timeout: float = TIMEOUT, check: bool = True, env: Mapping[str, str] | None = None
 ) -> Result:
     """Run labctl to its end. Raises CommandFailed for a non-zero exit unless check is False."""
     if env is None:
@@ -71,7 +71,7 @@ class Driver:
         assert name.startswith("t-")
         self.name = name
         self.log = ROOT  # where started commands write; the fixture sets it
-        self.patience = PATIENCE  # s; a lab of emulated machines takes longer
+        self.timeout = TIMEOUT  # s; a lab of emulated machines takes longer
         self._engine: Engine | None = None
 
     # -- the command line -------------------------------------------------------------------
@@ -86,7 +86,7 @@ class Driver:
     ) -> Result:
         """labctl VERB --lab NAME WORDS."""
         words = ("--lab", self.name, *words)
-        return labctl(verb, *words, timeout=timeout or self.patience, check=check, env=env)
+        return labctl(verb, *words, timeout=timeout or self.timeout, check=check, env=env)
 
     def json(self, verb: str, *words: str, check: bool = True) -> Any:
         """The JSON document of a verb; whatever else is on stdout makes this fail."""
@@ -118,7 +118,7 @@ class Driver:
         if verb == "restore":
             self._let_go()
         words = ("snapshot", verb, *words, "--lab", self.name)
-        return labctl(*words, timeout=timeout or self.patience, check=check)
+        return labctl(*words, timeout=timeout or self.timeout, check=check)
 
     def snapshots(self) -> list[str]:
         """The names of those that are whole; none must be damaged."""
@@ -136,7 +136,7 @@ class Driver:
 
         A container goes straight to its lab's podman. A machine is asked through the command line.
         """
-        timeout = timeout or self.patience
+        timeout = timeout or self.timeout
         if not isinstance(self.engine, PodmanEngine):
             return labctl("exec", node, "--lab", self.name, "--", *argv, timeout=timeout, check=check)
         try:
@@ -204,7 +204,7 @@ class Driver:
         return wait_until(
             f"{', '.join(nodes)} to be online",
             settled,
-            timeout=self.patience,
+            timeout=self.timeout,
             every=0.3,
             last_seen=lambda: str(last),
         )
@@ -213,7 +213,7 @@ class Driver:
         wait_until(
             f"{node} to be {wanted}",
             lambda: self.state(node) is wanted,
-            timeout=self.patience,
+            timeout=self.timeout,
             last_seen=lambda: self.state(node),
         )
 
@@ -224,7 +224,7 @@ class Driver:
             machine = self.engine.observe()[node]
             return machine.state is State.ON and machine.started != before
 
-        wait_until(f"{node} to be switched on again", again, timeout=self.patience, every=0.3)
+        wait_until(f"{node} to be switched on again", again, timeout=self.timeout, every=0.3)
 
 
 class Begun:
@@ -243,7 +243,7 @@ class Begun:
     def said(self) -> str:
         return self._log.read_text()
 
-    def await_words(self, words: str, timeout: float = PATIENCE) -> None:
+    def await_words(self, words: str, timeout: float = TIMEOUT) -> None:
         """Wait until it has said this. Fails when it ends before."""
 
         def there() -> bool:
@@ -258,12 +258,12 @@ class Begun:
         )
 
     def await_file(self, path: Path) -> None:
-        wait_until(f"{path}", path.exists, timeout=PATIENCE, every=0.002, last_seen=lambda: self.said)
+        wait_until(f"{path}", path.exists, timeout=TIMEOUT, every=0.002, last_seen=lambda: self.said)
 
     def signal(self, number: signal.Signals) -> None:
         self._process.send_signal(number)
 
-    def end(self, timeout: float = PATIENCE) -> int:
+    def end(self, timeout: float = TIMEOUT) -> int:
         """Wait for its end; its exit code, negative for a signal."""
         return self._process.wait(timeout=timeout)
 

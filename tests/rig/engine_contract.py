@@ -15,7 +15,7 @@ from labctl.description.model import Lab
 from labctl.engine.base import Appliance, Engine, File, State
 from labctl.errors import ActionFailed, CommandFailed
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE
+from tests.rig.driver import TIMEOUT
 
 NAME = "t-engine"
 TROUBLE = ["sh", "-c", "echo out; echo err >&2; exit 3"]
@@ -50,7 +50,7 @@ class Bench:
             except ActionFailed:
                 return False
 
-        wait_until(f"{name} to answer", answers, timeout=PATIENCE)
+        wait_until(f"{name} to answer", answers, timeout=TIMEOUT)
 
     def state(self, name: str = "node1") -> State:
         machine = self.engine.observe().get(name)

@@ -26,7 +26,7 @@ BEHIND = ("systemd-run", "--quiet", "--collect", "sh", "-c")  # what follows run
 
 def fault(lab: Driver, verb: str, *words: str, check: bool = True) -> Result:
     """labctl fault VERB WORDS."""
-    return labctl("fault", verb, *words, "--lab", lab.name, timeout=lab.patience, check=check)
+    return labctl("fault", verb, *words, "--lab", lab.name, timeout=lab.timeout, check=check)
 
 
 def inject(lab: Driver, *words: str) -> str:
@@ -125,10 +125,10 @@ print(size / (time.monotonic() - began))
 def test_a_link_is_slow(lab: Driver) -> None:
     inject(lab, "rate", "node2", "--network", "storage", "--amount", "2mbit")
     lab.on("node2", *BEHIND, f"python3 -uc {shlex.quote(TAKE)} >/root/rate 2>&1")
-    wait_until("the receiver", lambda: lab.on("node2", "cat", "/root/rate").stdout, timeout=lab.patience)
+    wait_until("the receiver", lambda: lab.on("node2", "cat", "/root/rate").stdout, timeout=lab.timeout)
     lab.on("node1", "python3", "-c", SEND.format(size=2_000_000))
     told = wait_until(
-        "the end", lambda: lab.on("node2", "cat", "/root/rate").stdout.splitlines()[1:], timeout=lab.patience
+        "the end", lambda: lab.on("node2", "cat", "/root/rate").stdout.splitlines()[1:], timeout=lab.timeout
     )
     assert 50_000 < float(told[0]) < 400_000, told  # bytes a second: 250 000, and what may come at once
 
@@ -157,7 +157,7 @@ def test_a_node_without_power_stays_off(lab: Driver) -> None:
     before, times = lab.started("node3"), fenced()
     name = inject(lab, "power-off", "node3")
     assert lab.state("node3") is State.OFF
-    wait_until("node3 to be fenced", lambda: fenced() > times, timeout=lab.patience)
+    wait_until("node3 to be fenced", lambda: fenced() > times, timeout=lab.timeout)
     assert lab.state("node3") is State.OFF
     refused(lab("power", "on", "node3", check=False), 1, name, fix=f"labctl fault heal {name}")
     fault(lab, "heal", name)
@@ -176,7 +176,7 @@ def test_a_frozen_node_is_fenced_and_that_ends_the_fault(lab: Driver) -> None:
     inject(lab, "freeze", "node3")
     assert lab.state("node3") is State.FROZEN
     lab.await_restart("node3", before)
-    wait_until("the fault to be over", lambda: not active(lab.paths), timeout=lab.patience)
+    wait_until("the fault to be over", lambda: not active(lab.paths), timeout=lab.timeout)
 
 
 def test_a_bmc_does_not_answer(lab: Driver) -> None:
@@ -215,7 +215,7 @@ def test_pacemaker_starts_its_daemon_again(lab: Driver) -> None:
     [before] = pids(lab, "node2", "pacemaker-attrd")
     inject(lab, "kill-daemon", "node2", "--daemon", "pacemaker-attrd")
     wait_until(
-        "another one", lambda: set(pids(lab, "node2", "pacemaker-attrd")) - {before}, timeout=lab.patience
+        "another one", lambda: set(pids(lab, "node2", "pacemaker-attrd")) - {before}, timeout=lab.timeout
     )
 
 
@@ -274,7 +274,7 @@ def test_a_shared_disk_is_gone(lab: Driver) -> None:
     assert not lab.on("node1", "sh", "-c", gone, check=False).ok
     assert lab.on("node1", "sh", "-c", other).ok
     fault(lab, "heal", name)
-    wait_until("sdb", lambda: lab.on("node1", "sh", "-c", gone, check=False).ok, timeout=lab.patience)
+    wait_until("sdb", lambda: lab.on("node1", "sh", "-c", gone, check=False).ok, timeout=lab.timeout)
 
 
 def test_who_reads_waits_for_a_target_that_is_gone(lab: Driver) -> None:
@@ -285,7 +285,7 @@ def test_who_reads_waits_for_a_target_that_is_gone(lab: Driver) -> None:
     assert not lab.on("node1", "sh", "-c", "sleep 10; ls /run/t-read", check=False).ok
     fault(lab, "heal", name)
     there = ["test", "-e", "/run/t-read"]
-    wait_until("the answer", lambda: lab.on("node1", *there, check=False).ok, timeout=lab.patience)
+    wait_until("the answer", lambda: lab.on("node1", *there, check=False).ok, timeout=lab.timeout)
     lab.on("node1", "rm", "/run/t-read")
 
 
@@ -296,6 +296,6 @@ def test_a_fault_ends_by_itself(lab: Driver) -> None:
     began = time.monotonic()
     inject(lab, "cut", "node3", "--network", "storage", "--for", "5s")
     assert not reaches(lab, "node1", "node3", "storage") or time.monotonic() > began + 5
-    wait_until("its end", lambda: not active(lab.paths), timeout=lab.patience)
+    wait_until("its end", lambda: not active(lab.paths), timeout=lab.timeout)
     assert time.monotonic() - began >= 5
     assert reaches(lab, "node1", "node3", "storage")

@@ -60,12 +60,12 @@ def _lock() -> IO[str] | None:
 
 
 @contextmanager
-def no_other_run(patience: float) -> Iterator[None]:
+def no_other_run(timeout: float) -> Iterator[None]:
     """The names of the tests' labs belong to one run at a time; before and after it there are none.
 
     Raises TimedOut when another run has them for so many seconds.
     """
-    with wait_until("another run of the tests to end", _lock, timeout=patience, every=1.0):
+    with wait_until("another run of the tests to end", _lock, timeout=timeout, every=1.0):
         sweep()
         yield
         sweep()
@@ -75,7 +75,7 @@ def no_other_run(patience: float) -> Iterator[None]:
 @pytest.fixture(scope="session")
 def image() -> Iterator[str]:
     """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
-    with no_other_run(patience=7200):
+    with no_other_run(timeout=7200):
         lab = Options(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
         try:
             family = select(lab, Request(lab.name), Progress(print)).family
@@ -87,7 +87,7 @@ def image() -> Iterator[str]:
 def pytest_unconfigure(config: pytest.Config) -> None:
     """After Ctrl-C, a process with labs (xdist) has ten seconds to end them: end what it has left."""
     if not hasattr(config, "workerinput") and (state_root() / LOCK).exists():
-        with suppress(TimedOut), no_other_run(patience=0):
+        with suppress(TimedOut), no_other_run(timeout=0):
             pass
 
 

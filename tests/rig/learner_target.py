@@ -13,7 +13,7 @@ import pytest
 
 from labctl.run import Result
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver
+from tests.rig.driver import TIMEOUT, Driver
 
 BLOCKS = "iqn.2023-02.com.example:blocks"
 TPG = f"iscsi/{BLOCKS}/tpg1"
@@ -120,7 +120,7 @@ class Writer:
     def await_progress(self) -> None:
         """Wait until it has written more than now."""
         before = changed(self._lab)
-        wait_until("the writer to go on", lambda: changed(self._lab) != before, timeout=PATIENCE)
+        wait_until("the writer to go on", lambda: changed(self._lab) != before, timeout=TIMEOUT)
 
     def alive(self) -> bool:
         return self._lab.on("node2", "systemctl", "is-active", "--quiet", "t-writer", check=False).ok

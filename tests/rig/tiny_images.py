@@ -19,7 +19,7 @@ from labctl.image.layer import architecture
 from labctl.image.store import ImageStore
 from labctl.run import run
 from labctl.wait import wait_until
-from tests.rig.driver import LABCTL, PATIENCE, Begun, labctl
+from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl
 
 
 def tar_of(files):
@@ -76,7 +76,7 @@ class State:
         """Store an image with podman alone, whatever its labels; returns its id."""
         path = self.root / unique
         image = write_archive(path, *layers, **options)
-        self.store.podman("pull", "--quiet", f"docker-archive:{path}", timeout=PATIENCE)
+        self.store.podman("pull", "--quiet", f"docker-archive:{path}", timeout=TIMEOUT)
         path.unlink()
         return image
 

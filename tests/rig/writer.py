@@ -9,7 +9,7 @@ from pathlib import Path
 
 from labctl.errors import LabError
 from labctl.wait import wait_until
-from tests.rig.driver import PATIENCE, Driver
+from tests.rig.driver import TIMEOUT, Driver
 
 RECORD = 4096  # bytes of one write
 # Writes numbered records with O_SYNC|O_DIRECT and tells each number once the write has returned.
@@ -48,7 +48,7 @@ class Writer:
         wait_until(
             f"{self._node} to write {more} records",
             lambda: self.acknowledged() >= first + more,
-            timeout=PATIENCE,
+            timeout=TIMEOUT,
             last_seen=lambda: str(self.acknowledged()),
         )
         return self.acknowledged()

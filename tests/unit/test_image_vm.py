@@ -40,7 +40,7 @@ from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"
-PATIENCE = VM_INIT.with_name("pacemaker-patience")
+HOLD_SCRIPT = VM_INIT.with_name("pacemaker-patience")
 FENCE_AGENT = sources() / "images/vm/root/usr/sbin/fence_ipmilan"
 each_family = pytest.mark.parametrize("family", families())
 
@@ -276,7 +276,7 @@ class Pacemakerd:
 
     def script(self) -> subprocess.Popen[bytes]:
         env = {**os.environ, "LABCTL_PROC": str(self.proc), "LABCTL_SBD": str(self.sbd)}
-        return subprocess.Popen(["sh", PATIENCE, str(self.process.pid), "50"], env=env)
+        return subprocess.Popen(["sh", HOLD_SCRIPT, str(self.process.pid), "50"], env=env)
 
     def still(self) -> bool:
         """Whether it is stopped (proc(5), stat)."""

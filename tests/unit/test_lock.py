@@ -50,7 +50,7 @@ def test_a_full_disk_costs_the_holders_name_and_not_the_lock(monkeypatch: pytest
         pass
 
 
-def test_a_patient_call_gets_the_lab_when_it_is_free() -> None:
+def test_a_waiting_call_gets_the_lab_when_it_is_free() -> None:
     free, waiting = threading.Event(), threading.Event()
     order: list[str] = []
 

@@ -17,7 +17,7 @@ from labctl.wait import wait_until
 from tests.rig.status_pane import ROWS
 
 ROOT = Path(__file__).parents[2]
-PATIENCE = 30.0
+TIMEOUT = 30.0
 # As an editor has it: the other screen, all of it cleared and scrolling, a word in its last row; then a key.
 EDITOR = r"""
 import os, sys, termios, tty
@@ -44,7 +44,7 @@ class Screen:
         self.tell("new-session", "-d", "-x", "80", "-y", "24", f"env {environment} bash --norc")
 
     def tell(self, *words: str) -> str:
-        return run([*self._tmux, *words], timeout=PATIENCE).stdout
+        return run([*self._tmux, *words], timeout=TIMEOUT).stdout
 
     def type(self, line: str, *, enter: bool = True) -> None:
         self.tell("send-keys", "-l", line)
@@ -63,7 +63,7 @@ class Screen:
             found[:] = self.rows
             return there(found)
 
-        wait_until(what, seen, timeout=PATIENCE, every=0.05)
+        wait_until(what, seen, timeout=TIMEOUT, every=0.05)
         return found
 
     def run_above(self) -> None:
@@ -145,7 +145,7 @@ def test_the_terminal_is_as_before_when_labctl_is_killed(screen: Screen, tmp_pat
     program = screen.editor if within == "editor" else within
     screen.type(f"echo $PPID >{tmp_path}/pid; {program}")
     screen.until("the editor", lambda rows: "last of" in "\n".join(rows) or within != "editor")
-    wait_until("its pid", (tmp_path / "pid").exists, timeout=PATIENCE)
+    wait_until("its pid", (tmp_path / "pid").exists, timeout=TIMEOUT)
     os.kill(int((tmp_path / "pid").read_text()), signal.SIGKILL)
     screen.until("the end of our rows", lambda rows: "[79x3]" not in rows)
     screen.is_as_before()

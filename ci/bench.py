@@ -12,6 +12,7 @@
     ci/bench.py why [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py web [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py class [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py import [--rounds N] [--json FILE]
 
 Needs root and, except for `image`, the node image (`labctl build`).
@@ -37,6 +38,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
+import bench_class  # noqa: E402
 import bench_compare  # noqa: E402
 import bench_course  # noqa: E402
 import bench_failover  # noqa: E402
@@ -61,7 +63,7 @@ COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
 BENCHES = (
     "up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "why", "image", "import",
-    "web",
+    "web", "class",
 )  # fmt: skip
 PLAIN, UP = "bench-plain", "bench-up"
 
@@ -84,6 +86,7 @@ def main() -> int:
             "image": _bench_image,
             "import": _bench_import,
             "web": _bench_web,
+            "class": _bench_class,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -99,7 +102,7 @@ def main() -> int:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image and web 1)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image, web, class 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
@@ -114,7 +117,7 @@ def _arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
         parser.error("compare needs --commit, and --idle above 0")
-    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "web") else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "web", "class") else 5)
     return arguments
 
 
@@ -278,6 +281,10 @@ def _bench_import(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_web(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_web.measure, bench_web.table)
+
+
+def _bench_class(arguments: argparse.Namespace) -> dict[str, Any]:
+    return _rounds(arguments, bench_class.measure, bench_class.table)
 
 
 def _bench_why(arguments: argparse.Namespace) -> dict[str, Any]:

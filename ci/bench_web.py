@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from statistics import median
 from typing import Any
+from urllib.parse import urlsplit
 
 import bench_plain
 import bench_table
@@ -68,12 +69,20 @@ def _changes(lab: Lab, client: Any) -> list[float]:
 
 
 def _echoes(client: Any) -> dict[str, list[float]]:
-    """Keys alternate between the page's terminal and ssh, so that both meet the same load.
+    argv = [sys.executable, "-m", "labctl", "ssh", "node1", "--lab", LAB]
+    with keyboard(client) as page, contextlib.closing(HostTerminal(argv, (1000, 24))) as ssh:
+        _read_until(ssh.fileno(), b"# ")
+        return echoes({"echo": page, "ssh": (ssh.fileno(), b"x")})
 
-    The client is a bare socket, as ssh has a bare pty: a library would add its own threads.
+
+@contextlib.contextmanager
+def keyboard(client: Any) -> Iterator[tuple[int, bytes]]:
+    """node1's terminal at its prompt, and what to write for the key x.
+
+    It is a bare socket, as ssh has a bare pty: a library would add its own threads.
     """
     request = [
-        f"GET /api/labs/{LAB}/terminals/node1?cols=1000 HTTP/1.1",
+        f"GET {urlsplit(client.address('terminals/node1')).path}?cols=2000 HTTP/1.1",
         "Host: 127.0.0.1",
         "Upgrade: websocket",
         "Connection: Upgrade",
@@ -81,24 +90,22 @@ def _echoes(client: Any) -> dict[str, list[float]]:
         f"Sec-WebSocket-Key: {'A' * 22}==",
         f"Sec-WebSocket-Protocol: labctl, token.{client.token}",
     ]
-    argv = [sys.executable, "-m", "labctl", "ssh", "node1", "--lab", LAB]
-    with (
-        socket.create_connection(("127.0.0.1", client.port)) as page,
-        contextlib.closing(HostTerminal(argv, (1000, 24))) as ssh,
-    ):
+    with socket.create_connection(("127.0.0.1", client.port)) as page:
         page.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         page.sendall("\r\n".join([*request, "", ""]).encode())
-        frame = b"\x82\x81\0\0\0\0x"  # binary and masked (RFC 6455, 5.2)
-        keys = {"echo": (page.fileno(), frame), "ssh": (ssh.fileno(), b"x")}
-        for fd, _ in keys.values():
-            _read_until(fd, b"# ")
-        times: dict[str, list[float]] = {name: [] for name in keys}
-        for name, (fd, key) in [*keys.items()] * KEYS:
-            time.sleep(0.03)
-            began = time.perf_counter()
-            os.write(fd, key)
-            _read_until(fd, b"x")
-            times[name].append(time.perf_counter() - began)
+        _read_until(page.fileno(), b"# ")
+        yield page.fileno(), b"\x82\x81\0\0\0\0x"  # binary and masked (RFC 6455, 5.2)
+
+
+def echoes(keys: Mapping[str, tuple[int, bytes]]) -> dict[str, list[float]]:
+    """The seconds until each key's echo. The terminals alternate, so that all meet the same load."""
+    times: dict[str, list[float]] = {name: [] for name in keys}
+    for name, (fd, key) in [*keys.items()] * KEYS:
+        time.sleep(0.03)
+        began = time.perf_counter()
+        os.write(fd, key)
+        _read_until(fd, b"x")
+        times[name].append(time.perf_counter() - began)
     return times
 
 

@@ -6,7 +6,7 @@ cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 PATH=$PWD/.venv/bin:$PATH
 
 # Scripts with a shebang in their first line.
-find lab .ci ci examples images labctl/guest tests -type f ! -name '*.py[co]' -print0 |
+find lab .ci ci examples images labctl/guest labctl/classroom tests -type f ! -name '*.py[co]' -print0 |
     xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh$/ { print FILENAME } { nextfile }' |
     xargs -d '\n' shellcheck
 # Scripts that are sourced, or passed to `sh -c`.

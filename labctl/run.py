@@ -286,6 +286,35 @@ def spawn(
             raise _no_program(args[0]) from None
 
 
+def converse(argv: Sequence[str | Path], socket: int, *, env: Mapping[str, str] | None = None) -> Process:
+    """Start a command whose standard input and output are this socket. finish() ends it."""
+    args = _strings(argv)
+    log.debug("converse: %s", shlex.join(args))
+    try:
+        return subprocess.Popen(
+            args,
+            stdin=socket,
+            stdout=socket,
+            stderr=subprocess.PIPE,
+            start_new_session=True,
+            env=_environment(env),
+            cwd="/",
+            text=True,
+            errors="replace",
+        )
+    except FileNotFoundError:
+        raise _no_program(args[0]) from None
+
+
+def finish(process: Process, seconds: float) -> str:
+    """The stderr of a command from converse(), which is killed unless it ends in time."""
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(seconds)  # without reading, so that the pipe limits what the command can write
+    if process.poll() is None:
+        kill_group(process)
+    return _remaining_output(process)[1]
+
+
 def launch(
     argv: Sequence[str], *, account: pwd.struct_passwd | None, env: Mapping[str, str], seconds: float
 ) -> bool:

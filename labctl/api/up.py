@@ -134,6 +134,12 @@ def up(
     return _result(outcome, progress, request.until, exercise)
 
 
+@operation
+def count_nodes(lab: LabHandle, *, nodes: int | None, scenario: str | None, file: Path | None) -> int:
+    """The nodes of the lab that these options describe. Raises BadFile, UsageError."""
+    return len(Options(file=file, scenario=scenario, nodes=nodes).describe(lab.name).nodes)
+
+
 def _select(description: Description, request: Request, progress: Progress) -> Description:
     from labctl.acceptance.selection import select  # slow to import, and needed only for a new lab
 

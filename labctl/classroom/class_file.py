@@ -8,7 +8,7 @@ from pathlib import Path
 from pydantic import Field
 
 from labctl.classroom import roster
-from labctl.classroom.record import NAME, GatewaySettings, LabSettings, Model
+from labctl.classroom.record import NAME, GatewaySettings, IncusSettings, LabSettings, Model
 from labctl.language import Code
 from labctl.yamlfile.validate import load
 
@@ -22,6 +22,7 @@ class ClassFile(Model):
     courses: tuple[Path, ...] | None = None
     lab: LabSettings | None = None
     gateway: GatewaySettings | None = None
+    incus: IncusSettings | None = None
 
 
 @dataclass(frozen=True)
@@ -43,6 +44,7 @@ def read(path: Path) -> Description:
         "courses": file.courses and tuple(directory / course for course in file.courses),
         "lab": file.lab and _anchored(file.lab, directory),
         "gateway": file.gateway and _anchored(file.gateway, directory),
+        "incus": file.incus,
     }
     given: dict[str, object] = {key: value for key, value in settings.items() if value is not None}
     return Description(file.name, roster.read(directory / file.roster), given)

@@ -23,15 +23,17 @@ from starlette.routing import Mount, Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from labctl.classroom import labs, teacher
-from labctl.classroom.record import Store, Student, new_token
+from labctl.classroom.place import Page
+from labctl.classroom.record import Store, Student
 from labctl.context import Cancellation, Context
 from labctl.errors import LabError, NotPermitted
 from labctl.text import Text
-from labctl.web.app import ERROR_HANDLERS, STATIC, create_app, page_routes
+from labctl.web.app import ERROR_HANDLERS, STATIC, page_routes
+from labctl.web.calls import call
 from labctl.web.guard import LOOPBACK, SameOrigin, refuse
 
 TEACHER = "teacher"
-RELOAD_SECONDS = 1.0
+RELOAD_SECONDS, MAINTAIN_SECONDS = 1.0, 30.0
 THREADS_PER_STUDENT = 8  # an open page keeps one for its observer, and each action another
 log = logging.getLogger(__name__)
 
@@ -53,11 +55,13 @@ class Gateway:
 
     def __init__(self, store: Store, context: Context) -> None:
         self._store, self._context = store, replace(context, cancel=Cancellation(), on_event=None)
-        self._secret = new_token()  # between the gateway and the students' applications
-        self._apps: dict[str, Starlette] = {}
+        self._pages: dict[str, Page] = {}
+        self._closing: set[asyncio.Task[None]] = set()
         self._connections: dict[str, set[Connection]] = {}
-        self._teacher = teacher.Teacher(store, self._context)
+        self._students: dict[str, Student] = {}
         self._load()
+        self._place = labs.place_of(store, self._record)
+        self._teacher = teacher.Teacher(store, self._place, self._context)
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -65,11 +69,25 @@ class Gateway:
 
     @contextlib.asynccontextmanager
     async def running(self, _: Starlette) -> AsyncIterator[None]:
-        follower = asyncio.create_task(self._follow())
+        background = [asyncio.create_task(self._follow()), asyncio.create_task(self._maintain())]
         yield
-        follower.cancel()
         self._context.cancel.cancel()
-        await asyncio.gather(self._teacher.close(), *(app.state.site.close() for app in self._apps.values()))
+        for task in background:
+            task.cancel()
+        pages = [page.close() for page in self._pages.values()]
+        await asyncio.gather(self._teacher.close(), *pages, *self._closing)
+
+    async def _maintain(self) -> None:
+        def once() -> None:
+            with self._context.active():
+                self._place.maintain()
+
+        while True:
+            await asyncio.sleep(MAINTAIN_SECONDS)
+            try:
+                await call(once)
+            except LabError as error:
+                log.error("%s", error)
 
     async def _follow(self) -> None:
         """Ends the connections of a revoked link even if no request arrives."""
@@ -91,7 +109,11 @@ class Gateway:
     def _load(self) -> None:
         self._revision = self._store.revision()  # first, so that a change in between is read again
         self._record = self._store.load()
-        self._students = {student.id: student for student in self._record.enrolled}
+        before, self._students = self._students, {student.id: student for student in self._record.enrolled}
+        for page in list(self._pages):
+            if page not in self._students or _number(self._students[page]) != _number(before[page]):
+                self._closing.add(task := asyncio.create_task(self._pages.pop(page).close()))
+                task.add_done_callback(self._closing.discard)
         for page, connections in self._connections.items():
             for connection in connections:
                 if connection.token not in self._tokens(page):
@@ -116,25 +138,18 @@ class Gateway:
             return await refuse(scope, receive, send, error, 401)
         if page == TEACHER:
             return await self._teacher.router(scope, receive, send)
-        app, inner = self._app_of(self._students[page]), self._for_student(scope)
+        app = self._page_of(self._students[page])
+        inner = {**scope, "root_path": scope["root_path"].removesuffix("/api")}  # it has its own /api
         if scope["type"] == "websocket":
             connection = Connection(page, token, send, scope["path"].endswith("/events"))
             return await self._serve_socket(app, inner, receive, connection)
         return await app(inner, receive, send)
 
-    def _app_of(self, student: Student) -> Starlette:
-        if student.id not in self._apps:
-            lab = labs.lab_of(self._record, student, self._context)
-            self._apps[student.id] = create_app(
-                lab, self._secret, hosts=self.hosts, courses=self._record.courses
-            )
-        return self._apps[student.id]
-
-    def _for_student(self, scope: Scope) -> Scope:
-        """The request as the student's application expects it: at its own /api, with its own token."""
-        headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]
-        headers.append((b"authorization", f"Bearer {self._secret}".encode()))
-        return {**scope, "headers": headers, "root_path": scope["root_path"].removesuffix("/api")}
+    def _page_of(self, student: Student) -> Page:
+        if student.id not in self._pages:
+            with self._context.active():
+                self._pages[student.id] = self._place.page(self._record, student, self.hosts)
+        return self._pages[student.id]
 
     async def _serve_socket(self, app: ASGIApp, scope: Scope, receive: Receive, own: Connection) -> None:
         revoked = asyncio.ensure_future(own.revoked.wait())
@@ -178,6 +193,10 @@ class Gateway:
             if one in connections and one.accepted and one.is_events and one.token != self._record.token:
                 with contextlib.suppress(OSError, RuntimeError):  # it is closing
                     await one.send(message)
+
+
+def _number(student: Student) -> int | None:
+    return student.instance.number if student.instance else None
 
 
 def _token_of(scope: Scope) -> str:

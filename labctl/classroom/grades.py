@@ -10,41 +10,61 @@ from labctl.api.course import students as progress
 from labctl.api.course.results import Export, Record
 from labctl.api.course.teaching import course_timetable
 from labctl.api.handle import operation
-from labctl.api.ls import states
 from labctl.classroom import process
+from labctl.classroom.labs import place_of
+from labctl.classroom.place import Observation, Place
 from labctl.classroom.record import Store, Student
-from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, LabState, StudentStatus
+from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
 from labctl.context import Context
+from labctl.errors import ActionFailed, HostLacks
 from labctl.text import Text
+from labctl.web.protocol import Problem
+
+Survey = tuple[Mapping[str, Observation], Problem | None]
 
 
 @operation
-def status(context: Context, name: str) -> ClassStatus:
-    """Reads one small file per student."""
+def survey(_context: Context, store: Store, place: Place) -> Survey:
+    """The state of each lab, or the reason why it is unknown."""
+    try:
+        return place.observe(store.load()), None
+    except (HostLacks, ActionFailed) as error:
+        return {}, Problem.of(error)
+
+
+@operation
+def status(context: Context, name: str, labs: Survey | None = None) -> ClassStatus:
+    """Reads one small file per student. labs: a recent result of survey()."""
     store = Store(name)
     record, gateway = store.load(), process.find(store)
-    running = states(context)
+    observed, problem = labs or survey(context, store, place_of(store, record))
     return ClassStatus(
         name=name,
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
-        students=[_status(record.lab_of(student), student, running, context) for student in record.enrolled],
+        students=[
+            _status(record.lab_of(one), one, observed.get(one.id, Observation("unknown")), context)
+            for one in record.enrolled
+        ],
+        problem=problem,
     )
 
 
-def _status(lab: str, student: Student, running: Mapping[str, bool], context: Context) -> StudentStatus:
+def _status(lab: str, student: Student, observed: Observation, context: Context) -> StudentStatus:
     export = progress.record(context, lab)
-    started = {name: one for name, one in export.exercises.items() if one.started}
-    name = max(started, key=lambda name: started[name].started, default="")
-    attempt = started[name] if name and not started[name].finished else None
-    passed = bool(attempt and attempt.passed >= attempt.started)
-    failing = export.activity[name].failing if attempt and not passed and name in export.activity else {}
+    name = progress.current_exercise(export) or ""
+    attempt = export.exercises.get(name)
+    activity = export.activity.get(name)
+    # A record has the time of the first pass only, so a repeated attempt is judged by its last grading.
+    is_repeated = bool(attempt and attempt.passed and activity and activity.updated > attempt.started)
+    failing = activity.failing if attempt and activity and attempt.passed < attempt.started else {}
+    passed = bool(attempt and attempt.passed >= attempt.started) or (is_repeated and not failing)
     checks = [FailingCheck(id=key, task=one.task, since=_epoch(one.since)) for key, one in failing.items()]
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
-        state=_state(student, running.get(lab)),
+        **vars(observed),
         exercise=name if attempt else None,
         started=_epoch(attempt.started) if attempt else None,
         passed=passed,
@@ -53,12 +73,6 @@ def _status(lab: str, student: Student, running: Mapping[str, bool], context: Co
         solved=bool(attempt and attempt.helped),
         done=_done(export),
     )
-
-
-def _state(student: Student, running: bool | None) -> LabState:
-    if running:
-        return "running" if student.ready else "starting"
-    return "absent" if running is None else "stopped"
 
 
 @operation

@@ -3,29 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import shutil
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-
-import psutil
 
 from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.api.lab import Lab
-from labctl.api.ls import states
-from labctl.classroom import class_file, labs, process
-from labctl.classroom.record import ClassRecord, Store, Student, new_token
+from labctl.classroom import capacity, class_file, process
+from labctl.classroom.labs import place_of
+from labctl.classroom.place import Observation, outcome
+from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
 from labctl.classroom.results import ClassStarted, Link, Links, Outcome, Outcomes
 from labctl.context import Context
-from labctl.errors import BadFile, Busy, HostLacks, TimedOut, UsageError
-from labctl.paths import DEFAULT_CLASS, class_flag, state_root
+from labctl.errors import Busy, TimedOut, UsageError
+from labctl.paths import DEFAULT_CLASS, class_flag
 from labctl.text import Text
-
-GIB = 1024**3
-# Estimates, with a margin for the course's services and snapshots (docs/class.md, "Capacity").
-NODE_MEMORY, NODE_DISK = 0.35 * GIB, 0.25 * GIB
-HOST_MEMORY, HOST_DISK = 1 * GIB, 3 * GIB  # the gateway and the node image
-DEFAULT_NODES = 4
 
 
 @operation
@@ -35,111 +27,81 @@ def up(
     *,
     name: str | None = None,
     gateway: Mapping[str, object] | None = None,
+    remotes: Sequence[str] = (),
     overcommit: bool = False,
     dry_run: bool = False,
 ) -> ClassStarted:
     """Enrol the roster's students, and start the gateway and every lab that is not running.
 
-    gateway: values that replace those of the class's GatewaySettings. Running labs are left as they are.
+    gateway: values that replace those of the class's GatewaySettings.  remotes: of Incus.
+    Running labs are left as they are.
     """
     description = class_file.read(file)
     store = Store(name or description.name or DEFAULT_CLASS)
 
     def described(record: ClassRecord) -> ClassRecord:
         record = record.model_copy(update=description.settings).with_roster(description.entries)[0]
-        return record.model_copy(update={"gateway": record.gateway.model_copy(update=gateway)})
+        incus = IncusSettings.with_remotes(record.incus, remotes)
+        return record.model_copy(
+            update={"gateway": record.gateway.model_copy(update=gateway), "incus": incus}
+        )
 
     with contextlib.nullcontext() if dry_run else _exclusively(store):
         before = store.find() or ClassRecord(name=store.name)
         for student in before.with_roster(description.entries)[1]:
             context.warn(_not_on_roster(before, student))
         record = described(before)
-        pending = _pending(record, context)
-        _check(record, context)
-        if not overcommit:
-            _require_capacity(record, pending, context)
-        if dry_run:
-            done = {one.id: labs.outcome(record, one, "start") for one in pending}
-        else:
-            record = store.change(described)
+        _check(before, record, context)
+        place = place_of(store, record)
+        pending = place.pending(record)
+        place.check(record, pending, overcommit=overcommit)
+        done: dict[str, Outcome] = {}
+        if not dry_run:
+            record = store.change(lambda now: described(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
-            done = {one.id: one for one in _start_labs(store, context)}
-    students = [done.get(one.id) or labs.outcome(record, one, "none") for one in record.enrolled]
-    given = None if dry_run else _links(record, record.enrolled)
+            done = {one.id: one for one in place.start(pending)}
+    students = [
+        _with_step(done.get(one.id) or outcome(record, one, "none"), pending.get(one.id))
+        for one in record.enrolled
+    ]
+    given = None if dry_run else links_of(record, record.enrolled)
     return ClassStarted(name=record.name, dry_run=dry_run, students=students, links=given)
 
 
-def _pending(record: ClassRecord, context: Context) -> list[Student]:
-    running = states(context)
-    return [one for one in record.enrolled if not (one.ready and running.get(record.lab_of(one)))]
+def _with_step(result: Outcome, found: Observation | None) -> Outcome:
+    if found and found.state == "lost":
+        return result.model_copy(update={"step": "recover", "copied": found.copied})
+    return result.model_copy(update={"step": "start"}) if found else result
 
 
-def _start_labs(store: Store, context: Context) -> list[Outcome]:
-    """The first lab starts alone: it builds the image and decides the family for all."""
-    record = store.load()
-    rest = _pending(record, context)
-    ids = {record.lab_of(one): one.id for one in rest}
-    fatal: list[HostLacks | BadFile | UsageError] = []
-
-    def start(lab: Lab) -> None:
-        alone = store.load().family is None
-        try:
-            family = labs.start(store.load(), lab.with_context(on_event=context.on_event) if alone else lab)
-        except (HostLacks, BadFile, UsageError) as error:
-            fatal.append(error)
-            raise
-        store.change(
-            lambda now: now.with_students([ids[lab.name]], lambda: {"ready": True}).model_copy(
-                update={"family": family}
-            )
-        )
-
-    done: list[Outcome] = []
-    while rest and store.load().family is None:
-        done += labs.for_each(record, [rest.pop(0)], "start", start).students
-        if fatal:  # every other lab would fail in the same way
-            raise fatal[0]
-    return done + labs.for_each(record, rest, "start", start).students
-
-
-def _check(record: ClassRecord, context: Context) -> None:
+def _check(before: ClassRecord, record: ClassRecord, context: Context) -> None:
     """Raises the errors of a class file that would otherwise appear only later."""
+
+    def place(of: ClassRecord) -> tuple[str, bool] | None:
+        return (of.incus.project, of.incus.trusted) if of.incus else None
+
+    has_labs = any(one.instance if before.incus else one.ready for one in before.students)
+    if has_labs and place(before) != place(record):
+        raise UsageError(
+            Text(
+                "The labs of class {name} cannot be moved to another place or kind of instance.",
+                name=record.name,
+            ),
+            details=Text("Remove them first. The grades are kept."),
+            fix=f"labctl class down{class_flag(record.name)}",
+            code="class.other_place",
+        )
     process.require_valid(record.gateway)
     if record.lab.family:
         valid_family(record.lab.family)
+    capacity.nodes(record)
     if record.courses:
         Lab(context=context).course(record.courses).exercises()
 
 
-def _require_capacity(record: ClassRecord, pending: Sequence[Student], context: Context) -> None:
-    """Raises HostLacks if these students' labs do not fit into the free memory or disk space."""
-    nodes = record.lab.nodes or DEFAULT_NODES
-    directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
-    running, names = states(context), [record.lab_of(student) for student in pending]
-    stopped, new = sum(not running.get(name) for name in names), sum(name not in running for name in names)
-    for resource, count, each, reserve, free in (
-        (Text("memory"), stopped, nodes * NODE_MEMORY, HOST_MEMORY, psutil.virtual_memory().available),
-        (Text("disk space"), new, nodes * NODE_DISK, HOST_DISK, shutil.disk_usage(directory).free),
-    ):
-        if count and count * each + reserve > free:
-            raise HostLacks(
-                Text(
-                    "Not enough {resource}: {count} more labs need {needed:.1f} GiB, but {free:.1f} GiB is"
-                    " free. That is enough for {most}.",
-                    resource=resource,
-                    count=count,
-                    needed=(count * each + reserve) / GIB,
-                    free=free / GIB,
-                    most=max(0, int((free - reserve) // each)),
-                ),
-                fix=Text("divide the class among several hosts, or add --overcommit to start it anyway"),
-                code="class.no_capacity",
-            )
-
-
 @operation
 def down(
-    context: Context, name: str, students: Sequence[str] = (), *, keep: bool = False, dry_run: bool = False
+    _context: Context, name: str, students: Sequence[str] = (), *, keep: bool = False, dry_run: bool = False
 ) -> Outcomes:
     """Remove the labs and revoke the links; by default everyone's, and the gateway stops. Grades are kept.
 
@@ -147,22 +109,20 @@ def down(
     """
     store = Store(name)
     store.load()
-
-    def end(lab: Lab) -> None:
-        for other in existing:
-            if other == lab.name or other.startswith(f"{lab.name}-"):  # or the student's second lab
-                Lab(other, lab.context).down(keep=keep, lock_timeout=labs.LOCK_SECONDS)
-
     with _exclusively(store):
         record = store.load()
         chosen = record.select(students) if students else list(record.students)
-        if not dry_run and not keep:
+        if dry_run:
+            planned = [outcome(record, one, "stop" if keep else "remove") for one in chosen]
+            return Outcomes(name=name, dry_run=True, students=planned)
+        if not keep:
             ids = [one.id for one in chosen]
-            store.change(lambda now: now.with_students(ids, lambda: {"token": "", "ready": False}))
-        if not dry_run and not students:
+            record = store.change(lambda now: now.with_students(ids, lambda: {"token": "", "ready": False}))
+        if not students:
             process.stop(store)
-        existing = states(context)
-        return labs.for_each(record, chosen, "stop" if keep else "remove", end, dry_run=dry_run)
+        return Outcomes(
+            name=name, dry_run=False, students=place_of(store, record).end(record, chosen, keep=keep)
+        )
 
 
 @operation
@@ -191,10 +151,10 @@ def links(
         record = store.change(lambda now: now.with_students(ids, lambda: {"token": new_token()}))
     if renew_teacher and not dry_run:
         record = store.change(lambda now: now.model_copy(update={"token": new_token()}))
-    return _links(record, [one for one in record.students if one.id in ids])
+    return links_of(record, [one for one in record.students if one.id in ids])
 
 
-def _links(record: ClassRecord, students: Sequence[Student]) -> Links:
+def links_of(record: ClassRecord, students: Sequence[Student]) -> Links:
     url = record.gateway.url
     return Links(
         name=record.name,

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 import psutil
 
 from labctl import run
-from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, Model, Store
+from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
 from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
 from labctl.paths import class_flag
 from labctl.text import ProgressCallback, Text
@@ -30,6 +30,7 @@ class Running(Model):
     pid: int
     created: float
     settings: GatewaySettings
+    incus: IncusSettings | None = None
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -72,7 +73,7 @@ def listen(settings: GatewaySettings) -> socket.socket:
     address = settings.listen or LOOPBACK
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     try:
-        return socket.create_server((address, settings.port), family=family, backlog=1024)
+        listener = socket.create_server((address, settings.port), family=family, backlog=1024)
     except OSError as error:
         raise HostLacks(
             Text(
@@ -84,6 +85,8 @@ def listen(settings: GatewaySettings) -> socket.socket:
             fix=Text("choose another port with --port"),
             code="host.port_unavailable",
         ) from None
+    listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # for terminals; connections inherit it
+    return listener
 
 
 @contextlib.contextmanager
@@ -99,7 +102,9 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
                 code="class.gateway_running",
             ) from None
         listener = stack.enter_context(listen(record.gateway))
-        me = Running(pid=os.getpid(), created=_created(os.getpid()), settings=record.gateway)
+        me = Running(
+            pid=os.getpid(), created=_created(os.getpid()), settings=record.gateway, incus=record.incus
+        )
         os.ftruncate(file, 0)
         os.write(file, me.model_dump_json().encode())
         stack.callback(os.ftruncate, file, 0)
@@ -122,7 +127,7 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     """Start the gateway unless it runs with these settings. Raises HostLacks, ActionFailed, TimedOut."""
     from labctl.web.server import libraries
 
-    if (running := find(store)) and running.settings == record.gateway:
+    if (running := find(store)) and (running.settings, running.incus) == (record.gateway, record.incus):
         return
     stop(store)
     listen(record.gateway).close()  # reports a busy port here instead of in the log

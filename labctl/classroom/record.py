@@ -7,9 +7,9 @@ import secrets
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Final, Literal
+from typing import Annotated, Final, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, ValidationError
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
 
 from labctl import files
 from labctl.classroom.roster import MAX_STUDENTS, Entry
@@ -24,6 +24,13 @@ LOOPBACK: Final = "127.0.0.1"
 # So short that a second lab's name begins with that of the student's lab (labctl.course.needs).
 NAME: Final = r"[a-z][a-z0-9-]{0,9}"
 WRITE_SECONDS: Final = 30.0
+FORMAT: Final = 2  # adds `incus` and a student's `instance` to format 1
+INCUS_NAME: Final = r"^[A-Za-z0-9][A-Za-z0-9_.-]*$"
+
+IncusName = Annotated[str, Field(pattern=INCUS_NAME, examples=["school"])]
+IncusNames = Annotated[
+    tuple[IncusName, ...], BeforeValidator(lambda value: [value] if isinstance(value, str) else value)
+]
 
 
 def new_token() -> str:
@@ -63,6 +70,54 @@ class GatewaySettings(Model):
         return f"{'https' if self.certificate else 'http'}://{self.host_name}:{self.port}"
 
 
+class IncusSettings(Model):
+    """docs/class-incus.md describes every key."""
+
+    remote: IncusNames = Field(min_length=1)
+    project: IncusName = "default"
+    profiles: IncusNames = Field(default=("default",), min_length=1)
+    trusted: bool = False
+    base: str = Field(default="images:debian/13", pattern=r"^\w[\w.:/-]*$", examples=["images:debian/13"])
+    cpus: int = Field(default=2, ge=1, le=256)
+    memory_gib: int | None = Field(default=None, ge=1, le=1024)
+    disk_gib: int = Field(default=20, ge=10, le=4096)
+    copy_minutes: int = Field(default=15, ge=0, le=10_000)
+
+    @classmethod
+    def with_remotes(cls, settings: IncusSettings | None, remotes: Sequence[str]) -> IncusSettings | None:
+        """The settings with the remotes of --incus, which may end with a colon. Raises UsageError."""
+        names = tuple(one.removesuffix(":") for one in remotes)
+        for name in names:
+            if not re.fullmatch(INCUS_NAME, name):
+                raise UsageError(
+                    Text("{name!r} is not the name of an Incus remote.", name=name),
+                    fix="sudo incus remote list",
+                    code="incus.invalid_remote",
+                )
+        if not names:
+            return settings
+        return settings.model_copy(update={"remote": names}) if settings else cls(remote=names)
+
+
+class Copy(Model):
+    """An instance on another member. time: of the state in its snapshot, in seconds since the epoch."""
+
+    number: int
+    snapshot: str
+    time: float
+
+
+class Instance(Model):
+    """A student's instance. number: ends its name.
+
+    as_of: the time of the state from which it was made, 0 for the image; None once its lab has started.
+    """
+
+    number: int
+    latest_copy: Copy | None = None
+    as_of: float | None = 0.0
+
+
 class Student(Model):
     """id: unique in the class.  ready: their lab has been started completely.  token: "" after `down`."""
 
@@ -71,12 +126,13 @@ class Student(Model):
     number: str = ""
     token: str = Field(default_factory=new_token)
     ready: bool = False
+    instance: Instance | None = None
 
 
 class ClassRecord(Model):
     """key: makes the names of its labs differ from those of all other labs.  family: that of its labs."""
 
-    format: Literal[1] = 1
+    format: Literal[1, 2] = FORMAT
     name: str
     key: str = Field(default_factory=lambda: secrets.token_hex(2))
     token: str = Field(default_factory=new_token)
@@ -85,6 +141,7 @@ class ClassRecord(Model):
     lab: LabSettings = LabSettings()
     family: str | None = None
     gateway: GatewaySettings = GatewaySettings()
+    incus: IncusSettings | None = None
     students: tuple[Student, ...] = ()
 
     @property
@@ -95,6 +152,9 @@ class ClassRecord(Model):
     def lab_of(self, student: Student) -> str:
         """The name of the student's lab, and of their progress record."""
         return f"{self.name}-{self.key}-{student.id}"
+
+    def student(self, student_id: str) -> Student:
+        return next(one for one in self.students if one.id == student_id)
 
     def select(self, words: Sequence[str]) -> list[Student]:
         """The students with these ids, numbers or names; all enrolled ones by default. Raises UsageError."""
@@ -120,6 +180,9 @@ class ClassRecord(Model):
     def with_students(self, ids: Sequence[str], change: Callable[[], dict[str, object]]) -> ClassRecord:
         students = [one.model_copy(update=change()) if one.id in ids else one for one in self.students]
         return self.model_copy(update={"students": tuple(students)})
+
+    def with_student(self, student_id: str, **values: object) -> ClassRecord:
+        return self.with_students([student_id], lambda: values)
 
     def with_roster(self, entries: Sequence[Entry]) -> tuple[ClassRecord, list[Student]]:
         """The class with everyone on the roster enrolled, and the enrolled students who are not on it.
@@ -195,7 +258,7 @@ class Store:
     def change(self, how: Callable[[ClassRecord], ClassRecord]) -> ClassRecord:
         """Update the record, or create it, under a lock."""
         with self.locked("record", WRITE_SECONDS):
-            record = how(self.find() or ClassRecord(name=self.name))
+            record = how(self.find() or ClassRecord(name=self.name)).model_copy(update={"format": FORMAT})
             files.write(self.file, record.model_dump_json(indent=1) + "\n", mode=0o600)
             return record
 

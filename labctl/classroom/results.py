@@ -10,8 +10,8 @@ from labctl.api.course.results import Record
 from labctl.api.result import Result
 from labctl.web.protocol import Problem
 
-LabState = Literal["running", "starting", "stopped", "absent"]
-Step = Literal["none", "start", "exercise", "fault", "heal", "reset", "remove", "stop"]
+LabState = Literal["running", "starting", "stopped", "absent", "lost", "unknown"]
+Step = Literal["none", "start", "recover", "copy", "exercise", "fault", "heal", "reset", "remove", "stop"]
 
 
 class Person(Result):
@@ -26,6 +26,10 @@ class Outcome(Person):
     lab: str
     step: Step
     error: Problem | None = None
+    copied: float | None = Field(
+        default=None,
+        description="For `recover`: when the copy was made, in seconds since the epoch; null without one.",
+    )
 
 
 class Outcomes(Result):
@@ -62,7 +66,11 @@ class FailingCheck(Result):
 
 class StudentStatus(Person):
     lab: str
-    state: LabState = Field(description="Of the lab.")
+    state: LabState = Field(
+        description="Of the lab. lost: its host is offline. unknown: Incus does not answer."
+    )
+    host: str | None = Field(description="The member of the Incus cluster on which the lab runs.")
+    copied: float | None = Field(description="When its latest copy was made, in seconds since the epoch.")
     exercise: str | None = Field(description="The one started last, unless it was finished.")
     started: float | None = Field(description="Seconds since the epoch.")
     passed: bool
@@ -77,6 +85,7 @@ class ClassStatus(Result):
     time: float = Field(description="Seconds since the epoch.")
     gateway: str | None = Field(description="Its address; null if it is not running.")
     students: list[StudentStatus]
+    problem: Problem | None = Field(description="Why the labs' states are unknown.")
 
 
 class Grades(Person):

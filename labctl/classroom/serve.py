@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import resource
 from collections.abc import Callable, Mapping
 
 import uvicorn
@@ -9,12 +10,21 @@ import uvicorn
 from labctl.api.handle import require_root
 from labctl.classroom import process
 from labctl.classroom.gateway import create_gateway
+from labctl.classroom.lifecycle import links_of
 from labctl.classroom.record import Store
+from labctl.classroom.results import Links
 from labctl.context import Context
 from labctl.web.server import libraries, uvicorn_config
 
 
-def serve(context: Context, name: str, changes: Mapping[str, object], on_ready: Callable[[], object]) -> None:
+def serve(
+    context: Context,
+    name: str,
+    changes: Mapping[str, object],
+    on_ready: Callable[[Links], object],
+    *,
+    dry_run: bool = False,
+) -> None:
     """Serve until SIGINT or SIGTERM, which is raised again at the end.
 
     changes: values for the class's GatewaySettings, which are stored once the socket listens.
@@ -22,14 +32,20 @@ def serve(context: Context, name: str, changes: Mapping[str, object], on_ready: 
     require_root()
     with context.active():
         store = Store(name)
-        record = store.load()
-        settings = record.gateway.model_copy(update=changes)
+        stored = store.load()
+        settings = stored.gateway.model_copy(update=changes)
+        record = stored.model_copy(update={"gateway": settings})
         process.require_valid(settings)
+        if dry_run:
+            on_ready(links_of(record, record.enrolled))
+            return
         vendor = libraries(context.say)
-    with process.claimed(store, record.model_copy(update={"gateway": settings})) as listener:
-        if settings != record.gateway:
+    # Each student needs about ten descriptors, and the usual soft limit is 1024.
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with process.claimed(store, record) as listener:
+        if settings != stored.gateway:
             store.change(lambda now: now.model_copy(update={"gateway": settings}))
         app = create_gateway(store, context, vendor)
-        on_ready()
+        on_ready(links_of(record, record.enrolled))
         config = uvicorn_config(app, ssl_certfile=settings.certificate, ssl_keyfile=settings.key)
         uvicorn.Server(config).run([listener])

@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from dataclasses import replace
 from typing import Annotated, Literal
 
-from pydantic import Field, TypeAdapter
+from pydantic import Field, JsonValue, TypeAdapter
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route, Router
 
 from labctl.api.course.teaching import course_timetable
-from labctl.api.lab import Lab
 from labctl.api.result import Result
-from labctl.classroom import grades, labs, lifecycle
-from labctl.classroom.record import ClassRecord, Store
+from labctl.classroom import grades, labs, lifecycle, tasks
+from labctl.classroom.place import Place
+from labctl.classroom.record import Store
 from labctl.classroom.results import Outcome, Step
 from labctl.context import Context
 from labctl.errors import Busy, LabError
+from labctl.language import Code
 from labctl.text import Text
 from labctl.web.actions import InjectFault, Word
 from labctl.web.calls import call
@@ -26,7 +28,7 @@ from labctl.web.guard import json_response, language_of
 from labctl.web.protocol import Incoming, Problem, parsed
 from labctl.web.routes import body_of
 
-DETAILED = frozenset({"daemon", "disk", "amount"})  # options for which the page has no field
+SURVEY_SECONDS = 1.0  # after this, the table has the previous states: the grades must not wait for Incus
 
 
 class ClassAction(Incoming):
@@ -39,33 +41,27 @@ class StartExercise(ClassAction):
     step: Literal["exercise"]
     name: Word
 
-    def work(self, record: ClassRecord) -> labs.Work:
-        return labs.start_exercise(record, self.name)
+    def task(self) -> labs.Action:
+        return tasks.StartExercise(name=self.name)
 
 
 class Fault(ClassAction):
     step: Literal["fault"]
     fault: InjectFault
 
-    def work(self, _: ClassRecord) -> labs.Work:
-        return lambda lab: self.fault.on_lab(labs.working_lab(lab))
+    def task(self) -> labs.Action:
+        options = self.fault.model_dump(exclude={"action", "kind", "nodes"})
+        return tasks.Inject(kind=self.fault.kind, nodes=self.fault.nodes, options=options)
 
 
-class Heal(ClassAction):
-    step: Literal["heal"]
+class HealOrReset(ClassAction):
+    step: Literal["heal", "reset"]
 
-    def work(self, _: ClassRecord) -> labs.Work:
-        return labs.heal
-
-
-class Reset(ClassAction):
-    step: Literal["reset"]
-
-    def work(self, record: ClassRecord) -> labs.Work:
-        return labs.reset(record)
+    def task(self) -> labs.Action:
+        return tasks.Heal() if self.step == "heal" else tasks.Reset()
 
 
-Action = StartExercise | Fault | Heal | Reset
+Action = StartExercise | Fault | HealOrReset
 ACTION: TypeAdapter[Action] = TypeAdapter(Annotated[Action, Field(discriminator="step")])
 
 
@@ -81,8 +77,10 @@ class Job(Result):
 class Teacher:
     """Runs one action at a time, which does not depend on the tab that started it."""
 
-    def __init__(self, store: Store, context: Context) -> None:
-        self._store, self._context = store, context
+    def __init__(self, store: Store, place: Place, context: Context) -> None:
+        self._store, self._place, self._context = store, place, context
+        self._labs: grades.Survey = ({}, None)
+        self._survey: asyncio.Task[None] | None = None
         self._job: Job | None = None
         self._task: asyncio.Task[None] | None = None
         self.router = Router(
@@ -97,24 +95,35 @@ class Teacher:
         )
 
     async def close(self) -> None:
-        if self._task:
-            await self._task
+        await asyncio.gather(*filter(None, (self._task, self._survey)), return_exceptions=True)
 
     async def _status(self, request: Request) -> Response:
-        status = await call(grades.status, self._context, self._store.name)
+        async def survey() -> None:
+            self._labs = await call(grades.survey, self._context, self._store, self._place)
+
+        if self._survey is None or self._survey.done():
+            self._survey = asyncio.create_task(survey())
+        await asyncio.wait([self._survey], timeout=SURVEY_SECONDS)
+        status = await call(grades.status, self._context, self._store.name, self._labs)
         return json_response({**dict(status), "job": self._job}, language_of(request))
 
     async def _choices(self, request: Request) -> Response:
         def read() -> dict[str, object]:
-            record = self._store.load()
-            days = course_timetable(courses=record.courses, context=self._context).days
-            students = [labs.lab_of(record, one, self._context) for one in record.enrolled if one.ready]
-            lab: Lab | None = next((one for one in students if one.running), None)
-            kinds = lab.list_faults().kinds if lab else []
-            faults = [kind for kind in kinds if not kind.lacks and DETAILED.isdisjoint(kind.options)]
-            return {"days": days, "faults": faults, "nodes": [node.name for node in lab.nodes] if lab else []}
+            days = course_timetable(courses=self._store.load().courses, context=self._context).days
+            return {"days": days, "faults": [], "nodes": [], **self._faults(language_of(request))}
 
         return json_response(await call(read), language_of(request))
+
+    def _faults(self, language: Code) -> dict[str, JsonValue]:
+        """What the first lab that answers offers."""
+        record, observed = self._store.load(), grades.survey(self._context, self._store, self._place)[0]
+        for student in record.enrolled:
+            if student.id in observed and observed[student.id].state == "running":
+                with self._context.active(), contextlib.suppress(LabError):
+                    found = self._place.run(record, student, tasks.ListFaults(language=language))
+                    if isinstance(found, dict):
+                        return {key: found.get(key, []) for key in ("faults", "nodes")}
+        return {}
 
     async def _links(self, request: Request) -> Response:
         return json_response(
@@ -138,8 +147,7 @@ class Teacher:
             loop.call_soon_threadsafe(self._note, outcome)
 
         def work() -> None:
-            with self._context.active():
-                labs.for_each(record, students, action.step, action.work(record), on_outcome=note)
+            labs.act(self._context, record.name, [one.id for one in students], action.task(), on_outcome=note)
 
         async def run() -> None:
             try:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from labctl import console
@@ -15,6 +17,8 @@ if TYPE_CHECKING:
 STEPS = {
     "none": Text("no change"),
     "start": Text("start the lab"),
+    "recover": Text("start the lab on another host"),
+    "copy": Text("copy the lab to another host"),
     "exercise": Text("start the exercise"),
     "fault": Text("inject the fault"),
     "heal": Text("heal all faults"),
@@ -27,6 +31,8 @@ STATES = {
     "starting": Text("starting"),
     "stopped": Text("stopped"),
     "absent": Text("missing"),
+    "lost": Text("host lost"),
+    "unknown": Text("unknown"),
 }
 
 
@@ -38,10 +44,28 @@ def outcomes(result: Outcomes, *, as_json: bool) -> int:
     if result.dry_run:
         rows = [[one.id, _who(one), one.lab, STEPS[one.step]] for one in result.students]
         console.table([Text("id"), Text("student"), Text("lab"), Text("planned action")], rows)
+        recoveries(result)
         return OK
     done = len(result.students) - len(result.failed)
     console.line(Text("Done for {done} of {total} students.", done=done, total=len(result.students)))
     return failures(result)
+
+
+def recoveries(result: Outcomes) -> None:
+    """Say how much work each student of a lost host has to repeat."""
+    for one in result.students:
+        if one.step == "recover" and not one.error:
+            state = (
+                Text(
+                    "the host was lost; the lab continues from a copy that is {minutes:.0f} min old",
+                    minutes=_minutes(one.copied, time.time()),
+                )
+                if one.copied
+                else Text(
+                    "the host was lost, and there is no copy; the lab starts anew, and the grades are kept"
+                )
+            )
+            console.warning(Text("{id} {name}: {state}", id=one.id, name=one.name, state=state))
 
 
 def failures(result: Outcomes) -> int:
@@ -63,7 +87,8 @@ def links(result: Links, *, with_teacher: bool = True) -> None:
         )
 
 
-def status(result: ClassStatus) -> None:
+def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
+    has_hosts = any(one.host for one in result.students)
     rows = [
         [
             one.id,
@@ -74,14 +99,23 @@ def status(result: ClassStatus) -> None:
             str(one.hints or ""),
             Text("used") if one.solved else "",
             str(one.done),
+            *([one.host or "", _copy(one, result.time)] if has_hosts else []),
         ]
         for one in result.students
     ]
     headings = [Text("id"), Text("student"), Text("lab"), Text("exercise"), Text("failing check")]
-    console.table([*headings, Text("hints"), Text("solution"), Text("passed")], rows)
+    headings += [Text("hints"), Text("solution"), Text("passed")]
+    return [*headings, *([Text("host"), Text("age of copy")] if has_hosts else [])], rows
+
+
+def status_warnings(result: ClassStatus) -> Iterator[str]:
+    if result.problem:
+        yield result.problem.message
+    if any(one.state == "lost" for one in result.students):
+        yield Text("Run `labctl class up` again to start the labs of the lost host elsewhere.")
     if result.students and not result.gateway:
         command = f"labctl class serve{class_flag(result.name)}"
-        console.warning(Text("The gateway is not running, so no link works: {command}", command=command))
+        yield Text("The gateway is not running, so no link works: {command}", command=command)
 
 
 def grades(result: ClassGrades) -> None:
@@ -99,4 +133,14 @@ def _progress(student: StudentStatus, now: float) -> str:
     if not student.failing:
         return Text("passed") if student.passed else ""
     first = student.failing[0]
-    return Text("{check}, for {minutes:.0f} min", check=first.id, minutes=max(0, now - first.since) / 60)
+    return Text("{check}, for {minutes:.0f} min", check=first.id, minutes=_minutes(first.since, now))
+
+
+def _copy(student: StudentStatus, now: float) -> str:
+    return (
+        Text("{minutes:.0f} min", minutes=_minutes(student.copied, now)) if student.copied else Text("none")
+    )
+
+
+def _minutes(since: float, now: float) -> float:
+    return max(0, now - since) / 60

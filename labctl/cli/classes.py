@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import json
 import signal
+import time
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -19,10 +20,11 @@ from labctl.cli.options import JsonOption, cli_context, showing_progress
 from labctl.context import Context
 from labctl.errors import OK, UsageError
 from labctl.paths import DEFAULT_CLASS, require_output_path
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
-    from labctl.api.lab import Lab
+    from labctl.classroom.labs import Action
+    from labctl.classroom.results import Links
 
 CLASS = typer.Option("--class", metavar="NAME", envvar="LABCTL_CLASS", help="Name of the class.")
 ClassOption = Annotated[str, CLASS]
@@ -41,12 +43,14 @@ Port = Annotated[
 Host = Annotated[str | None, typer.Option(metavar="NAME", help="Host name to use in the links.")]
 Certificate = Annotated[Path | None, typer.Option(metavar="FILE", help="TLS certificate chain, as PEM.")]
 Key = Annotated[Path | None, typer.Option(metavar="FILE", help="The certificate's private key, as PEM.")]
+WATCH_SECONDS = 2.0
 RESULTS = "labctl.classroom.results"
 
 
 def register(app: typer.Typer) -> None:
     group = typer.Typer(cls=Group, help="Run a class: a lab and a link per student.", no_args_is_help=True)
-    add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=["labctl class up roster.xlsx"])
+    examples = ["labctl class up roster.xlsx", "labctl class up roster.xlsx --incus school"]
+    add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=examples)
     add(group, "status", status, result=f"{RESULTS}:ClassStatus")
     add(group, "links", links, result=f"{RESULTS}:Links", examples=["labctl class links 07 --renew"])
     examples = ["labctl class exercise day2/first-resource"]
@@ -56,6 +60,7 @@ def register(app: typer.Typer) -> None:
     add(group, "reset", reset, result=f"{RESULTS}:Outcomes", examples=["labctl class reset 07"])
     examples = ["labctl class report --csv grades.csv"]
     add(group, "report", report, result=f"{RESULTS}:ClassGrades", examples=examples)
+    add(group, "copy", copy, result=f"{RESULTS}:Outcomes")
     add(group, "serve", serve, result=[f"{RESULTS}:Links", f"{RESULTS}:ClassStatus"])
     add(group, "down", down, result=f"{RESULTS}:Outcomes")
     class_material.register(group)
@@ -70,6 +75,13 @@ def up(
     host: Host = None,
     certificate: Certificate = None,
     key: Key = None,
+    incus: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="REMOTE",
+            help="Run each lab in an instance of this Incus remote. Repeat it for other cluster members.",
+        ),
+    ] = None,
     overcommit: Annotated[
         bool,
         typer.Option("--overcommit", help="Start the labs even if memory or disk space seems too small."),
@@ -77,33 +89,54 @@ def up(
     dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> int:
-    """Start a lab for every student on this host, start the gateway, and print the links.
+    """Start a lab for every student, start the gateway, and print the links.
 
-    Run it again to add students, or to continue after an interruption or a reboot. Running labs are not
-    changed. A student can become root on this host, so use it only for students whom you trust.
+    Run it again to add students, or to continue after an interruption, a reboot or the loss of a host.
+    Running labs are not changed. Without Incus, a student can become root on this host, so use that only
+    for students whom you trust.
     """
     from labctl.classroom import lifecycle
 
     gateway = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
     with _progress("up", quiet=as_json) as context:
         result = lifecycle.up(
-            context, file, name=name, gateway=gateway, overcommit=overcommit, dry_run=dry_run
+            context,
+            file,
+            name=name,
+            gateway=gateway,
+            remotes=incus or (),
+            overcommit=overcommit,
+            dry_run=dry_run,
         )
     if as_json or result.links is None:
         return class_output.outcomes(result, as_json=as_json)
     class_output.links(result.links)
+    class_output.recoveries(result)
     return class_output.failures(result)
 
 
-def status(name: ClassOption = DEFAULT_CLASS, as_json: JsonOption = False) -> int:
+def status(
+    name: ClassOption = DEFAULT_CLASS,
+    watch: Annotated[bool, typer.Option("--watch", "-w", help="Refresh the display until Ctrl-C.")] = False,
+    dry_run: DryRun = False,  # noqa: ARG001 - it changes nothing anyway
+    as_json: JsonOption = False,
+) -> int:
     """Show each student's lab, exercise, failing check and use of help."""
     from labctl.classroom import grades
 
     result = grades.status(cli_context(), name)
     if as_json:
         console.document(result.document())
+    elif watch:
+        with console.watch() as show:
+            while True:
+                show(*class_output.status_table(result), Joined("\n", class_output.status_warnings(result)))
+                time.sleep(WATCH_SECONDS)
+                result = grades.status(cli_context(), name)
     else:
-        class_output.status(result)
+        console.table(*class_output.status_table(result))
+        for warning in class_output.status_warnings(result):
+            console.warning(warning)
     return OK
 
 
@@ -140,14 +173,9 @@ def exercise(
     as_json: JsonOption = False,
 ) -> int:
     """Start an exercise in every lab. Students who are already working on it continue."""
-    from labctl.classroom import labs
+    from labctl.classroom.tasks import StartExercise
 
-    with _progress("exercise", quiet=as_json) as context:
-        result = labs.act(
-            context, name, students or (), "exercise", lambda one: labs.start_exercise(one, target),
-            dry_run=dry_run,
-        )  # fmt: skip
-    return class_output.outcomes(result, as_json=as_json)
+    return _act(name, students, StartExercise(name=target), dry_run=dry_run, as_json=as_json)
 
 
 def inject(
@@ -164,22 +192,11 @@ def inject(
     as_json: JsonOption = False,
 ) -> int:
     """Inject a fault into every lab."""
-    from labctl.classroom import labs
+    from labctl.classroom.tasks import Inject
 
-    def work(lab: Lab) -> None:
-        labs.working_lab(lab).inject_fault(
-            kind,
-            *nodes or (),
-            duration=duration or None,
-            between=between,
-            daemon=daemon,
-            disk=disk,
-            amount=amount,
-        )
-
-    with _progress("fault", quiet=as_json) as context:
-        result = labs.act(context, name, students or (), "fault", lambda _: work, dry_run=dry_run)
-    return class_output.outcomes(result, as_json=as_json)
+    options = {"duration": duration, "between": between, "daemon": daemon, "disk": disk, "amount": amount}
+    action = Inject(kind=kind, nodes=tuple(nodes or ()), options=options)
+    return _act(name, students, action, dry_run=dry_run, as_json=as_json)
 
 
 def heal(
@@ -189,11 +206,9 @@ def heal(
     as_json: JsonOption = False,
 ) -> int:
     """Heal all faults in every lab."""
-    from labctl.classroom import labs
+    from labctl.classroom.tasks import Heal
 
-    with _progress("heal", quiet=as_json) as context:
-        result = labs.act(context, name, students or (), "heal", lambda _: labs.heal, dry_run=dry_run)
-    return class_output.outcomes(result, as_json=as_json)
+    return _act(name, students, Heal(), dry_run=dry_run, as_json=as_json)
 
 
 def reset(
@@ -206,12 +221,22 @@ def reset(
     as_json: JsonOption = False,
 ) -> int:
     """Reset a student's lab to the start of their exercise. Their grades and their link are kept."""
+    from labctl.classroom.tasks import Reset
+
+    return _act(name, students, Reset(recreate=recreate), dry_run=dry_run, as_json=as_json)
+
+
+def copy(
+    students: Students = None,
+    name: ClassOption = DEFAULT_CLASS,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Copy each Incus instance to another host at once. The gateway also does this regularly."""
     from labctl.classroom import labs
 
-    with _progress("reset", quiet=as_json) as context:
-        result = labs.act(
-            context, name, students, "reset", lambda one: labs.reset(one, recreate=recreate), dry_run=dry_run
-        )
+    with _progress("copy", quiet=as_json) as context:
+        result = labs.copy(context, name, students or (), dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
 
@@ -220,6 +245,7 @@ def report(
     csv: Annotated[
         Path | None, typer.Option("--csv", metavar="FILE", help="Also write the grades for a spreadsheet.")
     ] = None,
+    dry_run: DryRun = False,
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
 ) -> int:
@@ -230,6 +256,7 @@ def report(
     result = grades.report(cli_context(), name)
     if csv:
         require_output_path(csv)
+    if csv and not dry_run:
         with files.replacing(csv) as file:
             file.write(grades.as_csv(result, cli_context()))
     if as_json:
@@ -247,6 +274,7 @@ def serve(
     certificate: Certificate = None,
     key: Key = None,
     stop: Annotated[bool, typer.Option("--stop", help="Stop the running gateway instead.")] = False,
+    dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> int:
     """Run the gateway in the foreground until Ctrl-C. `class up` starts it in the background."""
@@ -258,22 +286,25 @@ def serve(
     if stop:
         if changes:
             raise UsageError(Text("--stop takes no other settings."), fix="labctl class serve --stop")
-        lifecycle.stop_gateway(context, name)
+        if not dry_run:
+            lifecycle.stop_gateway(context, name)
         if as_json:
             console.document(grades.status(context, name).document())
         return OK
 
-    def ready() -> None:
-        result = lifecycle.links(context, name)
+    def ready(result: Links) -> None:
+        url = result.teacher.partition("/teacher/")[0]
         if as_json:  # one line, because a script reads it while the gateway keeps running
             console.line(json.dumps(result.document()))
+        elif dry_run:
+            console.line(Text("The gateway would listen at {url}.", url=url))
         else:  # without the token, because this may be a log
-            console.line(Text("The gateway listens at {url}.", url=result.teacher.partition("/teacher/")[0]))
+            console.line(Text("The gateway listens at {url}.", url=url))
 
     gc.set_threshold(2000)  # main() has tuned the collector for short commands
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
     with suppress(KeyboardInterrupt):
-        run_gateway(context, name, changes, ready)
+        run_gateway(context, name, changes, ready, dry_run=dry_run)
     return OK
 
 
@@ -294,6 +325,14 @@ def down(
 
     with _progress("down", quiet=as_json) as context:
         result = lifecycle.down(context, name, students or (), keep=keep, dry_run=dry_run)
+    return class_output.outcomes(result, as_json=as_json)
+
+
+def _act(name: str, students: list[str] | None, action: Action, *, dry_run: bool, as_json: bool) -> int:
+    from labctl.classroom import labs
+
+    with _progress(action.task, quiet=as_json) as context:
+        result = labs.act(context, name, students or (), action, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
 

@@ -87,3 +87,13 @@ def failing(
 def better(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
     """Of two records of one exercise: the passed one, the one without the solution, else the later one."""
     return max(first, second, key=lambda one: (bool(one.passed), bool(one.passed) > one.solved, one.started))
+
+
+def continued(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
+    """Of two copies of one record: the one that changed last, or else the first, with the better pass."""
+    latest = max(first, second, key=lambda one: (one.started, one.updated))
+    best = max(latest, first, second, key=lambda one: (bool(one.passed), bool(one.passed) > one.solved))
+    solves = max(first.solves, second.solves)
+    return latest.model_copy(
+        update={**best.model_dump(include={"passed", "hints", "solved"}), "solves": solves}
+    )

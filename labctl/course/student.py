@@ -15,7 +15,7 @@ from pydantic import BaseModel, Field
 
 from labctl import files
 from labctl.context import current
-from labctl.course.record import ExerciseRecord, better
+from labctl.course.record import ExerciseRecord, better, continued
 from labctl.description.sections import Frozen
 from labctl.errors import BadFile, UsageError
 from labctl.host.callers import caller_account
@@ -25,6 +25,8 @@ from labctl.text import Text
 FORMAT: Final = 1
 ROOT: Final = "root"
 MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
+# Limits of a record from another host: its exercises, and the characters of an entry and of an id.
+MAX_EXERCISES, MAX_ENTRY, MAX_ID = 1000, 16_000, 200
 LOCK_SECONDS: Final = 60.0  # a lock is held only during a write
 DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
 Model = TypeVar("Model", bound=BaseModel)
@@ -43,6 +45,48 @@ class StudentRecord(Frozen):
         best = {name: better(self.exercises.get(name, one), one) for name, one in exercises.items()}
         both = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
         return self.model_copy(update=both)
+
+    def synchronized(self, other: StudentRecord, *, other_wins: bool) -> StudentRecord:
+        """With the latest attempt and the best pass of each exercise. other_wins: if the times are equal."""
+        first, second = (other, self) if other_wins else (self, other)
+        exercises = {**second.exercises, **first.exercises}
+        if len(exercises) > MAX_EXERCISES:
+            raise _not_a_record()
+        for name in first.exercises.keys() & second.exercises.keys():
+            exercises[name] = continued(first.exercises[name], second.exercises[name])
+        cases = {name: case for name, case in {**second.cases, **first.cases}.items() if name in exercises}
+        return self.model_copy(update={"exercises": exercises, "cases": cases})
+
+
+def received(dumped: bytes) -> StudentRecord:
+    """A record from a host on which the student is root, so that it may hold anything. Raises BadFile."""
+    try:
+        record = StudentRecord.model_validate_json(dumped)
+        ids = [*record.exercises, *record.cases.values()]
+        if all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
+            return record
+    except DAMAGE:
+        pass
+    raise _not_a_record()
+
+
+def _is_id(text: str) -> bool:
+    return text.isprintable() and len(text) <= MAX_ID
+
+
+def _is_plausible(record: ExerciseRecord) -> bool:
+    """Raises ValueError for a time that is none."""
+    optional = filter(None, (record.started, record.passed, record.finished, record.updated))
+    times = map(dt.datetime.fromisoformat, (*optional, *(one.since for one in record.failing.values())))
+    return (
+        len(record.model_dump_json()) <= MAX_ENTRY
+        and all(map(_is_id, record.failing))
+        and all(time.utcoffset() is not None for time in times)
+    )
+
+
+def _not_a_record() -> BadFile:
+    return BadFile(Text("Another host sent an invalid progress record."), code="student.invalid_record")
 
 
 def named() -> str:

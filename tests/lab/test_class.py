@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import signal
 import socket
 
@@ -11,40 +10,13 @@ import pytest
 from playwright.sync_api import expect
 
 from labctl.errors import BUSY, FAILED
-from labctl.paths import state_root, students_root
 from labctl.wait import wait_until
-from tests.rig.classroom import PageClient, free_port
+from tests.rig.classroom import EXERCISE, PageClient, forget, steps, write_class
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
 
-NAME, EXERCISE = "t-class", "own/file"
+NAME = "t-class"
 ROSTER = f"수강생 명단;\n학번;성명\n1;김민수\n2;{MARKUP}\n"
-OWN = {
-    "id": EXERCISE,
-    "title": {"en": "A file"},
-    "aim": {"en": "Create a file."},
-    "tasks": [{"en": "Create /root/done."}],
-    "hints": [{"en": "touch"}],
-    "nodes": ["node1"],
-    "start": "fresh",
-    "solution": [{"on": "node1", "run": "touch /root/done", "why": {"en": "It creates the file."}}],
-    "checks": [
-        {
-            "id": "file",
-            "type": "command",
-            "task": 1,
-            "run": "test -e /root/done",
-            "look": "labctl exec node1 -- ls /root",
-            "point": {"en": "it exists"},
-        }
-    ],
-    "at_start": ["file"],
-    "near_miss": [
-        {"why": {"en": "no"}, "steps": [{"on": "node1", "run": "true"}], "fails": "file", "says": "it"}
-    ],
-    "slide": "none",
-    "links": ["https://example.com/"],
-}
 
 
 def class_(*words, check=True):
@@ -55,24 +27,13 @@ def labs():
     return [one["lab"] for one in json.loads(labctl("ls", "--json").stdout)["labs"] if NAME in one["lab"]]
 
 
-def steps(result):
-    return [(one["step"], one["error"]) for one in result["students"]]
-
-
 @pytest.fixture(scope="module")
 def file(image, tmp_path_factory):
-    directory = tmp_path_factory.mktemp(NAME)
-    (directory / "own").mkdir()
-    (directory / "own" / "file.yaml").write_text(json.dumps(OWN))
-    (directory / "roster.csv").write_bytes(ROSTER.encode("cp949"))
-    lab = {"nodes": 2, "storage": "none"}
-    settings = {"roster": "roster.csv", "courses": ["own"], "lab": lab, "gateway": {"port": free_port()}}
-    (directory / "class.yaml").write_text(json.dumps(settings))
-    yield directory / "class.yaml"
+    yield write_class(
+        tmp_path_factory.mktemp(NAME), ROSTER.encode("cp949"), lab={"nodes": 2, "storage": "none"}
+    )
     labctl("class", "down", "--class", NAME, check=False, timeout=600)
-    shutil.rmtree(state_root() / "classes" / NAME, ignore_errors=True)
-    for path in students_root().glob(f"*{NAME}-*"):
-        path.unlink()
+    forget(NAME)
 
 
 @pytest.mark.timeout(1800)

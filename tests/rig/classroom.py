@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import datetime as dt
+import json
+import shutil
 import socket
 from urllib.parse import urlsplit
 
@@ -10,8 +12,60 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from labctl.paths import state_root, students_root
 from labctl.wait import wait_until
 from tests.rig.web import Client
+
+EXERCISE, SECOND_EXERCISE = "own/file", "own/second"
+OWN = {
+    "id": EXERCISE,
+    "title": {"en": "A file"},
+    "aim": {"en": "Create a file."},
+    "tasks": [{"en": "Create /root/done."}],
+    "hints": [{"en": "touch"}],
+    "nodes": ["node1"],
+    "start": "fresh",
+    "solution": [{"on": "node1", "run": "touch /root/done", "why": {"en": "It creates the file."}}],
+    "checks": [
+        {
+            "id": "file",
+            "type": "command",
+            "task": 1,
+            "run": "test -e /root/done",
+            "look": "labctl exec node1 -- ls /root",
+            "point": {"en": "it exists"},
+        }
+    ],
+    "at_start": ["file"],
+    "near_miss": [
+        {"why": {"en": "no"}, "steps": [{"on": "node1", "run": "true"}], "fails": "file", "says": "it"}
+    ],
+    "slide": "none",
+    "links": ["https://example.com/"],
+}
+
+
+def write_class(directory, roster, **settings):
+    """The path of a class file, with the roster and the two exercises beside it."""
+    (directory / "own").mkdir()
+    (directory / "own" / "file.yaml").write_text(json.dumps(OWN))
+    (directory / "own" / "second.yaml").write_text(json.dumps(OWN | {"id": SECOND_EXERCISE}))
+    (directory / "roster.csv").write_bytes(roster)
+    settings |= {"roster": "roster.csv", "courses": ["own"], "gateway": {"port": free_port()}}
+    (directory / "class.yaml").write_text(json.dumps(settings))
+    return directory / "class.yaml"
+
+
+def forget(name):
+    """Delete an ended class with its grades."""
+    shutil.rmtree(state_root() / "classes" / name, ignore_errors=True)
+    for path in students_root().glob(f"*{name}-*"):
+        path.unlink()
+
+
+def steps(result):
+    """Each student's step and error code."""
+    return [(one["step"], one["error"] and one["error"]["code"]) for one in result["students"]]
 
 
 class PageClient(Client):

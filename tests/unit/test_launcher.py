@@ -366,6 +366,16 @@ def test_of_the_class_commands_only_up_installs(only_apt: Clone) -> None:
         assert sum(line.startswith("apt") for line in only_apt.log()) == calls
 
 
+def test_a_class_on_incus_needs_its_client_and_no_container_engine(only_apt: Clone) -> None:
+    lacking(only_apt, "conmon", apt_get="exit 100")
+    table = only_apt.root / "labctl/host/packages.txt"
+    table.write_text(table.read_text().replace("incus   incus ", "incus   incus-stand-in "))
+    (only_apt.root / "class.yaml").write_text("roster: roster.csv\nincus:\n  remote: school\n")
+    for words in (("roster.csv", "--incus", "school"), (str(only_apt.root / "class.yaml"),)):
+        result = only_apt.lab("class", "up", *words)
+        assert (result.rc, "incus-client" in result.stderr, "conmon" in result.stderr) == (69, True, False)
+
+
 def test_a_failed_installation_shows_its_reason_and_names_the_log(only_apt: Clone) -> None:
     lacking(only_apt, "conmon", apt_get="echo 'E: broken mirror'; exit 100")
     result = only_apt.lab("up")

@@ -19,6 +19,30 @@ def record(_context: Context, name: str) -> results.Export:
     return results.Export.model_validate(gradebook.export((), known, student=found.student))
 
 
+def current_exercise(export: results.Export) -> str | None:
+    """The exercise that was started last, unless it was finished."""
+    started = {name: one for name, one in export.exercises.items() if one.started}
+    name = max(started, key=lambda name: started[name].started, default=None)
+    return None if name is None or started[name].finished else name
+
+
+@operation
+def dump(_context: Context, name: str) -> bytes:
+    """The whole record, for merge() on another host."""
+    return student.load(student.valid_name(name)).model_dump_json().encode()
+
+
+@operation
+def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> None:
+    """Combine the record with one from another host. No pass is lost.
+
+    is_source: the student works on that host, so its entry is kept if both changed in the same second.
+    Raises BadFile.
+    """
+    other = student.received(dumped)
+    student.change(student.valid_name(name), lambda own: own.synchronized(other, other_wins=is_source))
+
+
 @operation
 def revision(_context: Context, name: str) -> str:
     """A value that changes whenever the student's record does."""

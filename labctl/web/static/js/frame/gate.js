@@ -10,6 +10,11 @@ import { LanguageSwitch } from "./rail.js";
 
 const webCommand = () => (state.session ? commandFor(state.session.lab, "web") : "./lab web");
 
+const lostInClass = () =>
+  state.labUnreachable
+    ? t("Your lab cannot be reached at the moment. Your grades are safe.")
+    : t("The server does not answer.");
+
 /** Takes the place of the whole page. */
 export function Gate() {
   return html`
@@ -29,8 +34,7 @@ function Reason() {
     <${Command} text=${webCommand()} target=${null} />
   `;
   if (inClass && state.connection !== "connecting" && state.connection !== "open") {
-    const title =
-      state.connection === "lost" ? t("The server does not answer.") : t("This page needs its access link");
+    const title = state.connection === "lost" ? lostInClass() : t("This page needs its access link");
     return html`
       <${Empty} icon="key" tone="warn" title=${title}><p>${t("Please ask your teacher.")}</p><//>
     `;
@@ -68,13 +72,13 @@ export function VisitorBanner() {
 export function ConnectionBanner() {
   if (state.connection !== "lost") return null;
   const text = inClass
-    ? t("The server does not answer.")
+    ? lostInClass()
     : t(
         "The server does not answer, so this page is out of date. If it was stopped, run `{command}` again; the page reconnects by itself.",
         { command: webCommand() },
       );
   return html`
-    <${Notice} tone="bad" icon="split" role="alert">
+    <${Notice} tone="bad" icon="split" role="alert" data-lost=${state.labUnreachable ? "lab" : "server"}>
       <p><${Prose} text=${text} /></p>
     <//>
   `;

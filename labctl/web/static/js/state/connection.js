@@ -23,7 +23,7 @@ export async function connect() {
   if (mine !== attempt) return;
   if (answer.error) {
     if (answer.error.status === 401) update({ connection: "unauthorized" });
-    else retry();
+    else retry(answer.error.problem.code === "class.lab_unreachable");
     return;
   }
   const { session } = answer;
@@ -38,8 +38,9 @@ export async function connect() {
   socket.onclose = () => mine === attempt && retry();
 }
 
-function retry() {
-  if (state.connection !== "lost") update({ connection: "lost" });
+function retry(labUnreachable = false) {
+  if (state.connection !== "lost" || state.labUnreachable !== labUnreachable)
+    update({ connection: "lost", labUnreachable });
   timer = setTimeout(connect, retryDelay(failures++));
 }
 

@@ -14,6 +14,7 @@ export const labDefaults = () => ({
 
 export const state = {
   connection: "connecting", // or open, lost, unauthorized
+  labUnreachable: false, // while it is lost: a class's gateway answers, but the instance does not
   session: null,
   server: null,
   clockOffset: 0, // seconds by which the server's clock is ahead

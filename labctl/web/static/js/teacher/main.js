@@ -137,6 +137,19 @@ function Content() {
     );
   return html`
     ${lost}
+    ${status.problem &&
+    html`
+      <${Failure} problem=${status.problem} />
+    `}
+    ${status.students.some((student) => student.state === "lost") &&
+    html`
+      <${Notice} tone="bad" icon="split" role="alert">
+        <p>
+          ${t("A host is lost. To start its labs on the other hosts, run this command again:")}${" "}
+          <code>labctl class up</code>
+        </p>
+      <//>
+    `}
     <${Toolbar} status=${status} />
     ${toast &&
     html`

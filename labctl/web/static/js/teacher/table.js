@@ -9,6 +9,8 @@ import { ResetDialog } from "./dialogs.js";
 
 const STUCK_SECONDS = 15 * 60;
 
+const minutesSince = (time, now) => Math.max(0, Math.floor((now - time) / 60));
+
 export const isStuck = (student, now) =>
   student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
 
@@ -32,6 +34,8 @@ function LabState({ student, waiting }) {
         starting: ["info", "spinner", t("Starting")],
         stopped: ["warn", "power", t("Powered off")],
         absent: ["bad", "failed", t("Missing")],
+        lost: ["bad", "split", t("Host lost")],
+        unknown: ["warn", "alert", t("Unknown")],
       }[student.state];
   return html`
     <${Badge} tone=${tone} icon=${icon}>${text}<//>
@@ -51,13 +55,24 @@ function Progress({ student, now }) {
       ${task && t("Task {number}", { number: task })}
       <code>${id}</code>
       <${Badge} tone=${stuck ? "warn" : "neutral"} icon=${stuck ? "alert" : "clock"}>
-        ${t("{minutes} min", { minutes: Math.max(0, Math.floor((now - since) / 60)) })}
+        ${t("{minutes} min", { minutes: minutesSince(since, now) })}
       <//>
     </div>
   `;
 }
 
-function Row({ student, status: { time, job } }) {
+function Host({ student: { host, copied }, now }) {
+  return html`
+    <div class="row wrap">
+      ${host}
+      <span class="muted">
+        ${copied ? t("copied {minutes} min ago", { minutes: minutesSince(copied, now) }) : t("no copy")}
+      </span>
+    </div>
+  `;
+}
+
+function Row({ student, status: { time, job }, withHost }) {
   const reset = () =>
     update({
       dialog: () => html`
@@ -65,7 +80,7 @@ function Row({ student, status: { time, job } }) {
       `,
     });
   return html`
-    <tr data-student=${student.id} data-exercise=${student.exercise}>
+    <tr data-student=${student.id} data-exercise=${student.exercise} data-lab=${student.state}>
       <th scope="row">
         <div class="row">
           <span class="muted">${student.id}</span>
@@ -74,6 +89,10 @@ function Row({ student, status: { time, job } }) {
         </div>
       </th>
       <td><${LabState} student=${student} waiting=${job?.waiting.includes(student.id)} /></td>
+      ${withHost &&
+      html`
+        <td><${Host} student=${student} now=${time} /></td>
+      `}
       <td>${student.exercise}</td>
       <td><${Progress} student=${student} now=${time} /></td>
       <td data-hints=${student.hints}>${student.hints || ""}</td>
@@ -120,9 +139,11 @@ export function StudentTable({ status }) {
       <//>
     `;
   }
+  const withHost = status.students.some((student) => student.host);
   const headings = [
     t("Student"),
     t("Lab"),
+    ...(withHost ? [t("Host")] : []),
     t("Exercise"),
     t("Failing check"),
     t("Hints"),
@@ -145,7 +166,7 @@ export function StudentTable({ status }) {
         <tbody>
           ${status.students.map(
             (student) => html`
-              <${Row} key=${student.id} student=${student} status=${status} />
+              <${Row} key=${student.id} student=${student} status=${status} withHost=${withHost} />
             `,
           )}
         </tbody>

@@ -1,0 +1,49 @@
+"""Whether more labs fit. The allowances leave a margin for the course (docs/class.md, "Capacity")."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.api.lab import Lab
+from labctl.api.up import count_nodes
+from labctl.classroom.record import ClassRecord
+from labctl.errors import HostLacks
+from labctl.text import Text
+
+GIB = 1024**3
+NODE_MEMORY, NODE_DISK = 0.35 * GIB, 0.25 * GIB
+HOST_MEMORY, HOST_DISK = 1 * GIB, 3 * GIB  # the gateway or Incus, and the image
+
+
+def nodes(record: ClassRecord) -> int:
+    """Raises BadFile, UsageError."""
+    return count_nodes(Lab(), nodes=record.lab.nodes, scenario=record.lab.scenario, file=record.lab.file)
+
+
+def require_memory(count: int, each: float, free: Sequence[int]) -> None:
+    """free: the bytes on each host. Raises HostLacks."""
+    _require(Text("memory"), count, each, HOST_MEMORY, free)
+
+
+def require_disk(count: int, each: float, free: Sequence[int]) -> None:
+    """free: the bytes on each host. Raises HostLacks."""
+    _require(Text("disk space"), count, each, HOST_DISK, free)
+
+
+def _require(resource: Text, count: int, each: float, reserve: float, free: Sequence[int]) -> None:
+    # Incus gives each member the same number of instances, whatever its size, so the smallest one decides.
+    most = len(free) * max(0, int((min(free, default=0) - reserve) // each))
+    if count > most:
+        raise HostLacks(
+            Text(
+                "Not enough {resource}: {count} more labs need {needed:.1f} GiB, but {free:.1f} GiB is"
+                " free. That is enough for {most}.",
+                resource=resource,
+                count=count,
+                needed=(count * each + len(free) * reserve) / GIB,
+                free=sum(free) / GIB,
+                most=most,
+            ),
+            fix=Text("divide the class among several hosts, or add --overcommit to start it anyway"),
+            code="class.no_capacity",
+        )

@@ -1,0 +1,1 @@
+"""A class on Incus: one instance per student (docs/class-incus.md)."""

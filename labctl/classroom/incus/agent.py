@@ -1,0 +1,167 @@
+"""Runs in a student's instance for as long as its `incus exec` does: serves their page, and runs tasks."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import logging
+import os
+from collections.abc import Coroutine
+from typing import Any
+
+from pydantic import JsonValue, TypeAdapter
+from starlette.types import Message, Scope
+
+from labctl import events
+from labctl.api.course import students
+from labctl.classroom.incus import material
+from labctl.classroom.incus.channel import NORMAL, Channel, Kind, Stream, forward, socket_content
+from labctl.classroom.incus.messages import Failure, Report, Request, Response, Setup, Translated
+from labctl.classroom.local import LocalPage, student_lab
+from labctl.classroom.tasks import Task
+from labctl.context import Context
+from labctl.errors import LabError
+from labctl.paths import state_root
+from labctl.web.calls import call
+from labctl.web.protocol import SUBPROTOCOL
+
+HOST = "localhost"
+RECORD_SECONDS = 1.0
+TASK: TypeAdapter[Task] = TypeAdapter(Task)
+
+
+class Agent:
+    def __init__(self, channel: Channel) -> None:
+        self._channel, self._context = channel, Context()
+        self._running: set[asyncio.Task[None]] = set()
+        self._revision = ""
+
+    async def handle(self, kind: Kind, number: int, payload: bytes) -> None:
+        serve = {Kind.REQUEST: self._request, Kind.SOCKET: self._socket, Kind.TASK: self._task}.get(kind)
+        if kind is Kind.SETUP:
+            self._set_up(Setup.model_validate_json(payload))
+        elif serve:
+            stream = self._channel.accept(number)
+
+            async def serve_and_close() -> None:
+                with stream:
+                    await serve(stream, payload)
+
+            self._start(serve_and_close())
+
+    async def close(self) -> None:
+        self._context.cancel.cancel()
+        if "_page" in vars(self):
+            await self._page.close()
+        await asyncio.gather(*self._running, return_exceptions=True)
+
+    def _start(self, work: Coroutine[Any, Any, None]) -> None:
+        self._running.add(task := asyncio.create_task(work))
+        task.add_done_callback(self._running.discard)
+
+    def _set_up(self, setup: Setup) -> None:
+        self._name = setup.lab
+        self._spec = material.unpack(setup.spec, setup.material, state_root() / "class")
+        students.merge(self._context, self._name, setup.record, is_source=False)
+        # The gateway stores a record before it reads on, so a grade is safe before the student sees it.
+        self._channel.before_text = self._send_record
+        self._send_record()
+        self._start(self._follow_record())
+
+    def _send_record(self) -> None:
+        if self._context.cancel.cancelled:
+            return
+        if (revision := students.revision(self._context, self._name)) != self._revision:
+            self._revision = revision
+            self._channel.write(Kind.RECORD, 0, students.dump(self._context, self._name))
+
+    async def _follow_record(self) -> None:
+        while not self._channel.closed:
+            self._send_record()
+            await asyncio.sleep(RECORD_SECONDS)
+
+    @functools.cached_property
+    def _page(self) -> LocalPage:
+        return LocalPage(self._name, self._spec, [HOST])
+
+    async def _task(self, stream: Stream, payload: bytes) -> None:
+        loop = asyncio.get_running_loop()
+
+        def report(content: Report) -> Coroutine[Any, Any, None]:
+            return stream.send(Kind.TEXT, content.model_dump_json().encode())
+
+        def on_event(event: events.Event) -> None:
+            if not isinstance(event, events.StageStarted):
+                asyncio.run_coroutine_threadsafe(report(Report(progress=Translated.of(event.message))), loop)
+
+        def work() -> JsonValue:
+            with self._context.active():
+                lab = student_lab(self._name, self._spec).with_context(on_event=on_event)
+                return TASK.validate_json(payload).run(lab, self._spec)
+
+        try:
+            await report(Report(result=await call(work)))
+        except LabError as error:
+            await report(Report(failure=Failure.of(error)))
+
+    async def _request(self, stream: Stream, payload: bytes) -> None:
+        request, sent = Request.model_validate_json(payload), list[Message]()
+
+        async def receive() -> Message:
+            return {"type": "http.request", "body": request.body}
+
+        async def send(message: Message) -> None:
+            sent.append(message)
+
+        await self._page(_scope("http", request), receive, send)
+        body = b"".join(one["body"] for one in sent[1:]).decode()
+        await stream.send(Kind.TEXT, Response(status=sent[0]["status"], body=body).model_dump_json().encode())
+
+    async def _socket(self, stream: Stream, payload: bytes) -> None:
+        first = [{"type": "websocket.connect"}]
+
+        async def receive() -> Message:
+            if first:
+                return first.pop()
+            kind, content = await stream.receive()
+            if kind is Kind.CLOSE:
+                return {"type": "websocket.disconnect", "code": NORMAL}
+            return {"type": "websocket.receive", **socket_content(kind, content)}
+
+        async def send(message: Message) -> None:
+            if message["type"] == "websocket.send":
+                await forward(stream, message)
+            elif message["type"] == "websocket.close":
+                stream.close(message.get("code", NORMAL))
+
+        await self._page(_scope("websocket", Request.model_validate_json(payload)), receive, send)
+
+
+def _scope(kind: str, request: Request) -> Scope:
+    return {
+        "type": kind,
+        "method": request.method,
+        "path": request.path,
+        "query_string": request.query,
+        "headers": [(b"host", HOST.encode())],
+        "subprotocols": [SUBPROTOCOL],
+    }
+
+
+async def main() -> None:
+    loop, reader = asyncio.get_running_loop(), asyncio.StreamReader()
+    source, sink = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    os.dup2(2, 1)  # nothing else may write to the channel
+    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), source)
+    transport, _ = await loop.connect_write_pipe(asyncio.Protocol, sink)
+    channel = Channel(reader, transport)
+    agent = Agent(channel)
+    try:
+        await channel.serve(agent.handle)
+    finally:
+        await agent.close()
+
+
+if __name__ == "__main__":
+    logging.basicConfig(format="%(asctime)s %(message)s")
+    asyncio.run(main())

@@ -1,0 +1,192 @@
+"""Many streams of messages over the standard input and output of one `incus exec`.
+
+A student may control the other end, so everything that it can make this end store has a limit.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import struct
+from collections.abc import Awaitable, Callable
+from enum import IntEnum
+from typing import Self
+
+from starlette.types import Message
+
+HEADER = struct.Struct("!BII")  # kind, stream, length
+NUMBER = struct.Struct("!I")
+MAX_FRAME = 16 * 1024 * 1024
+MAX_QUEUED = 2 * MAX_FRAME  # of all streams
+WINDOW = 256 * 1024  # bytes of one stream that the other end has not consumed
+FRAME_COST = 128  # counted in addition to the payload, so that empty frames are limited, too
+PING_SECONDS, SILENCE_SECONDS = 5.0, 30.0
+NORMAL, LOST = 1000, 1011  # WebSocket close codes (RFC 6455, 7.4.1)
+
+
+class Kind(IntEnum):
+    # Of the channel
+    PING = 0
+    SETUP = 1
+    RECORD = 2
+    # The first frame of a stream
+    REQUEST = 3
+    SOCKET = 4
+    TASK = 5
+    # Of an open stream
+    TEXT = 6
+    BYTES = 7
+    ACKNOWLEDGE = 8
+    CLOSE = 9
+
+
+Handler = Callable[[Kind, int, bytes], Awaitable[None]]
+
+
+class Stream:
+    """As a context manager, it is closed after the block."""
+
+    def __init__(self, channel: Channel, number: int) -> None:
+        self._channel, self._number = channel, number
+        self._queue: asyncio.Queue[tuple[Kind, bytes]] = asyncio.Queue()
+        self._has_credit = asyncio.Event()
+        self._unacknowledged = self._consumed = 0
+        self.close_code: int | None = None
+        self.queued = 0
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+        self._channel.forget(self._number)
+
+    async def send(self, kind: Kind, payload: bytes) -> None:
+        """Waits while the other end is behind. Does nothing once the stream is closed."""
+        while self._unacknowledged > WINDOW and self.close_code is None:
+            self._has_credit.clear()
+            await self._has_credit.wait()
+        if self.close_code is None:
+            self._unacknowledged += len(payload) + FRAME_COST
+            self._channel.write(kind, self._number, payload)
+
+    async def receive(self) -> tuple[Kind, bytes]:
+        """After the last message, it returns CLOSE."""
+        if self.close_code is not None and self._queue.empty():
+            return Kind.CLOSE, b""
+        kind, payload = await self._queue.get()
+        if kind is not Kind.CLOSE:
+            cost = len(payload) + FRAME_COST
+            self.queued -= cost
+            self._channel.queued -= cost
+            self._consumed += cost
+            if self._consumed > WINDOW // 4:
+                self._channel.write(Kind.ACKNOWLEDGE, self._number, NUMBER.pack(self._consumed))
+                self._consumed = 0
+        return kind, payload
+
+    def close(self, code: int = NORMAL) -> None:
+        if self.close_code is None:
+            self._channel.write(Kind.CLOSE, self._number, NUMBER.pack(code))
+            self.deliver(Kind.CLOSE, NUMBER.pack(code))
+
+    def deliver(self, kind: Kind, payload: bytes) -> None:
+        if self.close_code is not None:
+            return
+        if kind is Kind.ACKNOWLEDGE:
+            self._unacknowledged = max(0, self._unacknowledged - NUMBER.unpack(payload)[0])
+            self._has_credit.set()
+        elif kind is Kind.CLOSE:
+            [self.close_code] = NUMBER.unpack(payload)
+            self._has_credit.set()
+            self._queue.put_nowait((kind, b""))
+        else:
+            self.queued += len(payload) + FRAME_COST
+            self._channel.queued += len(payload) + FRAME_COST
+            self._queue.put_nowait((kind, payload))
+
+
+class Channel:
+    """Only the gateway's end opens streams. before_text: called before a TEXT frame is written."""
+
+    def __init__(self, reader: asyncio.StreamReader, transport: asyncio.WriteTransport) -> None:
+        self._reader, self._transport = reader, transport
+        self._streams: dict[int, Stream] = {}
+        self._numbers = itertools.count(1)
+        self.before_text: Callable[[], object] = lambda: None
+        self.closed = False
+        self.queued = 0
+
+    def open(self, kind: Kind, payload: bytes) -> Stream:
+        stream = self.accept(number := next(self._numbers))
+        self.write(kind, number, payload)
+        return stream
+
+    def accept(self, number: int) -> Stream:
+        self._streams[number] = stream = Stream(self, number)
+        if self.closed:
+            stream.close(LOST)
+        return stream
+
+    def forget(self, number: int) -> None:
+        self.queued -= self._streams.pop(number).queued
+
+    def write(self, kind: Kind, stream: int, payload: bytes) -> None:
+        if kind is Kind.TEXT:
+            self.before_text()
+        if self._transport.get_write_buffer_size() > MAX_QUEUED:
+            self.close()
+        if not self.closed and not self._transport.is_closing():
+            self._transport.write(HEADER.pack(kind, stream, len(payload)) + payload)
+
+    async def serve(self, handle: Handler, first_seconds: float = SILENCE_SECONDS) -> None:
+        """Read until the other end closes, is silent or breaks the protocol; then close all streams.
+
+        handle: gets the frames of no open stream. Later frames wait until it has returned.
+        """
+        pinging, loop = asyncio.create_task(self._ping()), asyncio.get_running_loop()
+        try:
+            with contextlib.suppress(
+                EOFError, OSError, ValueError, struct.error
+            ):  # TimeoutError is an OSError
+                async with asyncio.timeout(first_seconds) as deadline:
+                    while self.queued <= MAX_QUEUED and not self.closed:
+                        number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
+                        if length > MAX_FRAME:
+                            break
+                        kind, payload = Kind(number), await self._reader.readexactly(length)
+                        if kind <= Kind.TASK:
+                            deadline.reschedule(None)
+                            await handle(kind, stream, payload)
+                        elif stream in self._streams:
+                            self._streams[stream].deliver(kind, payload)
+                        deadline.reschedule(loop.time() + SILENCE_SECONDS)
+        finally:
+            pinging.cancel()
+            self.close()
+
+    def close(self) -> None:
+        if not self.closed:
+            self.closed = True
+            self._transport.abort()
+            for stream in self._streams.values():
+                stream.close(LOST)
+
+    async def _ping(self) -> None:
+        while True:
+            await asyncio.sleep(PING_SECONDS)
+            self.write(Kind.PING, 0, b"")
+
+
+def socket_content(kind: Kind, payload: bytes) -> dict[str, str | bytes]:
+    """A frame as the content of an ASGI WebSocket message."""
+    return {"text": payload.decode(errors="replace")} if kind is Kind.TEXT else {"bytes": payload}
+
+
+async def forward(stream: Stream, message: Message) -> None:
+    """Send the content of an ASGI WebSocket message."""
+    if message.get("text") is None:
+        await stream.send(Kind.BYTES, message["bytes"])
+    else:
+        await stream.send(Kind.TEXT, message["text"].encode())

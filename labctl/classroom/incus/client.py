@@ -1,0 +1,163 @@
+"""Calls Incus through its own client, which has the remotes and their certificates.
+
+Paths and keys are those of Incus 6.0's REST API (doc/rest-api.yaml).
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Literal
+from urllib.parse import urlencode, urlsplit
+
+from labctl import run
+from labctl.classroom.record import IncusSettings
+from labctl.errors import ActionFailed, HostLacks, TimedOut
+from labctl.text import Text
+from labctl.wait import wait_until
+
+PROGRAM = "incus"
+ANSWER_SECONDS = 10.0
+QUERY_SECONDS = 90.0  # a query waits for a dead member until the cluster has marked it as offline
+WORK_SECONDS = 3600.0
+DEFAULT_OFFLINE_SECONDS = 20
+STANDALONE = "none"  # the location of an instance on a server that is in no cluster
+FULL = re.compile(r"no space left|quota exceeded|out of space|reached maximum", re.IGNORECASE)
+OWNER_KEY = "user.labctl.class"
+
+State = Literal["running", "stopped", "silent"]
+
+
+@dataclass(frozen=True)
+class Found:
+    """An instance. Of one on an offline member, Incus lists only the name and the member."""
+
+    name: str
+    member: str
+    state: State
+    owner: str | None
+
+
+class Incus:
+    """Thread-safe. Its methods raise HostLacks, ActionFailed and TimedOut."""
+
+    def __init__(self, settings: IncusSettings) -> None:
+        self.settings = settings
+        self._remote: str | None = None
+
+    def connect(self) -> dict[str, Any]:
+        """Select a remote that answers, preferably the last one. Returns the server's description."""
+        if not shutil.which(PROGRAM):
+            raise HostLacks(
+                Text("The program {program} is not installed.", program=PROGRAM),
+                fix=Text("install Incus's client; docs/class-incus.md shows how"),
+                code="incus.client_missing",
+            )
+        reasons = []
+        for remote in sorted(self.settings.remote, key=lambda one: one != self._remote):
+            try:
+                answer = run.run([PROGRAM, "query", f"{remote}:/1.0"], timeout=ANSWER_SECONDS, check=False)
+            except TimedOut:
+                reasons.append(f"{remote}: no answer within {ANSWER_SECONDS:.0f} s")
+                continue
+            server = json.loads(answer.stdout) if answer.ok else {}
+            if server.get("auth") == "trusted":
+                self._remote = remote
+                return dict(server)
+            reasons.append(f"{remote}: {answer.stderr.strip() or 'this client is not trusted'}")
+        raise HostLacks(
+            Text("Cannot reach Incus at {remotes}.", remotes=", ".join(self.settings.remote)),
+            details="\n".join(reasons),
+            fix=Text("check `sudo incus remote list`, or name another member with `class up --incus REMOTE`"),
+            code="incus.unreachable",
+        )
+
+    def command(self, *words: str | Path) -> tuple[list[str | Path], dict[str, str]]:
+        """The argv and the environment of a command for the class's project."""
+        return [PROGRAM, "--quiet", "--project", self.settings.project, *words], self._environment()
+
+    def __call__(self, *words: str | Path, stdin: str | Path | None = None) -> str:
+        argv, env = self.command(*words)
+        return _output(run.run(argv, timeout=WORK_SECONDS, check=False, stdin=stdin, env=env))
+
+    def get(self, path: str, **query: str | int | None) -> Any:
+        given = {key: value for key, value in query.items() if value not in (None, STANDALONE)}
+        url = f"/1.0/{path}?{urlencode({**given, 'project': self.settings.project})}"
+        result = run.run([PROGRAM, "query", url], timeout=QUERY_SECONDS, check=False, env=self._environment())
+        return json.loads(_output(result) or "{}")  # the client prints nothing for an empty object
+
+    def members(self) -> dict[str, str]:
+        """Each member's status: Online, Offline, Evacuated or Blocked. It also selects a remote."""
+        server = self.connect()["environment"]
+        if not server["server_clustered"]:
+            return {STANDALONE: "Online"}
+
+        def plausible() -> dict[str, str] | None:
+            """The leader records the heartbeats, so after its death every member seems to be offline."""
+            found = {one["server_name"]: one["status"] for one in self.get("cluster/members", recursion=1)}
+            return found if found[server["server_name"]] != "Offline" else None
+
+        what = Text("the Incus cluster to elect a leader")
+        return wait_until(what, plausible, timeout=QUERY_SECONDS, every=2, fix="sudo incus cluster list")
+
+    def offline_seconds(self) -> float:
+        """After this silence, a member counts as offline. The leader asks each one at least once in it."""
+        return float(self.connect()["config"].get("cluster.offline_threshold", DEFAULT_OFFLINE_SECONDS))
+
+    def instances(self, prefix: str) -> dict[str, Found]:
+        """Those whose names begin with the prefix."""
+        listed = self.get("instances", recursion=1)
+        return {one["name"]: _found(one) for one in listed if one["name"].startswith(prefix)}
+
+    def snapshots(self, instance: str) -> list[str]:
+        return [_last_part(url) for url in self.get(f"instances/{instance}/snapshots")]
+
+    def wait_until_idle(self, prefix: str) -> None:
+        """Wait for operations on these instances. Incus continues one whose client has been killed."""
+
+        def is_idle() -> bool:
+            return not any(
+                _last_part(url).startswith(prefix)
+                for one in self.get("operations", recursion=1).get("running", ())
+                if one["class"] == "task"
+                for url in (one["resources"] or {}).get("instances", ())
+            )
+
+        what = Text("Incus to finish its work on {instances}", instances=f"{prefix}*")
+        wait_until(what, is_idle, timeout=WORK_SECONDS, every=1, at_most=10, fix="sudo incus operation list")
+
+    def _environment(self) -> dict[str, str]:
+        if self._remote is None:
+            self.connect()
+        return {"INCUS_REMOTE": self._remote or ""}
+
+
+def _found(listed: dict[str, Any]) -> Found:
+    config = listed["config"]
+    state: State = "silent" if config is None else "running" if listed["status"] == "Running" else "stopped"
+    return Found(listed["name"], listed["location"] or STANDALONE, state, (config or {}).get(OWNER_KEY))
+
+
+def _last_part(url: str) -> str:
+    return urlsplit(url).path.rpartition("/")[2]
+
+
+def _output(result: run.Result) -> str:
+    if result.ok:
+        return result.stdout
+    reason = next(reversed(result.stderr.strip().splitlines()), "").removeprefix("Error: ")[:500]
+    if FULL.search(result.stderr):
+        raise HostLacks(
+            Text("Incus is full: {reason}", reason=reason),
+            details=result.describe(),
+            fix=Text("enlarge the storage pool or the project's limits, then run the command again"),
+            code="incus.full",
+        )
+    raise ActionFailed(
+        Text("Incus reported an error: {reason}", reason=reason),
+        details=result.describe(),
+        code="incus.failed",
+    )

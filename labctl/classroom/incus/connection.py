@@ -1,0 +1,150 @@
+"""The gateway's end of a connection to an instance's agent. It stores every grade that arrives."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import socket
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from pydantic import JsonValue, ValidationError
+
+from labctl.api.course import students
+from labctl.classroom.incus import material
+from labctl.classroom.incus.channel import Channel, Kind
+from labctl.classroom.incus.messages import Report, Setup
+from labctl.classroom.tasks import LabSpec, Task
+from labctl.context import Cancellation, Context, cancellation, current
+from labctl.errors import ActionFailed, BadFile, LabError, TimedOut
+from labctl.run import Process, converse, finish
+from labctl.text import ProgressCallback, Text, printable
+from labctl.web.calls import call
+
+AGENT_LOG = "/var/log/labctl-agent.log"
+# A lab that starts while the instance boots would race with the cleanup of /tmp and /run.
+AGENT = (
+    "until [ -S /run/systemd/private ]; do sleep 0.1; done; systemctl is-system-running --wait >/dev/null;"
+    f" exec /opt/labctl/venv/bin/python -P -m labctl.classroom.incus.agent 2>>{AGENT_LOG}"
+)
+BOOT_SECONDS, EXIT_SECONDS, TASK_SECONDS = 300.0, 1.0, 3600.0
+
+
+@dataclass(frozen=True)
+class Target:
+    """argv, env: start the agent.  lab: also names the student's record.  fix: if the agent fails."""
+
+    instance: str
+    argv: Sequence[str | Path]
+    env: Mapping[str, str]
+    lab: str
+    spec: LabSpec
+    fix: str = ""
+
+
+class Connection:
+    """open() it, and close() it in any case."""
+
+    channel: Channel
+
+    def __init__(self, target: Target, context: Context) -> None:
+        self._target = target
+        self._context = replace(context, cancel=Cancellation())  # a grade is stored also after Ctrl-C
+        self._has_answered = asyncio.Event()
+        self._serving: asyncio.Task[None] | None = None
+        self._reason: LabError | None = None
+
+    @property
+    def is_open(self) -> bool:
+        return self._has_answered.is_set() and not self.channel.closed
+
+    async def open(self) -> None:
+        """Returns when both ends have the student's record. Raises LabError."""
+        setup = await call(self._setup)
+        ours, theirs = socket.socketpair()
+        with theirs:
+            process = converse(self._target.argv, theirs.fileno(), env=self._target.env)
+        reader, self._writer = await asyncio.open_unix_connection(sock=ours)
+        self.channel = Channel(reader, self._writer.transport)
+        self.channel.write(Kind.SETUP, 0, setup)
+        self._serving = asyncio.create_task(self._serve(process))
+        await self._has_answered.wait()
+        if self.channel.closed:
+            raise await self.lost()
+
+    async def close(self) -> None:
+        if self._serving:
+            self.channel.close()
+            await asyncio.shield(self._serving)
+
+    async def lost(self) -> LabError:
+        """The error for a stream that ended without a valid answer. It closes the connection."""
+        await self.close()
+        return self._reason or self._unreachable("")
+
+    async def run(self, task: Task, say: ProgressCallback) -> JsonValue:
+        """Raises the task's error as an ActionFailed with the same code."""
+        with self.channel.open(Kind.TASK, task.model_dump_json().encode()) as stream:
+            with contextlib.suppress(ValidationError):  # also for the empty payload of CLOSE
+                while (report := Report.model_validate_json((await stream.receive())[1])).progress:
+                    say(report.progress.text)
+                if report.failure:
+                    raise report.failure.error(self._target.fix)
+                return report.result
+            raise await self.lost()
+
+    def _setup(self) -> bytes:
+        spec, archive = material.pack(self._target.spec)
+        record = students.dump(self._context, self._target.lab)
+        return (
+            Setup(lab=self._target.lab, spec=spec, material=archive, record=record).model_dump_json().encode()
+        )
+
+    async def _serve(self, process: Process) -> None:
+        try:
+            await self.channel.serve(self._handle, BOOT_SECONDS)
+        except LabError as error:
+            self._reason = error
+        finally:
+            output = await asyncio.to_thread(finish, process, EXIT_SECONDS)
+            self._reason = self._reason or self._unreachable(output)
+            self._has_answered.set()
+
+    async def _handle(self, kind: Kind, _: int, payload: bytes) -> None:
+        if kind is Kind.RECORD:
+            try:
+                await call(lambda: students.merge(self._context, self._target.lab, payload, is_source=True))
+            except BadFile as error:
+                raise BadFile(error.message, fix=self._target.fix, code=error.code) from None
+            self._has_answered.set()
+
+    def _unreachable(self, output: str) -> LabError:
+        return ActionFailed(
+            Text("The instance {instance} does not answer.", instance=self._target.instance),
+            details=printable(output.strip()[-500:]) or Text("Its log is {path}.", path=AGENT_LOG),
+            fix=self._target.fix,
+            code="class.instance_unreachable",
+        )
+
+
+def run_task(target: Target, task: Task, say: ProgressCallback = lambda _: None) -> JsonValue:
+    """Run a task over a connection of its own. The agent cancels it if this process ends."""
+
+    async def work() -> JsonValue:
+        connection, loop = Connection(target, current()), asyncio.get_running_loop()
+        try:
+            async with asyncio.timeout(TASK_SECONDS) as deadline:
+                with cancellation().on_cancel(lambda: loop.call_soon_threadsafe(deadline.reschedule, 0)):
+                    await connection.open()
+                    return await connection.run(task, say)
+        except TimeoutError:
+            cancellation().check()
+            late = Text(
+                "{tool} did not finish within {seconds:.0f} s.", tool=target.instance, seconds=TASK_SECONDS
+            )
+            raise TimedOut(late, fix=target.fix) from None
+        finally:
+            await connection.close()
+
+    return asyncio.run(work())

@@ -1,0 +1,67 @@
+"""Keeps a stopped copy of each instance on another member. Incus does the copying.
+
+A copy counts only as far as its snapshot: Incus transfers the instance's own files last, and a host may die
+at that moment. The previous snapshot stays on both sides until the next one has arrived, which also lets
+btrfs and ZFS send only the difference.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+
+from labctl.classroom.incus.client import Found
+from labctl.classroom.incus.instances import Instances
+from labctl.classroom.record import Copy, Instance, Student
+from labctl.errors import HostLacks
+from labctl.text import Text
+
+SNAPSHOT = "labctl-"
+
+
+def usable(instance: Instance, found: Mapping[int, Found]) -> Copy | None:
+    """The instance's copy, if its member answers."""
+    copy = instance.latest_copy
+    return copy if copy and copy.number in found and found[copy.number].state != "silent" else None
+
+
+def refresh(
+    instances: Instances,
+    student: Student,
+    own: Instance,
+    found: Mapping[int, Found],
+    members: Mapping[str, str],
+) -> Copy:
+    """Raises HostLacks if no other member is online."""
+    incus, source, previous = instances.incus, found[own.number], usable(own, found)
+    others = sorted(name for name, status in members.items() if status == "Online" and name != source.member)
+    if previous and found[previous.number].member in others:
+        number, member, options = previous.number, found[previous.number].member, ["--refresh"]
+    elif others:  # Incus has no anti-affinity. The id spreads one member's copies over the others.
+        number, member, options = instances.next_number(student), others[int(student.id) % len(others)], []
+    else:
+        raise HostLacks(
+            Text("No other member of the Incus cluster is online to hold a copy."),
+            fix="sudo incus cluster list",
+            code="class.no_other_host",
+        )
+    _keep_only(instances, source.name, own.latest_copy.snapshot if own.latest_copy else None)
+    now = time.time()
+    snapshot = f"{SNAPSHOT}{now * 1000:.0f}"
+    incus("snapshot", "create", "--no-expiry", source.name, snapshot)
+    target = instances.name(student, number)
+    incus("copy", source.name, target, "--target", member, "--stateless", "--allow-inconsistent", *options)
+    return Copy(number=number, snapshot=snapshot, time=now)
+
+
+def restore(instances: Instances, student: Student, copy: Copy) -> None:
+    name = instances.name(student, copy.number)
+    _keep_only(instances, name, copy.snapshot)  # ZFS restores only the newest snapshot
+    instances.incus("snapshot", "restore", name, copy.snapshot)
+
+
+def _keep_only(instances: Instances, name: str, kept: str | None) -> None:
+    """Snapshots that the teacher has made are kept, too."""
+    for snapshot in instances.incus.snapshots(name):
+        if snapshot.startswith(SNAPSHOT) and snapshot != kept:
+            instances.incus("snapshot", "delete", name, snapshot)

@@ -1,0 +1,116 @@
+"""The one image of a class: Debian with this labctl and a node image, in which a lab has been tested."""
+
+from __future__ import annotations
+
+import contextlib
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl import run
+from labctl.api import images
+from labctl.api.course import students
+from labctl.classroom.incus import source
+from labctl.classroom.incus.client import OWNER_KEY, WORK_SECONDS
+from labctl.classroom.incus.connection import run_task
+from labctl.classroom.incus.instances import Instances
+from labctl.classroom.record import ClassRecord
+from labctl.classroom.tasks import LabSpec, Remove, Start
+from labctl.context import current
+from labctl.errors import ActionFailed, HostLacks, UsageError
+from labctl.text import Text
+
+FAMILY_KEY, SOURCE_KEY = "user.labctl.family", "user.labctl.source"
+UNPACK = "mkdir -p /opt/labctl && tar -x -C /opt/labctl"
+INSTALL = "/opt/labctl/src/labctl/classroom/incus/install.sh"
+LOAD = "cat >/var/tmp/node && labctl image load /var/tmp/node; rm /var/tmp/node"
+# Each instance needs its own machine id, from which its DHCP identity is derived.
+CLEAN = "rm -rf /var/lib/labctl/class /var/lib/labctl/students /var/lib/dbus/machine-id; : >/etc/machine-id"
+
+
+@dataclass(frozen=True)
+class Image:
+    """source: source.digest() of the labctl in it."""
+
+    fingerprint: str
+    family: str
+    source: str
+
+
+def find(instances: Instances) -> list[Image]:
+    return [
+        Image(one["fingerprint"], properties[FAMILY_KEY], properties[SOURCE_KEY])
+        for one in instances.incus.get("images", recursion=1)
+        if (properties := one["properties"] or {}).get(OWNER_KEY) == instances.owner
+    ]
+
+
+def provide(instances: Instances, record: ClassRecord) -> Image:
+    """The class's image, which is built if there is none."""
+    instances.incus.wait_until_idle(_builder(instances))
+    if not find(instances):
+        _remove_builder(instances)
+        _build(instances, record)
+    _remove_builder(instances)
+    return find(instances)[0]
+
+
+def remove(instances: Instances) -> None:
+    instances.incus.wait_until_idle(_builder(instances))
+    _remove_builder(instances)
+    for image in find(instances):
+        instances.incus("image", "delete", image.fingerprint)
+
+
+def _builder(instances: Instances) -> str:
+    return f"{instances.prefix}image"
+
+
+def _remove_builder(instances: Instances) -> None:
+    if found := instances.find().get(_builder(instances)):
+        instances.remove(found)
+
+
+def _build(instances: Instances, record: ClassRecord) -> None:
+    """After a failure the instance stays for inspection, until the next `class up` or `class down`."""
+    incus, name, context, spec = instances.incus, _builder(instances), current(), LabSpec.of(record)
+    context.stage(Text("building the class's image"))
+    context.say(Text("starting an instance of {image}", image=instances.settings.base))
+    instances.create(record, name, instances.settings.base)
+    instances.start(name)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:  # /tmp may be in memory
+        source.write(archive := Path(scratch, "archive"))
+        incus("exec", name, "--", "sh", "-c", UNPACK, stdin=archive)
+        _install(instances, name)
+        with contextlib.suppress(
+            HostLacks, UsageError
+        ):  # this host has no node image, so the instance builds one
+            images.save(context, archive, spec.settings.family or "auto")
+            context.say(Text("copying the node image"))
+            incus("exec", name, "--", "sh", "-c", LOAD, stdin=archive)
+    trial = instances.target(name, f"{instances.owner}-trial", spec)
+    try:
+        family = run_task(trial, Start(), context.say)
+        run_task(trial, Remove())
+    finally:
+        students.delete(context, trial.lab)
+    incus("exec", name, "--", "sh", "-c", CLEAN)
+    instances.stop(name)
+    context.say(Text("publishing the image"))
+    properties = {OWNER_KEY: instances.owner, FAMILY_KEY: family, SOURCE_KEY: source.digest()}
+    properties["description"] = f"labctl, class {record.name}"
+    incus("publish", name, "--compression", "zstd", *(f"{key}={value}" for key, value in properties.items()))
+
+
+def _install(instances: Instances, name: str) -> None:
+    say = current().say
+    say(Text("installing labctl in the instance"))
+    argv, env = instances.incus.command("exec", name, "--", "sh", INSTALL)
+    result = run.stream(argv, timeout=WORK_SECONDS, on_line=lambda _: None, env=env)
+    if not result.ok:
+        raise ActionFailed(
+            Text("labctl could not be installed in the instance {instance}.", instance=name),
+            details=result.describe(),
+            fix=Text("check that instances can reach Debian's mirror and PyPI, then run the command again"),
+            code="class.image_failed",
+        )

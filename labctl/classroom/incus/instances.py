@@ -1,0 +1,119 @@
+"""The names and settings of a class's instances, and the only place that removes one."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Mapping
+
+from labctl.classroom import capacity
+from labctl.classroom.incus.client import OWNER_KEY, Found, Incus
+from labctl.classroom.incus.connection import AGENT, Target
+from labctl.classroom.record import ClassRecord, Student
+from labctl.classroom.tasks import LabSpec
+from labctl.errors import ActionFailed
+from labctl.text import Text
+from labctl.wait import wait_until
+
+BOOT_SECONDS = 300.0
+# The nodes are privileged containers, and their shared disks are loop devices (major number 7).
+CONTAINER = {
+    "security.privileged": "true",
+    "security.nesting": "true",
+    "raw.lxc": "lxc.apparmor.profile=unconfined\nlxc.cgroup2.devices.allow=b 7:* rwm\n",
+}
+LOOP_CONTROL = {"type": "unix-char", "path": "/dev/loop-control"}
+
+
+class Instances:
+    """An instance belongs to the class only if both its name and its OWNER_KEY say so."""
+
+    def __init__(self, incus: Incus, record: ClassRecord) -> None:
+        self.incus, self.settings = incus, incus.settings
+        self.owner = f"{record.name}-{record.key}"
+        self.prefix = f"labctl-{self.owner}-"
+
+    def prefix_of(self, student: Student) -> str:
+        return f"{self.prefix}{student.id}-"
+
+    def name(self, student: Student, number: int) -> str:
+        return f"{self.prefix_of(student)}{number}"
+
+    def find(self) -> dict[str, Found]:
+        """The class's instances, and those on an offline member that have such a name."""
+        found = self.incus.instances(self.prefix)
+        return {name: one for name, one in found.items() if one.owner == self.owner or one.state == "silent"}
+
+    def of(self, student: Student, found: Mapping[str, Found]) -> dict[int, Found]:
+        pattern = re.compile(rf"{re.escape(self.prefix_of(student))}([1-9][0-9]*)")
+        return {int(match[1]): one for name, one in found.items() if (match := pattern.fullmatch(name))}
+
+    def next_number(self, student: Student) -> int:
+        """Never that of an existing instance, whoever owns it, or of a recorded one."""
+        used = [*self.of(student, self.incus.instances(self.prefix_of(student)))]
+        if own := student.instance:
+            used += [own.number, own.latest_copy.number if own.latest_copy else 0]
+        return max(used, default=0) + 1
+
+    def memory_gib(self, record: ClassRecord) -> int:
+        return self.settings.memory_gib or max(3, math.ceil(1 + capacity.nodes(record) / 2))
+
+    def create(self, record: ClassRecord, name: str, image: str) -> None:
+        """Incus chooses the member."""
+        config = {
+            OWNER_KEY: self.owner,
+            "boot.autostart": "false",  # a host that returns must not start a lab that has moved
+            "limits.cpu": str(self.settings.cpus),
+            "limits.memory": f"{self.memory_gib(record)}GiB",
+            **(CONTAINER if self.settings.trusted else {}),
+        }
+        devices = {"loop-control": LOOP_CONTROL} if self.settings.trusted else {}
+        machine = (
+            [] if self.settings.trusted else ["--vm", "--device", f"root,size={self.settings.disk_gib}GiB"]
+        )
+        profiles = [word for one in self.settings.profiles for word in ("--profile", one)]
+        self.incus(
+            "create",
+            image,
+            name,
+            *profiles,
+            *machine,
+            stdin=json.dumps({"config": config, "devices": devices}),
+        )
+
+    def start(self, name: str) -> None:
+        """Start it unless it runs. Returns when `incus exec` works, which in a VM needs Incus's agent."""
+        path = f"instances/{name}/state"
+        if self.incus.get(path)["status"] != "Running":
+            self.incus("start", name)
+        if not self.settings.trusted:
+            what = Text("the instance {instance} to start", instance=name)
+            wait_until(what, lambda: self.incus.get(path)["processes"] > 0, timeout=BOOT_SECONDS, every=1)
+
+    def stop(self, name: str) -> None:
+        try:
+            self.incus("stop", "--timeout", "60", name)
+        except ActionFailed:
+            self.incus("stop", "--force", name)
+
+    def remove(self, found: Found) -> None:
+        """Raises ActionFailed if its member is offline."""
+        if found.owner != self.owner:
+            raise ActionFailed(
+                Text(
+                    "The instance {instance} is on {member}, which is offline.",
+                    instance=found.name,
+                    member=found.member,
+                ),
+                fix=Text(
+                    "run this command again when that host is back, or after {command}",
+                    command=f"sudo incus cluster remove --force {found.member}",
+                ),
+                code="incus.member_offline",
+            )
+        self.incus("delete", "--force", found.name)
+
+    def target(self, name: str, lab: str, spec: LabSpec, fix: str = "") -> Target:
+        argv, env = self.incus.command("exec", "--force-noninteractive", name, "--", "sh", "-c", AGENT)
+        return Target(name, argv, env, lab, spec, fix)

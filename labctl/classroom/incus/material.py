@@ -1,0 +1,66 @@
+"""The teacher's exercises and lab file, which every connection takes to the instance."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import shutil
+import tarfile
+import tempfile
+from pathlib import Path
+
+from labctl.classroom.tasks import LabSpec
+from labctl.errors import BadFile
+from labctl.text import Text
+
+MAX_BYTES = 8 * 1024 * 1024
+
+
+def pack(spec: LabSpec) -> tuple[LabSpec, bytes]:
+    """The spec with relative paths, and an archive of those files. Hidden files are left out.
+
+    Raises BadFile, OSError.
+    """
+    courses = {Path(f"course{number}", path.name): path for number, path in enumerate(spec.courses)}
+    lab_file = spec.settings.file and Path("lab", spec.settings.file.name)
+    tops = {**courses, **({lab_file: spec.settings.file} if lab_file and spec.settings.file else {})}
+    buffer = io.BytesIO()
+
+    def checked(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
+        if Path(entry.name) not in tops and Path(entry.name).name.startswith("."):
+            return None
+        if buffer.tell() + entry.size > MAX_BYTES:
+            raise BadFile(
+                Text("The class's exercises and lab file are larger than {size} MiB.", size=MAX_BYTES >> 20),
+                fix=Text("keep only the exercises in the directories under `courses`"),
+                code="class.material_too_large",
+            )
+        return entry if entry.isfile() or entry.isdir() else None
+
+    with tarfile.open(fileobj=buffer, mode="w", dereference=True) as archive:
+        for name, path in tops.items():
+            try:
+                archive.add(path, str(name), filter=checked)
+            except FileNotFoundError as error:
+                message = Text("There is no file {path}.", path=error.filename)
+                raise BadFile(message, code="class.material_missing") from None
+    settings = spec.settings.model_copy(update={"file": lab_file})
+    return spec.model_copy(update={"courses": tuple(courses), "settings": settings}), buffer.getvalue()
+
+
+def unpack(spec: LabSpec, archive: bytes, directory: Path) -> LabSpec:
+    """The spec with paths below a link to the newest files, so that a running agent sees later changes."""
+    directory.mkdir(parents=True, exist_ok=True)
+    version, link = directory / hashlib.sha256(archive).hexdigest()[:16], directory / "current"
+    with tempfile.TemporaryDirectory(dir=directory) as scratch:
+        if not version.exists():
+            with tarfile.open(fileobj=io.BytesIO(archive)) as opened:
+                opened.extractall(files := Path(scratch, "files"), filter="data")
+            files.mkdir(exist_ok=True)
+            shutil.move(files, version)
+        Path(scratch, "link").symlink_to(version.name)
+        Path(scratch, "link").replace(link)
+    settings = spec.settings.model_copy(update={"file": spec.settings.file and link / spec.settings.file})
+    return spec.model_copy(
+        update={"courses": tuple(link / one for one in spec.courses), "settings": settings}
+    )

@@ -1,0 +1,83 @@
+"""The payloads that the gateway and the agent exchange. Both are the same version of labctl."""
+
+from __future__ import annotations
+
+from pydantic import ConfigDict, Field, JsonValue
+
+from labctl.classroom.record import Model
+from labctl.classroom.tasks import LabSpec
+from labctl.errors import ActionFailed, LabError
+from labctl.language import load
+from labctl.text import InlineTranslation, printable, translate
+
+MAX_TEXT = 4000
+
+
+class Payload(Model):
+    model_config = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")
+
+
+class Setup(Payload):
+    """spec: its paths are relative to `material`, a tar archive.  record: the student's, from outside."""
+
+    lab: str
+    spec: LabSpec
+    material: bytes
+    record: bytes
+
+
+class Request(Payload):
+    """An HTTP request, or the start of a WebSocket."""
+
+    method: str = "GET"
+    path: str
+    query: bytes
+    body: bytes = b""
+
+
+class Response(Payload):
+    status: int = Field(ge=200, le=599)
+    body: str
+
+
+class Translated(Payload):
+    """A Text cannot be sent, so its translations are."""
+
+    en: str
+    ko: str
+
+    @classmethod
+    def of(cls, text: str) -> Translated:
+        return cls(en=str(text), ko=translate(text, load("ko")))
+
+    @property
+    def text(self) -> str:
+        """Without control characters, because it is shown in the teacher's terminal."""
+        en, ko = ("\n".join(map(printable, one[:MAX_TEXT].splitlines())) for one in (self.en, self.ko))
+        return InlineTranslation(en, ko=ko) if en else ""
+
+
+class Failure(Payload):
+    """Without the fix, which would be a command for the instance, from a sender whom nobody trusts."""
+
+    code: str
+    message: Translated
+    details: Translated
+
+    @classmethod
+    def of(cls, error: LabError) -> Failure:
+        return cls(
+            code=error.code, message=Translated.of(error.message), details=Translated.of(error.details)
+        )
+
+    def error(self, fix: str) -> LabError:
+        code = printable(self.code[:100])
+        return ActionFailed(self.message.text, details=self.details.text, fix=fix, code=code)
+
+
+class Report(Payload):
+    """A task's progress, or else its end."""
+
+    progress: Translated | None = None
+    failure: Failure | None = None
+    result: JsonValue = None

@@ -1,0 +1,121 @@
+"""Passes the requests of a student's page on to the agent in their instance.
+
+Of an answer, only the status and the body are used, and always as JSON. So a student who controls the agent
+cannot make the gateway's origin serve a document or a header to the teacher.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Callable
+
+from pydantic import ValidationError
+from starlette import requests, responses
+from starlette.types import Receive, Scope, Send
+
+from labctl.classroom.incus.channel import LOST, NORMAL, Kind, Stream, forward, socket_content
+from labctl.classroom.incus.connection import Connection, Target
+from labctl.classroom.incus.messages import Request, Response
+from labctl.context import Context
+from labctl.errors import ActionFailed, LabError
+from labctl.text import Text
+from labctl.web.calls import call, until_first_ends
+from labctl.web.guard import refuse
+from labctl.web.protocol import CLOSE_ENDED, CLOSE_REFUSED, MAX_SOCKETS, SUBPROTOCOL
+from labctl.web.routes import body_of
+
+RETRY_SECONDS = 5.0  # every tab retries more often, and each attempt starts programs
+MAX_STREAMS = 2 * MAX_SOCKETS
+
+
+class InstancePage:
+    """One connection serves all tabs, and stays open so that their shells do. target: may raise LabError."""
+
+    def __init__(self, target: Callable[[], Target], context: Context) -> None:
+        self._target, self._context = target, context
+        self._connection: Connection | None = None
+        self._connecting: asyncio.Task[None] | None = None
+        self._retry_at = 0.0
+        self._streams = 0
+        self._closed = False
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        is_socket = scope["type"] == "websocket"
+        request = Request(
+            method=scope.get("method", "GET"),
+            path=scope["path"].removeprefix(scope["root_path"]),
+            query=scope["query_string"],
+            body=b"" if is_socket else await body_of(requests.Request(scope, receive)),
+        )
+        connection = await self._connected()
+        if connection is None or self._streams >= MAX_STREAMS:
+            return await refuse(scope, receive, send, _unavailable(), 503)
+        self._streams += 1
+        try:
+            kind = Kind.SOCKET if is_socket else Kind.REQUEST
+            with connection.channel.open(kind, request.model_dump_json().encode()) as stream:
+                return await (_relay if is_socket else _answer)(stream, scope, receive, send)
+        finally:
+            self._streams -= 1
+
+    async def close(self) -> None:
+        self._closed = True
+        if self._connecting:
+            self._connecting.cancel()
+        if self._connection:
+            await self._connection.close()
+
+    async def _connected(self) -> Connection | None:
+        if not self._is_connected() and not self._closed:
+            if self._connecting is None or (self._connecting.done() and time.monotonic() > self._retry_at):
+                self._connecting = asyncio.create_task(self._connect())
+            await asyncio.wait([self._connecting])
+        return self._connection if self._is_connected() else None
+
+    def _is_connected(self) -> bool:
+        return self._connection is not None and self._connection.is_open
+
+    async def _connect(self) -> None:
+        with contextlib.suppress(LabError):  # the teacher's table shows the cause
+            self._connection = Connection(await call(self._target), self._context)
+            await self._connection.open()
+        self._retry_at = time.monotonic() + RETRY_SECONDS
+
+
+async def _answer(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:
+    try:
+        answer = Response.model_validate_json((await stream.receive())[1])
+    except ValidationError:
+        return await refuse(scope, receive, send, _unavailable(), 503)
+    response = responses.Response(
+        answer.body, answer.status, {"Cache-Control": "no-store"}, "application/json"
+    )
+    return await response(scope, receive, send)
+
+
+async def _relay(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:
+    async def to_instance() -> None:
+        while (message := await receive())["type"] == "websocket.receive":
+            await forward(stream, message)
+
+    async def to_browser() -> None:
+        while (frame := await stream.receive())[0] is not Kind.CLOSE:
+            await send({"type": "websocket.send", **socket_content(*frame)})
+        code = stream.close_code if stream.close_code in (NORMAL, CLOSE_REFUSED, CLOSE_ENDED) else LOST
+        await send({"type": "websocket.close", "code": code})
+
+    await receive()  # websocket.connect
+    with contextlib.suppress(OSError):  # the browser has gone
+        offered = SUBPROTOCOL in scope["subprotocols"]
+        await send({"type": "websocket.accept", "subprotocol": SUBPROTOCOL if offered else None})
+        await until_first_ends(to_instance(), to_browser())
+
+
+def _unavailable() -> LabError:
+    return ActionFailed(
+        Text("Your lab cannot be reached at the moment. Your grades are safe."),
+        fix=Text("tell your teacher; this page reconnects by itself"),
+        code="class.lab_unreachable",
+    )

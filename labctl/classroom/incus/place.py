@@ -1,0 +1,279 @@
+"""A class on Incus. class.json names each student's instance and its copy; any other is left over."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import threading
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
+
+from pydantic import JsonValue
+
+from labctl.api.course import students as progress
+from labctl.classroom.incus import copies, image, material, resources, source
+from labctl.classroom.incus.client import STANDALONE, Found, Incus
+from labctl.classroom.incus.connection import Target, run_task
+from labctl.classroom.incus.instances import Instances
+from labctl.classroom.place import CPUS_PER_START, Observation, Page, Place
+from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store, Student
+from labctl.classroom.results import LabState, Outcome
+from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, Task
+from labctl.context import current
+from labctl.errors import ActionFailed, Cancelled, LabError
+from labctl.paths import class_flag
+from labctl.text import Text
+from labctl.threads import ThreadPool
+from labctl.wait import wait_until
+
+MAX_WORKERS = 64
+LOCK_SECONDS = 3600.0  # the gateway may be copying the instance
+log = logging.getLogger(__name__)
+
+
+class OnIncus(Place):
+    def __init__(self, store: Store, record: ClassRecord, settings: IncusSettings) -> None:
+        super().__init__(store)
+        self._incus = Incus(settings)
+        self._instances = Instances(self._incus, record)
+        self._creating = threading.Lock()
+        self._failed_copies: dict[str, float] = {}
+
+    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+        members, found = self._incus.members(), self._instances.find()
+        return {one.id: _observation(one, self._instances.of(one, found), members) for one in record.enrolled}
+
+    def pending(self, record: ClassRecord) -> dict[str, Observation]:
+        """Replacing a lab loses work, so it must stay lost for a whole round of heartbeats."""
+        last, since = super().pending(record), time.monotonic()
+        if not any(one.state in ("lost", "unknown") for one in last.values()):
+            return last
+        seconds = self._incus.offline_seconds()
+        current().say(Text("checking whether a host is lost"))
+
+        def is_settled() -> bool:
+            nonlocal last, since
+            observed = Place.pending(self, record)
+            if observed != last or any(one.state == "unknown" for one in observed.values()):
+                last, since = observed, time.monotonic()
+            return time.monotonic() > since + seconds
+
+        what = Text("Incus to decide whether a silent member is offline")
+        wait_until(what, is_settled, timeout=6 * seconds, every=2, fix="sudo incus cluster list")
+        return last
+
+    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+        resources.require_machines(self._instances)
+        material.pack(LabSpec.of(record))
+        if any(one.source != source.digest() for one in image.find(self._instances)):
+            current().warn(
+                Text("The instances run another version of labctl. To replace them, run `class down` first.")
+            )
+        if pending and not overcommit:
+            starting = sum(one.state != "starting" for one in pending.values())
+            new = sum(map(_needs_image, pending.values()))
+            resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
+
+    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+        """All instances are created first: Incus places them by counting, and would count the copies."""
+        record = self.store.load()
+        if any(map(_needs_image, pending.values())):
+            family = image.provide(self._instances, record).family
+            record = self.store.change(lambda now: now.model_copy(update={"family": family}))
+        students = [one for one in record.enrolled if one.id in pending]
+        current().stage(Text("preparing the instances"))
+        failed = [
+            one
+            for one in self.for_each(
+                record, students, "start", lambda one: self._provide(one, pending[one.id])
+            )
+            if one.error
+        ]
+        current().stage(Text("starting the labs"))
+        provided = [one for one in students if all(one.id != each.id for each in failed)]
+        done = self.for_each(record, provided, "start", self._start)
+        self._tidy(copy=False)
+        return [*failed, *done]
+
+    def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
+        if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
+            self._provide(student, Observation("absent"))
+            self._start(student)
+            return None
+        return run_task(self._target(record, student), task)
+
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+        self._incus.connect()
+        done = self.for_each(
+            record, students, "stop" if keep else "remove", self._stop if keep else self._remove
+        )
+        if not record.enrolled and not any(one.error for one in done):
+            image.remove(self._instances)
+            self.store.change(lambda now: now.model_copy(update={"family": None}))
+        return done
+
+    def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:  # noqa: ARG002
+        from labctl.classroom.incus.page import InstancePage
+
+        context = current()
+
+        def target() -> Target:
+            with context.active():
+                self._incus.connect()
+                return self._target(record, student)
+
+        return InstancePage(target, context)
+
+    def workers(self) -> int:
+        return min(MAX_WORKERS, resources.cpus(self._instances, self._online()) // CPUS_PER_START)
+
+    def maintain(self) -> None:
+        self._tidy(copy=self._incus.settings.copy_minutes > 0)
+
+    def copy(self, student: Student) -> None:
+        """Refresh the copy of the student's instance."""
+        with self._locked(student) as (now, found):
+            if not (now.instance and now.ready and _answers(found, now.instance.number)):
+                raise self._not_running(now)
+            self._remove_leftovers(now, found)  # such as half of a first copy
+            copy = copies.refresh(self._instances, now, now.instance, found, self._incus.members())
+            self._record(now, instance=now.instance.model_copy(update={"latest_copy": copy}))
+
+    @contextlib.contextmanager
+    def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, Found]]]:
+        """The student's current entry and instances, which nothing else changes during the block."""
+        with self.store.locked(f"student-{student.id}", LOCK_SECONDS):
+            self._incus.wait_until_idle(self._instances.prefix_of(student))
+            yield self.store.load().student(student.id), self._instances.of(student, self._instances.find())
+
+    def _record(self, student: Student, **values: object) -> Student:
+        return self.store.change(lambda now: now.with_student(student.id, **values)).student(student.id)
+
+    def _provide(self, student: Student, observed: Observation) -> None:
+        """Give the student an instance: a new one, the copy of their lost one, or the one they have."""
+        with self._locked(student) as (now, found):
+            instance = now.instance
+            if instance is None or _needs_image(observed):
+                record = self.store.load()
+                instance = Instance(number=self._instances.next_number(now))
+                with self._creating:
+                    fingerprint = image.provide(self._instances, record).fingerprint
+                    self._instances.create(record, self._instances.name(now, instance.number), fingerprint)
+            elif observed.state == "lost" and (copy := instance.latest_copy):
+                copies.restore(self._instances, now, copy)
+                instance = Instance(number=copy.number, as_of=copy.time)
+            self._remove_leftovers(self._record(now, instance=instance, ready=False), found)
+
+    def _start(self, student: Student) -> None:
+        with self._locked(student) as (now, _):
+            if now.instance is None:
+                raise self._not_running(now)
+            record = self.store.load()
+            target = self._target(record, now)
+            self._instances.start(target.instance)
+            run_task(target, Start(exercise=_missed_exercise(target.lab, now.instance)))
+            self._record(now, instance=now.instance.model_copy(update={"as_of": None}), ready=True)
+
+    def _stop(self, student: Student) -> None:
+        with self._locked(student) as (now, found):
+            own = found.get(now.instance.number) if now.instance else None
+            if own and own.state == "running":
+                with contextlib.suppress(ActionFailed):  # the lab then loses power with its instance
+                    run_task(self._target(self.store.load(), now), Remove(keep=True))
+                self._instances.stop(own.name)
+
+    def _remove(self, student: Student) -> None:
+        with self._locked(student) as (now, found):
+            self._remove_leftovers(self._record(now, instance=None), found)
+            for one in found.values():
+                if one.state == "silent":
+                    self._instances.remove(one)
+
+    def _remove_leftovers(self, student: Student, found: Mapping[int, Found]) -> None:
+        for one in _leftovers(student, found):
+            self._instances.remove(one)
+
+    def _tidy(self, *, copy: bool) -> None:
+        """Remove what a returning host or an interruption has left, and refresh the copies that are due."""
+        online, found = self._online(), self._instances.find()
+        period = self._incus.settings.copy_minutes * 60
+
+        def one(student: Student) -> None:
+            own = self._instances.of(student, found)
+            seen = _observation(student, own, {})
+            last = max(seen.copied or 0, self._failed_copies.get(student.id, 0))
+            try:
+                if _leftovers(student, own):
+                    with self._locked(student) as (now, current_ones):
+                        self._remove_leftovers(now, current_ones)
+                if copy and len(online) > 1 and seen.state == "running" and time.time() > last + period:
+                    self.copy(student)
+            except Cancelled:
+                raise
+            except LabError as error:
+                self._failed_copies[student.id] = time.time()
+                log.error("student %s: %s", student.id, error)
+
+        with ThreadPool(len(online)) as pool:
+            list(pool.map(one, self.store.load().students))
+
+    def _online(self) -> list[str]:
+        return [name for name, status in self._incus.members().items() if status == "Online"]
+
+    def _target(self, record: ClassRecord, student: Student) -> Target:
+        if student.instance is None:
+            raise self._not_running(student)
+        name = self._instances.name(student, student.instance.number)
+        fix = Text(
+            "run `labctl class up` again, or replace the lab: {command}",
+            command=f"labctl class reset {student.id} --recreate{class_flag(record.name)}",
+        )
+        return self._instances.target(name, record.lab_of(student), LabSpec.of(record), fix)
+
+    def _not_running(self, student: Student) -> LabError:
+        return ActionFailed(
+            Text("The lab of student {id} is not running.", id=student.id),
+            fix=Text("run `labctl class up` again"),
+            code="lab.not_running",
+        )
+
+
+def _answers(found: Mapping[int, Found], number: int) -> bool:
+    return number in found and found[number].state != "silent"
+
+
+def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
+    own = student.instance
+    used = (own.number, own.latest_copy and own.latest_copy.number) if own else ()
+    return [one for number, one in found.items() if number not in used and one.state != "silent"]
+
+
+def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> Observation:
+    if student.instance is None:
+        return Observation("absent")
+    own, copy = found.get(student.instance.number), copies.usable(student.instance, found)
+    state: LabState
+    if own is None:
+        state = "lost"
+    elif own.state == "silent":
+        state = "lost" if members.get(own.member) == "Offline" else "unknown"
+    else:
+        state = "starting" if own.state == "running" and not student.ready else own.state
+    host = own.member if own and own.member != STANDALONE else None
+    return Observation(state, host, copy.time if copy else None)
+
+
+def _needs_image(observed: Observation) -> bool:
+    return observed.state in ("absent", "lost") and observed.copied is None
+
+
+def _missed_exercise(lab: str, instance: Instance) -> str | None:
+    """The student's current exercise, if they started it after the state from which the instance was made."""
+    export = progress.record(current(), lab)
+    name = progress.current_exercise(export)
+    if name is None or instance.as_of is None:
+        return None
+    return (
+        name if datetime.fromisoformat(export.exercises[name].started).timestamp() > instance.as_of else None
+    )

@@ -1,0 +1,71 @@
+"""What an Incus cluster has to offer to a class."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.classroom import capacity
+from labctl.classroom.incus.instances import Instances
+from labctl.classroom.record import ClassRecord
+from labctl.context import current
+from labctl.errors import ActionFailed, HostLacks, UsageError
+from labctl.text import Text
+
+# Beside the lab (docs/class-incus.md, "Sizing"). A copy shares no blocks with the image.
+INSTANCE_MEMORY, IMAGE_DISK = 0.2 * capacity.GIB, 2 * capacity.GIB
+SHARING_DRIVERS = frozenset({"btrfs", "zfs", "lvm", "ceph"})
+
+
+def require_machines(instances: Instances) -> None:
+    """Raises HostLacks if the class needs virtual machines, and Incus cannot run them."""
+    if not instances.settings.trusted and "qemu" not in instances.incus.connect()["environment"]["driver"]:
+        raise HostLacks(
+            Text("This Incus cannot run virtual machines, which need KVM and QEMU."),
+            details=Text("In a container instead, a student can become root on the Incus host."),
+            fix=Text("enable KVM, or set `trusted: true` under `incus` in a class file to use containers"),
+            code="incus.no_vms",
+        )
+
+
+def pool_of(instances: Instances) -> str:
+    """The storage pool of the instances' root disks. Raises UsageError, ActionFailed."""
+    devices: dict[str, dict[str, str]] = {}
+    for profile in instances.settings.profiles:
+        devices |= instances.incus.get(f"profiles/{profile}")["devices"]
+    for device in devices.values():
+        if device.get("path") == "/" and "pool" in device:
+            return str(device["pool"])
+    raise UsageError(
+        Text("No Incus profile of the class has a root disk."),
+        fix=Text("set up Incus as docs/class-incus.md shows, or name other profiles in the class file"),
+        code="incus.no_root_disk",
+    )
+
+
+def require_capacity(
+    instances: Instances, record: ClassRecord, members: Sequence[str], *, starting: int, new: int
+) -> None:
+    """members: those that are online. Raises HostLacks."""
+    incus, pool, nodes = instances.incus, pool_of(instances), capacity.nodes(record)
+    try:
+        memory = [incus.get("resources", target=one)["memory"] for one in members]
+        disk = [incus.get(f"storage-pools/{pool}/resources", target=one)["space"] for one in members]
+        shares = incus.get(f"storage-pools/{pool}")["driver"] in SHARING_DRIVERS
+    except ActionFailed as error:  # a restricted certificate may not ask
+        current().warn(Text("The capacity was not checked. {reason}", reason=error.message))
+        return
+    # A virtual machine's page cache fills all of its memory.
+    limit = instances.memory_gib(record) * capacity.GIB
+    each = min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY) if instances.settings.trusted else limit
+    capacity.require_memory(starting, each, [one["total"] - one["used"] for one in memory])
+    work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
+    each = work + (0 if shares else IMAGE_DISK) + (work + IMAGE_DISK if has_copy else 0)
+    capacity.require_disk(new, each, [one["total"] - one["used"] for one in disk])
+
+
+def cpus(instances: Instances, members: Sequence[str]) -> int:
+    """Of these members together."""
+    try:
+        return sum(instances.incus.get("resources", target=one)["cpu"]["total"] for one in members)
+    except ActionFailed:
+        return len(members) * instances.settings.cpus

@@ -1,0 +1,65 @@
+"""This labctl as an archive, so that the instances run the same code as the gateway."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import re
+import tarfile
+from importlib import metadata
+from pathlib import Path
+
+import labctl
+from labctl import packaged
+
+PACKAGE = Path(labctl.__file__).parent
+# Only the gateway serves the page's files. A wheel's data is added like a clone's.
+LEFT_OUT = re.compile(r"(^|/)__pycache__(/|$)|^(web/static|web/bundled|data)(/|$)")
+
+
+def write(archive: Path) -> None:
+    """The archive has src/labctl/ and requirements.txt."""
+    with tarfile.open(archive, "w", dereference=True) as tar:
+        for name, path in _files().items():
+            tar.add(path, f"src/labctl/{name}", filter=_owned_by_root)
+        pins = "".join(f"{name}=={version}\n" for name, version in sorted(_requirements().items())).encode()
+        entry = tarfile.TarInfo("requirements.txt")
+        entry.size = len(pins)
+        tar.addfile(entry, io.BytesIO(pins))
+
+
+def digest() -> str:
+    """Differs between two versions of labctl, also between two commits of a clone."""
+    summary = hashlib.sha256()
+    for name, path in _files().items():
+        summary.update(name.encode() + hashlib.sha256(path.read_bytes()).digest())
+    return summary.hexdigest()[:12]
+
+
+def _files() -> dict[str, Path]:
+    found = {str(path.relative_to(PACKAGE)): path for path in PACKAGE.rglob("*")}
+    found = {name: path for name, path in found.items() if not LEFT_OUT.search(name)}
+    for name in packaged.NAMES:
+        top = packaged.data_file(name)
+        for path in (top, *top.rglob("*")):
+            found[str(Path("data", name, path.relative_to(top)))] = path
+    return {name: path for name, path in sorted(found.items()) if path.is_file()}
+
+
+def _owned_by_root(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = "root"
+    return entry
+
+
+def _requirements() -> dict[str, str]:
+    """The installed version of everything that labctl requires, directly or not, without extras."""
+    versions: dict[str, str] = {}
+    pending = ["labctl"]
+    while pending:
+        for requirement in metadata.requires(pending.pop()) or ():
+            name = re.split(r"[^\w.-]", requirement)[0].lower().replace("_", "-")
+            if ";" not in requirement and name not in versions:  # pip adds those with conditions
+                versions[name] = metadata.version(name)
+                pending.append(name)
+    return versions

@@ -1,0 +1,109 @@
+"""A class whose labs run on this host."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+import psutil
+from pydantic import JsonValue
+from starlette.types import Receive, Scope, Send
+
+from labctl.api.lab import Lab
+from labctl.api.ls import states
+from labctl.classroom import capacity
+from labctl.classroom.place import CPUS_PER_START, Observation, Page, Place
+from labctl.classroom.record import ClassRecord, Student, new_token
+from labctl.classroom.results import LabState, Outcome
+from labctl.classroom.tasks import LabSpec, Remove, Start, Task
+from labctl.context import current
+from labctl.errors import BadFile, HostLacks, UsageError
+from labctl.paths import state_root
+
+
+def student_lab(name: str, spec: LabSpec) -> Lab:
+    """Exercises in this lab count for its student, whoever starts them."""
+    return Lab(name, replace(current(), student=name, language=spec.language, on_event=None))
+
+
+class LocalPage:
+    """The page of a lab on this host, in this process."""
+
+    def __init__(self, name: str, spec: LabSpec, hosts: Sequence[str]) -> None:
+        from labctl.web.app import create_app
+
+        self._token = new_token()
+        self._app = create_app(student_lab(name, spec), self._token, hosts=hosts, courses=spec.courses)
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]
+        headers.append((b"authorization", f"Bearer {self._token}".encode()))
+        await self._app({**scope, "headers": headers}, receive, send)
+
+    async def close(self) -> None:
+        await self._app.state.site.close()
+
+
+class ThisHost(Place):
+    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+        running = states(current())
+        return {one.id: Observation(_state(one, running.get(record.lab_of(one)))) for one in record.enrolled}
+
+    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+        if overcommit:
+            return
+        nodes, found = capacity.nodes(record), [one.state for one in pending.values()]
+        directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
+        memory, disk = psutil.virtual_memory().available, shutil.disk_usage(directory).free
+        capacity.require_memory(len(found) - found.count("starting"), nodes * capacity.NODE_MEMORY, [memory])
+        capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [disk])
+
+    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+        """The first lab starts alone: it builds the image and decides the family for all."""
+        record, on_event = self.store.load(), current().on_event
+        rest = [one for one in record.enrolled if one.id in pending]
+        fatal: list[HostLacks | BadFile | UsageError] = []
+
+        def start(student: Student) -> None:
+            now = self.store.load()
+            spec = LabSpec.of(now)
+            lab = student_lab(now.lab_of(student), spec)
+            try:
+                family = Start().run(lab if now.family else lab.with_context(on_event=on_event), spec)
+            except (HostLacks, BadFile, UsageError) as error:
+                fatal.append(error)
+                raise
+            self.store.change(
+                lambda now: now.with_student(student.id, ready=True).model_copy(update={"family": family})
+            )
+
+        done: list[Outcome] = []
+        while rest and self.store.load().family is None:
+            done += self.for_each(record, [rest.pop(0)], "start", start)
+            if fatal:  # every other lab would fail in the same way
+                raise fatal[0]
+        return done + self.for_each(record, rest, "start", start)
+
+    def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
+        spec = LabSpec.of(record)
+        return task.run(student_lab(record.lab_of(student), spec), spec)
+
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+        task = Remove(keep=keep)
+        return self.for_each(
+            record, students, "stop" if keep else "remove", lambda one: self.run(record, one, task)
+        )
+
+    def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:
+        return LocalPage(record.lab_of(student), LabSpec.of(record), hosts)
+
+    def workers(self) -> int:
+        return len(os.sched_getaffinity(0)) // CPUS_PER_START
+
+
+def _state(student: Student, running: bool | None) -> LabState:
+    if running:
+        return "running" if student.ready else "starting"
+    return "absent" if running is None else "stopped"

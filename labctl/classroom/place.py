@@ -1,0 +1,123 @@
+"""Where the labs of a class run: on this host (local.py), or on Incus (incus/place.py)."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Protocol
+
+from pydantic import JsonValue
+from starlette.types import Receive, Scope, Send
+
+from labctl.classroom.record import ClassRecord, Store, Student
+from labctl.classroom.results import LabState, Outcome, Step
+from labctl.classroom.tasks import Task
+from labctl.context import current
+from labctl.errors import Cancelled, LabError, from_os
+from labctl.text import Text
+from labctl.threads import ThreadPool
+from labctl.web.protocol import Problem
+
+CPUS_PER_START = 2  # a starting lab keeps two busy; more at once would only run into timeouts
+
+
+@dataclass(frozen=True)
+class Observation:
+    """host: the Incus member.  copied: the time of the state in the latest usable copy."""
+
+    state: LabState
+    host: str | None = None
+    copied: float | None = None
+
+
+class Page(Protocol):
+    """The API of a student's page, as an ASGI application. The caller has authorized the request."""
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None: ...
+
+    async def close(self) -> None: ...
+
+
+class Place(ABC):
+    """Its methods need an active context. They take the record, because it changes while a gateway runs."""
+
+    def __init__(self, store: Store) -> None:
+        self.store = store
+
+    @abstractmethod
+    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+        """By the id of each enrolled student."""
+
+    def pending(self, record: ClassRecord) -> dict[str, Observation]:
+        """The students whose labs have to be started."""
+        return {key: one for key, one in self.observe(record).items() if one.state != "running"}
+
+    @abstractmethod
+    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+        """Raises HostLacks if these students' labs cannot be started."""
+
+    @abstractmethod
+    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+        """Start these students' labs, and mark the students as ready."""
+
+    @abstractmethod
+    def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
+        """The task's result."""
+
+    @abstractmethod
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+        """Remove these students' labs, or power them off."""
+
+    @abstractmethod
+    def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:
+        """hosts: the gateway's names."""
+
+    @abstractmethod
+    def workers(self) -> int:
+        """How many labs may be started or changed at once."""
+
+    def maintain(self) -> None:  # noqa: B027 - optional
+        """The gateway calls it periodically."""
+
+    def for_each(
+        self,
+        record: ClassRecord,
+        students: Sequence[Student],
+        step: Step,
+        work: Callable[[Student], object],
+        on_outcome: Callable[[Outcome], object] = lambda _: None,
+    ) -> list[Outcome]:
+        """Do the work for several students at a time, and report each result. A failure stops no other."""
+        context = current()
+
+        def one(student: Student) -> Outcome:
+            error = _attempt(work, student)
+            state = error.message if error else Text("done")
+            context.say(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
+            on_outcome(result := outcome(record, student, step, error))
+            return result
+
+        with ThreadPool(self.workers() if len(students) > 1 else 1) as pool:
+            return list(pool.map(one, students))
+
+
+def outcome(record: ClassRecord, student: Student, step: Step, error: LabError | None = None) -> Outcome:
+    person = student.model_dump(include={"id", "name", "number"})
+    return Outcome(
+        **person, lab=record.lab_of(student), step=step, error=Problem.of(error) if error else None
+    )
+
+
+def _attempt(work: Callable[[Student], object], student: Student) -> LabError | None:
+    try:
+        work(student)
+    except Cancelled:
+        raise
+    except LabError as error:
+        return error
+    except OSError as error:
+        if known := from_os(error):
+            return known
+        raise
+    return None

@@ -1,0 +1,139 @@
+"""What a teacher can have done in a student's lab. A task is data, so that it can be sent to an instance."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+from pydantic import Field, JsonValue
+
+from labctl.api.course.following import attempt_state
+from labctl.api.lab import Lab
+from labctl.api.ls import states
+from labctl.api.up import up
+from labctl.classroom.record import ClassRecord, LabSettings, Model
+from labctl.errors import LabError
+from labctl.language import Code
+from labctl.web.protocol import encoded
+
+LOCK_SECONDS = 120.0  # the student may be resetting the lab at that moment
+INITIAL_SNAPSHOT = "fresh"
+DETAILED = frozenset({"daemon", "disk", "amount"})  # options of faults for which the page has no field
+
+
+class LabSpec(Model):
+    """What the labs of a class have in common."""
+
+    settings: LabSettings
+    courses: tuple[Path, ...]
+    language: Code
+
+    @classmethod
+    def of(cls, record: ClassRecord) -> LabSpec:
+        is_open = (record.lab.family or "auto").lower() == "auto"
+        settings = record.lab.model_copy(update={"family": record.family}) if is_open else record.lab
+        return cls(settings=settings, courses=record.courses, language=record.language)
+
+
+class Start(Model):
+    """Create, continue or repair the lab. exercise: is started afterwards. The result is the lab's family."""
+
+    task: Literal["start"] = "start"
+    exercise: str | None = None
+
+    def run(self, lab: Lab, spec: LabSpec) -> JsonValue:
+        options: dict[str, Any] = dict(spec.settings)
+        if lab.exists:
+            with contextlib.suppress(LabError):  # a start that was killed early has stored no options
+                lab.resolved()
+                options = {}
+        family = up(lab, **options, lock_timeout=LOCK_SECONDS).summary.family
+        if self.exercise:
+            StartExercise(name=self.exercise, restart=True).run(lab, spec)
+        return family
+
+
+class StartExercise(Model):
+    """A student who is working on it continues, unless `restart` is set."""
+
+    task: Literal["exercise"] = "exercise"
+    name: str
+    restart: bool = False
+
+    def run(self, lab: Lab, spec: LabSpec) -> None:
+        lab.course(spec.courses).start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
+
+
+class Reset(Model):
+    """Back to the start of the active exercise, or else to the state of a new lab."""
+
+    task: Literal["reset"] = "reset"
+    recreate: bool = False
+
+    def run(self, lab: Lab, spec: LabSpec) -> None:
+        exercise = attempt_state(lab).active
+        if self.recreate or not lab.exists:
+            lab.down(lock_timeout=LOCK_SECONDS)
+            Start(exercise=exercise).run(lab, spec)
+        elif exercise:
+            StartExercise(name=exercise, restart=True).run(lab, spec)
+        else:
+            lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
+
+
+class Inject(Model):
+    """options: those of Lab.inject_fault()."""
+
+    task: Literal["fault"] = "fault"
+    kind: str
+    nodes: tuple[str, ...] = ()
+    options: dict[str, Any] = Field(default_factory=dict)
+
+    def run(self, lab: Lab, _: LabSpec) -> None:
+        given = {name: value for name, value in self.options.items() if value}
+        _working_lab(lab).inject_fault(self.kind, *self.nodes, **given)
+
+
+class Heal(Model):
+    task: Literal["heal"] = "heal"
+
+    def run(self, lab: Lab, _: LabSpec) -> None:
+        _working_lab(lab).heal_faults()
+
+
+class ListFaults(Model):
+    """The result is the nodes, and the kinds of fault that the teacher's page can offer."""
+
+    task: Literal["list_faults"] = "list_faults"
+    language: Code
+
+    def run(self, lab: Lab, _: LabSpec) -> JsonValue:
+        kinds = [one for one in lab.list_faults().kinds if not one.lacks and DETAILED.isdisjoint(one.options)]
+        found: JsonValue = json.loads(
+            encoded({"faults": kinds, "nodes": [node.name for node in lab.nodes]}, self.language)
+        )
+        return found
+
+
+class Remove(Model):
+    """Remove the lab and the student's second labs. keep: only power them off."""
+
+    task: Literal["remove"] = "remove"
+    keep: bool = False
+
+    def run(self, lab: Lab, _: LabSpec) -> None:
+        for name in states(lab.context):
+            if name == lab.name or name.startswith(f"{lab.name}-"):
+                Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
+
+
+Task = Annotated[
+    Start | StartExercise | Reset | Inject | Heal | ListFaults | Remove, Field(discriminator="task")
+]
+
+
+def _working_lab(lab: Lab) -> Lab:
+    """The lab in which the student works; an exercise may continue in a second one."""
+    return Lab(lab.course().active_lab(), lab.context)

@@ -123,9 +123,9 @@ class Bench:
         total, own = map(int, usage.splitlines()[1].split()[:2])
         figures |= {"disk": own / MIB, "copy disk": total / MIB}
         for key in ("first copy", "next copy"):
-            began = bench_table.work()
+            began = time.monotonic()
             self._class("copy")
-            figures[key] = bench_table.work() - began
+            figures[key] = time.monotonic() - began
         return figures
 
     def _gateway(self) -> dict[str, Any]:
@@ -244,8 +244,8 @@ def table(rounds: Sequence[Mapping[str, Any]]) -> str:
         ["its idle CPU use, cores", spread("cores", 3), ""],
         ["its own disk space, MiB", spread("disk"), ""],
         ["its copy's disk space, MiB", spread("copy disk"), ""],
-        ["first copy, CPU seconds", spread("first copy", 1), ""],
-        ["next copy, CPU seconds", spread("next copy", 1), ""],
+        ["first copy, seconds", spread("first copy", 1), ""],
+        ["next copy, seconds", spread("next copy", 1), ""],
         ["its connection on the gateway's host, MiB", spread("connection"), ""],
     ]
     for count in BROWSERS:

@@ -38,10 +38,9 @@ class LabSpec(Model):
 
 
 class Start(Model):
-    """Create, continue or repair the lab. exercise: is started afterwards. The result is the lab's family."""
+    """Create, continue or repair the lab. The result is the lab's family."""
 
     task: Literal["start"] = "start"
-    exercise: str | None = None
 
     def run(self, lab: Lab, spec: LabSpec) -> JsonValue:
         options: dict[str, Any] = dict(spec.settings)
@@ -49,10 +48,7 @@ class Start(Model):
             with contextlib.suppress(LabError):  # a start that was killed early has stored no options
                 lab.resolved()
                 options = {}
-        family = up(lab, **options, lock_timeout=LOCK_SECONDS).summary.family
-        if self.exercise:
-            StartExercise(name=self.exercise, restart=True).run(lab, spec)
-        return family
+        return up(lab, **options, lock_timeout=LOCK_SECONDS).summary.family
 
 
 class StartExercise(Model):
@@ -76,11 +72,11 @@ class Reset(Model):
         exercise = attempt_state(lab).active
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
-            Start(exercise=exercise).run(lab, spec)
-        elif exercise:
-            StartExercise(name=exercise, restart=True).run(lab, spec)
-        else:
+            Start().run(lab, spec)
+        elif not exercise:
             lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
+        if exercise:
+            StartExercise(name=exercise, restart=True).run(lab, spec)
 
 
 class Inject(Model):

@@ -5,6 +5,7 @@ Paths and keys are those of Incus 6.0's REST API (doc/rest-api.yaml).
 
 from __future__ import annotations
 
+import contextlib
 import json
 import re
 import shutil
@@ -20,7 +21,8 @@ from labctl.text import Text
 from labctl.wait import wait_until
 
 PROGRAM = "incus"
-ANSWER_SECONDS = 10.0
+FEW = 3
+QUICK_SECONDS, ANSWER_SECONDS = 3.0, 10.0
 QUERY_SECONDS = 90.0  # a query waits for a dead member until the cluster has marked it as offline
 WORK_SECONDS = 3600.0
 DEFAULT_OFFLINE_SECONDS = 20
@@ -83,10 +85,10 @@ class Incus:
         argv, env = self.command(*words)
         return _output(run.run(argv, timeout=WORK_SECONDS, check=False, stdin=stdin, env=env))
 
-    def get(self, path: str, **query: str | int | None) -> Any:
+    def get(self, path: str, timeout: float = QUERY_SECONDS, **query: str | int | None) -> Any:
         given = {key: value for key, value in query.items() if value not in (None, STANDALONE)}
         url = f"/1.0/{path}?{urlencode({**given, 'project': self.settings.project})}"
-        result = run.run([PROGRAM, "query", url], timeout=QUERY_SECONDS, check=False, env=self._environment())
+        result = run.run([PROGRAM, "query", url], timeout=timeout, check=False, env=self._environment())
         return json.loads(_output(result) or "{}")  # the client prints nothing for an empty object
 
     def members(self) -> dict[str, str]:
@@ -109,6 +111,10 @@ class Incus:
 
     def instances(self, prefix: str) -> dict[str, Found]:
         """Those whose names begin with the prefix."""
+        names = [name for name in map(_last_part, self.get("instances")) if name.startswith(prefix)]
+        if len(names) <= FEW:  # a full list for each student would take quadratic time
+            with contextlib.suppress(ActionFailed):  # only the list includes those on a silent member
+                return {name: _found(self.get(f"instances/{name}", QUICK_SECONDS)) for name in names}
         listed = self.get("instances", recursion=1)
         return {one["name"]: _found(one) for one in listed if one["name"].startswith(prefix)}
 

@@ -47,16 +47,15 @@ def find(instances: Instances) -> list[Image]:
 
 def provide(instances: Instances, record: ClassRecord) -> Image:
     """The class's image, which is built if there is none."""
-    instances.incus.wait_until_idle(_builder(instances))
-    if not find(instances):
-        _remove_builder(instances)
-        _build(instances, record)
     _remove_builder(instances)
-    return find(instances)[0]
+    if not (found := find(instances)):
+        _build(instances, record)
+        _remove_builder(instances)
+        found = find(instances)
+    return found[0]
 
 
 def remove(instances: Instances) -> None:
-    instances.incus.wait_until_idle(_builder(instances))
     _remove_builder(instances)
     for image in find(instances):
         instances.incus("image", "delete", image.fingerprint)
@@ -67,7 +66,9 @@ def _builder(instances: Instances) -> str:
 
 
 def _remove_builder(instances: Instances) -> None:
-    if found := instances.find().get(_builder(instances)):
+    name = _builder(instances)
+    instances.incus.wait_until_idle(name)
+    if found := instances.find(name).get(name):
         instances.remove(found)
 
 

@@ -40,9 +40,9 @@ class Instances:
     def name(self, student: Student, number: int) -> str:
         return f"{self.prefix_of(student)}{number}"
 
-    def find(self) -> dict[str, Found]:
+    def find(self, prefix: str = "") -> dict[str, Found]:
         """The class's instances, and those on an offline member that have such a name."""
-        found = self.incus.instances(self.prefix)
+        found = self.incus.instances(prefix or self.prefix)
         return {name: one for name, one in found.items() if one.owner == self.owner or one.state == "silent"}
 
     def of(self, student: Student, found: Mapping[str, Found]) -> dict[int, Found]:

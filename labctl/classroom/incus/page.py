@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import time
 from collections.abc import Callable
 
@@ -28,6 +29,7 @@ from labctl.web.routes import body_of
 
 RETRY_SECONDS = 5.0  # every tab retries more often, and each attempt starts programs
 MAX_STREAMS = 2 * MAX_SOCKETS
+log = logging.getLogger(__name__)
 
 
 class InstancePage:
@@ -38,6 +40,7 @@ class InstancePage:
         self._connection: Connection | None = None
         self._connecting: asyncio.Task[None] | None = None
         self._retry_at = 0.0
+        self._failure = ""
         self._streams = 0
         self._closed = False
 
@@ -78,9 +81,14 @@ class InstancePage:
         return self._connection is not None and self._connection.is_open
 
     async def _connect(self) -> None:
-        with contextlib.suppress(LabError):  # the teacher's table shows the cause
+        try:
             self._connection = Connection(await call(self._target), self._context)
             await self._connection.open()
+            self._failure = ""
+        except LabError as error:
+            if str(error) != self._failure:
+                log.error("%s", error)
+            self._failure = str(error)
         self._retry_at = time.monotonic() + RETRY_SECONDS
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import logging
 import threading
 import time
@@ -19,7 +20,7 @@ from labctl.classroom.incus.instances import Instances
 from labctl.classroom.place import CPUS_PER_START, Observation, Page, Place
 from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store, Student
 from labctl.classroom.results import LabState, Outcome
-from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, Task
+from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, StartExercise, Task
 from labctl.context import current
 from labctl.errors import ActionFailed, Cancelled, LabError
 from labctl.paths import class_flag
@@ -79,19 +80,14 @@ class OnIncus(Place):
         """All instances are created first: Incus places them by counting, and would count the copies."""
         record = self.store.load()
         if any(map(_needs_image, pending.values())):
-            family = image.provide(self._instances, record).family
+            family = self._image.family
             record = self.store.change(lambda now: now.model_copy(update={"family": family}))
         students = [one for one in record.enrolled if one.id in pending]
         current().stage(Text("preparing the instances"))
-        failed = [
-            one
-            for one in self.for_each(
-                record, students, "start", lambda one: self._provide(one, pending[one.id])
-            )
-            if one.error
-        ]
+        prepared = self.for_each(record, students, "start", lambda one: self._provide(one, pending[one.id]))
+        failed = [one for one in prepared if one.error]
         current().stage(Text("starting the labs"))
-        provided = [one for one in students if all(one.id != each.id for each in failed)]
+        provided = [one for one, result in zip(students, prepared, strict=True) if not result.error]
         done = self.for_each(record, provided, "start", self._start)
         self._tidy(copy=False)
         return [*failed, *done]
@@ -126,7 +122,7 @@ class OnIncus(Place):
         return InstancePage(target, context)
 
     def workers(self) -> int:
-        return min(MAX_WORKERS, resources.cpus(self._instances, self._online()) // CPUS_PER_START)
+        return min(MAX_WORKERS, self._cpus // CPUS_PER_START)
 
     def maintain(self) -> None:
         self._tidy(copy=self._incus.settings.copy_minutes > 0)
@@ -140,12 +136,24 @@ class OnIncus(Place):
             copy = copies.refresh(self._instances, now, now.instance, found, self._incus.members())
             self._record(now, instance=now.instance.model_copy(update={"latest_copy": copy}))
 
+    @functools.cached_property
+    def _image(self) -> image.Image:
+        return image.provide(self._instances, self.store.load())
+
+    @functools.cached_property
+    def _cpus(self) -> int:
+        return resources.cpus(self._instances, self._online())
+
     @contextlib.contextmanager
     def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, Found]]]:
         """The student's current entry and instances, which nothing else changes during the block."""
         with self.store.locked(f"student-{student.id}", LOCK_SECONDS):
-            self._incus.wait_until_idle(self._instances.prefix_of(student))
-            yield self.store.load().student(student.id), self._instances.of(student, self._instances.find())
+            prefix = self._instances.prefix_of(student)
+            self._incus.wait_until_idle(prefix)
+            yield (
+                self.store.load().student(student.id),
+                self._instances.of(student, self._instances.find(prefix)),
+            )
 
     def _record(self, student: Student, **values: object) -> Student:
         return self.store.change(lambda now: now.with_student(student.id, **values)).student(student.id)
@@ -155,11 +163,10 @@ class OnIncus(Place):
         with self._locked(student) as (now, found):
             instance = now.instance
             if instance is None or _needs_image(observed):
-                record = self.store.load()
                 instance = Instance(number=self._instances.next_number(now))
+                name = self._instances.name(now, instance.number)
                 with self._creating:
-                    fingerprint = image.provide(self._instances, record).fingerprint
-                    self._instances.create(record, self._instances.name(now, instance.number), fingerprint)
+                    self._instances.create(self.store.load(), name, self._image.fingerprint)
             elif observed.state == "lost" and (copy := instance.latest_copy):
                 copies.restore(self._instances, now, copy)
                 instance = Instance(number=copy.number, as_of=copy.time)
@@ -172,7 +179,14 @@ class OnIncus(Place):
             record = self.store.load()
             target = self._target(record, now)
             self._instances.start(target.instance)
-            run_task(target, Start(exercise=_missed_exercise(target.lab, now.instance)))
+            run_task(target, Start())
+            if exercise := _missed_exercise(target.lab, now.instance):
+                try:
+                    run_task(target, StartExercise(name=exercise, restart=True))
+                except ActionFailed as error:  # e.g. it needs a second lab; the student can choose another
+                    current().warn(
+                        Text("{id} {name}: {state}", id=now.id, name=now.name, state=error.message)
+                    )
             self._record(now, instance=now.instance.model_copy(update={"as_of": None}), ready=True)
 
     def _stop(self, student: Student) -> None:

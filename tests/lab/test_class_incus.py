@@ -31,7 +31,9 @@ class Class:
         return labctl("class", *words, "--class", NAME, check=check, timeout=3000, env=self.cluster.env)
 
     def json(self, *words, check=True):
-        return json.loads(self(*words, "--json", check=check).stdout)
+        result = self(*words, "--json", check=check)
+        assert result.stdout, result.describe()
+        return json.loads(result.stdout)
 
     def up(self, check=True):
         return self.json("up", str(self.file), check=check)

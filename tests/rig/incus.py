@@ -59,7 +59,7 @@ mount --make-rshared /
 hostname "${{2##*/}}"
 ip link set lo up
 touch /run/pivoted
-until ip route | grep -q default; do sleep 0.1; done
+timeout 60 sh -c 'until ip route | grep -q default; do sleep 0.1; done'
 incusd </dev/null &
 {HOLD}
 """
@@ -154,6 +154,7 @@ class Cluster:
         self._processes.pop(name).wait(SECONDS)
 
     def start(self, name):
+        assert name not in self._processes
         directory = self.directory / name
         directory.mkdir(exist_ok=True)
         cgroup = ["unshare", "--mount", *REMOUNTED, "sh", "-ec", ENTER_CGROUP]

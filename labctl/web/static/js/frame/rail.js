@@ -1,7 +1,7 @@
 // The navigation at the left edge.
 import { setLanguage } from "../state/connection.js";
 import { language, t } from "../state/language.js";
-import { prefer, preferences } from "../state/preferences.js";
+import { themeSwitch } from "../state/preferences.js";
 import { state } from "../state/store.js";
 import { showDialog, showView } from "../state/views.js";
 import { html } from "../ui/html.js";
@@ -64,12 +64,9 @@ export function LanguageSwitch() {
 }
 
 function ThemeSwitch() {
-  const systemIsDark = matchMedia("(prefers-color-scheme: dark)").matches;
-  const dark = preferences.theme === "system" ? systemIsDark : preferences.theme === "dark";
-  // Switching back to the system's theme follows the system again.
-  const theme = dark !== systemIsDark ? "system" : dark ? "light" : "dark";
+  const [dark, toggle] = themeSwitch();
   return html`
-    <${Item} icon=${dark ? "sun" : "moon"} data-do="theme" onClick=${() => prefer({ theme })}>
+    <${Item} icon=${dark ? "sun" : "moon"} data-do="theme" onClick=${toggle}>
       ${dark ? t("Light") : t("Dark")}
     <//>
   `;

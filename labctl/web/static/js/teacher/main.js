@@ -1,6 +1,6 @@
 // The teacher's page: every student's state, and actions for the whole class.
 import { language, t } from "../state/language.js";
-import { prefer, preferences } from "../state/preferences.js";
+import { prefer, preferences, themeSwitch } from "../state/preferences.js";
 import { request, takeToken } from "../state/server.js";
 import { onUpdate, state, update } from "../state/store.js";
 import { Badge, Button, Empty, Notice } from "../ui/controls.js";
@@ -22,8 +22,7 @@ async function poll() {
 
 function Header() {
   const [other, name] = language() === "ko" ? ["en", "English"] : ["ko", "한국어"];
-  const systemIsDark = matchMedia("(prefers-color-scheme: dark)").matches;
-  const dark = preferences.theme === "system" ? systemIsDark : preferences.theme === "dark";
+  const [dark, toggle] = themeSwitch();
   return html`
     <header class="row">
       <img src="favicon.svg" alt="" width="28" height="28" />
@@ -40,12 +39,7 @@ function Header() {
       >
         ${name}
       <//>
-      <${Button}
-        kind="quiet"
-        icon=${dark ? "sun" : "moon"}
-        data-do="theme"
-        onClick=${() => prefer({ theme: dark ? "light" : "dark" })}
-      >
+      <${Button} kind="quiet" icon=${dark ? "sun" : "moon"} data-do="theme" onClick=${toggle}>
         ${dark ? t("Light") : t("Dark")}
       <//>
     </header>

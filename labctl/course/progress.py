@@ -135,6 +135,16 @@ def update(paths: LabPaths, **fields: object) -> None:
         save(paths, state.model_copy(update=fields))
 
 
+def catch_up(paths: LabPaths, student: str) -> None:
+    """Take over the help used in the lab's attempt from the record, which is newer if the lab is a copy."""
+    with locked(paths) as state:
+        attempt, recorded = state.attempt, students.load(student).exercises.get(state.active)
+        if recorded and recorded.started == attempt.started and state.belongs_to(student):
+            used = {"shown": max(attempt.shown, recorded.shown), "helped": attempt.helped or recorded.helped}
+            if (newer := attempt.model_copy(update=used)) != attempt:
+                save(paths, state.model_copy(update={"attempt": newer}))
+
+
 @contextmanager
 def locked(paths: LabPaths) -> Iterator[CourseProgress]:
     """Lock and read the lab's state. Take this lock before a student's. Raises UsageError, BadFile."""

@@ -21,7 +21,9 @@ from labctl.classroom.incus.page import InstancePage
 from labctl.classroom.record import ClassRecord, LabSettings, Store
 from labctl.classroom.tasks import Heal, LabSpec, Remove
 from labctl.context import Context
+from labctl.course import progress
 from labctl.errors import ActionFailed
+from labctl.paths import lab_paths
 from tests.rig.errors import raises_code
 
 LAB = "ha-0000-01"
@@ -68,6 +70,17 @@ def test_a_connection_leaves_both_sides_with_every_pass_and_the_latest_attempt(o
             2,
             1,
         )
+
+
+def test_a_lab_from_an_old_copy_does_not_forget_the_help_used(inside):
+    with inside.active():
+        paths = lab_paths(LAB)
+        paths.root.mkdir(parents=True)
+        progress.update(paths, active="one", owner=LAB, attempt=progress.Attempt(started=MONDAY))
+        later = {"started": MONDAY, "updated": TUESDAY, "shown": 2, "helped": True}
+        students.merge(inside, LAB, dumped(one=later), is_source=False)
+        progress.change(paths, lambda same: same)
+    assert (entry(inside, "one").shown, entry(inside, "one").helped) == (2, True)
 
 
 def test_a_tasks_error_keeps_its_code_and_its_translation(outside, target):

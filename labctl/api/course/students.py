@@ -7,8 +7,10 @@ from pathlib import Path
 from labctl.api.course import results
 from labctl.api.handle import operation
 from labctl.context import Context
-from labctl.course import gradebook, student
+from labctl.course import gradebook, progress, student
 from labctl.course.progress import CourseProgress
+from labctl.lab.down import labs
+from labctl.paths import lab_paths
 
 
 @operation
@@ -37,10 +39,14 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
     """Combine the record with one from another host. No pass is lost.
 
     is_source: the student works on that host, so its entry is kept if both changed in the same second.
+    Otherwise they work on this one, whose labs then learn of the hints and solutions used.
     Raises BadFile.
     """
     other = student.received(dumped)
     student.change(student.valid_name(name), lambda own: own.synchronized(other, other_wins=is_source))
+    for paths in () if is_source else map(lab_paths, labs()):
+        if paths.course.exists():
+            progress.catch_up(paths, name)
 
 
 @operation

@@ -11,6 +11,7 @@ import errno
 import re
 import shlex
 from collections.abc import Iterable, Sequence
+from pathlib import Path
 
 from labctl.text import Joined, Text
 
@@ -170,7 +171,21 @@ def from_os(error: OSError) -> LabError | None:
             Text("Permission denied ({path}).", path=where),
             fix=Text("check the permissions, or run labctl with sudo"),
         )
+    if error.errno == errno.ENOENT and error.filename is None and _is_cwd_deleted():
+        return UsageError(
+            Text("The current directory has been deleted."),
+            fix=Text("change to a directory that exists"),
+            code="host.cwd_deleted",
+        )
     return None
+
+
+def _is_cwd_deleted() -> bool:
+    try:
+        Path.cwd()
+    except FileNotFoundError:
+        return True
+    return False
 
 
 def nearest(word: str, known: Iterable[str]) -> str:

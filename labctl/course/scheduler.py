@@ -38,8 +38,12 @@ def primitives_of(cib: ET.Element, name: str) -> frozenset[str]:
 
 
 def can_run(node: Node, cib: ET.Element, resource: str, there: str) -> bool:
-    """Whether the resource would run on a node if it were banned from all others. Raises LabError."""
+    """Whether the resource would run on a node if it were banned from all others. Raises LabError.
+
+    A node that is down counts as online, so that the answer depends on the configuration.
+    """
     alone = copy.deepcopy(cib)
+    bring_online(alone, there)
     move(alone, resource, there)
     return simulate(node, alone).where.get(resource, frozenset()) == {there}
 
@@ -52,6 +56,13 @@ def forget(cib: ET.Element, names: re.Pattern[str]) -> None:
     for parent in cib.iter():
         for pair in [one for one in parent if one.tag == "nvpair" and names.match(one.get("name", ""))]:
             parent.remove(pair)
+
+
+def bring_online(cib: ET.Element, node: str) -> None:
+    """As `crm_simulate --node-up` does (pcmk__inject_node_state_change() in pcmk_injections.c)."""
+    for state in cib.iterfind("status/node_state"):
+        if state.get("uname") == node:
+            state.attrib.update(in_ccm="true", crmd="online", join="member", expected="member")
 
 
 def stop(cib: ET.Element, resource: str) -> None:

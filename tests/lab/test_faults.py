@@ -123,9 +123,8 @@ def test_the_only_port_is_taken(make_lab: MakeLab, compose: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as held:
         port = held.getsockname()[1]
         change(compose, "127.0.0.1:2224-2323:2224", f"127.0.0.1:{port}:2224")
-        refused(
-            lab("up", "--file", str(compose), *TWO, check=False), HOST_LACKS, f"Port {port}", fix="ss -ltnp"
-        )
+        result = lab("up", "--file", str(compose), *TWO, check=False)
+        refused(result, HOST_LACKS, str(port), error="host.port_unavailable", fix="ss -ltnp")
         assert not lab.runs()
     lab("up", "--file", str(compose), *TWO)
     assert lab.json("status")["state"] == "nodes"

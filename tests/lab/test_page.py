@@ -10,8 +10,10 @@ import pytest
 from playwright.sync_api import expect
 
 from labctl.api.course import convert
+from labctl.wait import wait_until
+from labctl.web.protocol import MAX_INPUT_BYTES
 from tests.rig.contract import COURSE, place
-from tests.rig.driver import ALL, Driver
+from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
 from tests.rig.web import serving
 
@@ -206,6 +208,34 @@ def test_a_terminal_survives_a_reload(tab):
     tab.run("node2", 'test "$kept" = 42')
 
 
+def test_a_shell_that_has_ended_can_be_replaced(lab, tab):
+    tab.run("node3", "old_shell=yes")
+    tab.type("exit")
+    tab.see(terminal="node3", status="exited")
+    tab.type("")
+    tab.see(terminal="node3", status="connected")
+    rows = tab.run("node3", 'test -z "$old_shell"')
+
+    tab.type("old_shell=yes; echo asleep-$?; sleep 4321")
+    expect(rows).to_contain_text("asleep-0")
+    tab.press("close-terminal")
+    tab.see(terminal="node3", status="ended")
+    tab.assert_accessible()
+    asleep = ("node3", "pgrep", "-fx", "sleep 4321")
+    wait_until("the command to end", lambda: not lab.on(*asleep, check=False).ok, timeout=TIMEOUT)
+    tab.press("new-shell")
+    tab.run("node3", 'test -z "$old_shell"')
+
+
+def test_dropped_input_is_reported(tab):
+    rows = tab.terminal("node1")
+    tab.type("stty raw -echo; echo deaf-$?; sleep 4321")
+    expect(rows).to_contain_text("deaf-0")
+    tab.page.evaluate("(size) => navigator.clipboard.writeText('x'.repeat(size))", 3 * MAX_INPUT_BYTES)
+    tab.page.keyboard.press("Control+v")
+    tab.see(problem="web.input_dropped")
+
+
 def test_a_terminal_follows_the_size_of_its_pane(tab):
     def size():
         rows = tab.run("node1", "echo size=$(stty size)")
@@ -316,6 +346,21 @@ def test_a_restore_from_the_command_line_is_shown(lab, tab):
     tab.run("node1", "! crm_resource --resource later --locate")
 
 
+def test_a_snapshot_is_created_and_restored(lab, tab):
+    tab.run("node1", "echo saved >/root/note")
+    tab.go("snapshots")
+    tab.page.fill("[name=name]", "clicked")
+    tab.press("create")
+    tab.finished("snapshot.create")
+    tab.run("node1", "echo changed >/root/note")
+    tab.find(tab.see(snapshot="clicked"), do="restore").click()
+    tab.agree("snapshot restore clicked")
+    tab.finished("snapshot.restore")
+    all_online(tab)
+    tab.run("node1", "grep -x saved /root/note")
+    lab.snapshot("delete", "clicked")
+
+
 def test_a_refused_action_shows_its_error(tab):
     tab.go("snapshots")
     tab.page.fill("[name=name]", "fresh")
@@ -356,6 +401,19 @@ def test_a_drill_ends_with_its_chart(server, tab):
     assert row.locator(".mark").count() == 3
     assert row.locator(".outage").bounding_box()["width"] > 10
     tab.assert_accessible()
+
+
+def test_a_drill_can_be_cancelled(lab, tab):
+    resources = {one["id"] for one in lab.json("status")["cluster"]["resources"]}
+    tab.go("drill")
+    tab.press("drill")
+    tab.agree("drill failover")
+    expect(tab.find(resource=True, state="started").nth(len(resources))).to_be_visible()  # its workload
+    tab.find(tab.see(running="drill"), do="cancel").click()
+    tab.see(action="drill", state="cancelled")
+    all_online(tab)
+    status = lab.json("status")
+    assert ({one["id"] for one in status["cluster"]["resources"]}, status["faults"]) == (resources, [])
 
 
 # -- the course -----------------------------------------------------------------------------------
@@ -416,6 +474,25 @@ def test_markup_in_exercises_and_journals_stays_text(lab, tab):
     tab.press("journal")
     expect(tab.see(dialog="journal")).to_contain_text(MARKUP)
     tab.assert_no_markup()
+
+
+def test_the_solution_runs_and_the_exercise_is_finished(lab, tab):
+    start_exercise(tab, "day1/names")
+    tab.press("solution")
+    tab.agree("solve --show")
+    tab.see(task=1, state="failed")
+    tab.press("solve")
+    tab.agree("solve")
+    expect(tab.find(do="solve")).to_have_count(0)
+    tab.finished("course.solve")
+    tab.see(ready=True)
+    tab.press("check")
+    tab.see(grade="passed")
+    assert lab.json("progress")["exercises"]["day1/names"]["solved"]
+    tab.press("finish")
+    tab.agree("finish")
+    tab.finished("course.finish")
+    expect(tab.find(assignment=True)).to_have_count(0)
 
 
 def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):

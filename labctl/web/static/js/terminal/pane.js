@@ -130,7 +130,11 @@ function Status({ id }) {
   const session = sessions.get(id);
   const name = titleOf(targetOf(id));
   const again = html`
-    <div><${Button} icon="restart" onClick=${() => session.connect()}>${t("Start a new shell")}<//></div>
+    <div>
+      <${Button} icon="restart" data-do="new-shell" onClick=${() => session.connect()}>
+        ${t("Start a new shell")}
+      <//>
+    </div>
   `;
   switch (state.connection === "open" && session?.status) {
     case "connecting":

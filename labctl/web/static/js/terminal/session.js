@@ -107,6 +107,8 @@ export class Session {
       this.terminal.write("\x1bc"); // unlike reset(), it takes effect after the output that is still queued
     } else if (message.type === "status") {
       this.#setStatus(message.state);
+    } else if (message.error?.code === "web.input_dropped") {
+      update({ toast: { problem: message.error } }); // the shell goes on, so the terminal shows no status
     } else if (message.type === "error") {
       this.problem = message.error;
     }

@@ -16,16 +16,24 @@ from labctl.course.progress import CourseProgress
 from labctl.description.model import Lab
 from labctl.errors import HostLacks, LabError, UsageError
 from labctl.lab import resolved
-from labctl.paths import lab_paths, labs_root
+from labctl.paths import LabPaths, lab_paths, labs_root
 from labctl.text import Joined, Text
 
 
-def states(lab: LabHandle) -> Iterator[tuple[LabHandle, CourseProgress]]:
-    """The other labs of this host with their course state, as far as it can be read."""
+def states(lab: LabHandle, *, mentioning: str = "") -> Iterator[tuple[LabHandle, CourseProgress]]:
+    """The other labs of this host with their course state, as far as it can be read.
+
+    mentioning: skip, without parsing it, a state that lacks this text. Every open page asks once a second.
+    """
     for directory in sorted(labs_root().glob("*/")):
         if directory.name != lab.name and LAB_NAME.fullmatch(directory.name):
-            other = LabHandle(directory.name, lab.context)
             try:
+                if (
+                    mentioning
+                    and mentioning.encode() not in LabPaths(directory.name, directory).course.read_bytes()
+                ):
+                    continue
+                other = LabHandle(directory.name, lab.context)
                 state = progress.of_lab(other.paths)
             except (LabError, OSError):
                 continue
@@ -34,7 +42,8 @@ def states(lab: LabHandle) -> Iterator[tuple[LabHandle, CourseProgress]]:
 
 def working_lab(home: LabHandle) -> LabHandle:
     """The lab that holds the active exercise: a second lab that continues the course, or else this one."""
-    return next((other for other, state in states(home) if state.active and state.home == home.name), home)
+    linked = states(home, mentioning=f'"{home.name}"')
+    return next((other for other, state in linked if state.active and state.home == home.name), home)
 
 
 def home_of(lab: LabHandle, state: CourseProgress) -> LabHandle:

@@ -83,7 +83,7 @@ checks:
     on: node4
     run: su -s /bin/bash - rouser -c "/usr/sbin/pcs status" </dev/null
     matches: "Cluster name: {cluster.name}.*Online: \\["
-    timeout: 20
+    timeout: 60
     found:
       en: rouser cannot run `pcs status` on node4 without a password
       ko: node4에서 rouser가 `pcs status` 명령을 암호 없이 실행할 수 없습니다

@@ -179,7 +179,9 @@ checks:
     requires: [sites, prepared, not-both]
     run: |
       if [ "$(uname -n)" = {node1.hostname} ]; then
-        pcs cluster stop --all
+        # In turn: a node that is stopped just as it becomes DC can exit with its resources still running.
+        pcs cluster stop --force {node2.hostname} && crm_resource --wait --timeout={pace.operation}
+        pcs cluster stop --force
         exit
       fi
       end=$(($(date +%s) + {pace.start}))

@@ -66,14 +66,16 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
 
     def one(node: NodeSpec) -> None:
         member = Member()
-        last_on = time.monotonic()
+        off_since: float | None = None
 
         def booted() -> bool:
-            nonlocal member, last_on
+            nonlocal member, off_since
             member = state.ask(context.engine.node(node.name), state.until_booted(context.pace))
             if not member.silent or context.engine.is_on(node.name):
-                last_on = time.monotonic()
-            elif time.monotonic() - last_on > limit or gave_up(context.engine, node.name):
+                off_since = None
+            elif off_since is None:  # not before: on a busy host, one query can take longer than the limit
+                off_since = time.monotonic()
+            elif time.monotonic() - off_since > limit or gave_up(context.engine, node.name):
                 raise ActionFailed(
                     Text("{node} powered off while booting.", node=node.name),
                     details=member.silent,

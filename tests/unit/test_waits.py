@@ -10,12 +10,12 @@ import pytest
 import tenacity
 
 from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.state import IDLE
+from labctl.cluster.state import IDLE, Member, parse
 from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
-from labctl.lab.waits import await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
+from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.probe.facts import TargetFacts
 from labctl.run import Result
 from labctl.wait import pauses
@@ -109,6 +109,23 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
     assert "Kernel panic - not syncing" in told.value.message
     assert PANIC.splitlines()[1] in told.value.details
     assert told.value.fix == "labctl logs node1 --lab x"
+
+
+def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
+    engine, now = FakeEngine(on=["node1"]), [0.0]
+    monkeypatch.setattr("labctl.lab.waits.time", SimpleNamespace(monotonic=lambda: now[0]))
+
+    def ask(*_):
+        if now[0]:
+            return parse("boot running\n")
+        now[0] += 2 * OFF_SECONDS
+        engine.power_off("node1")
+        return Member(silent="no answer")
+
+    monkeypatch.setattr("labctl.cluster.state.ask", ask)
+    lab = load_lab("x", environment={})
+    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 60.0, say=print)
+    await_boot(here, lab.nodes[:1])
 
 
 def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):

@@ -144,8 +144,12 @@ class Cluster:
 
     def init(self, name):
         """Process 1 of a member."""
-        process = self._processes[name]
-        return wait_until(f"{name} to start", psutil.Process(process.pid).children, timeout=60)[0]
+        parent = psutil.Process(self._processes[name].pid)
+
+        def is_last_step():  # the shells that lead to it have children, too
+            return parent.cmdline()[:2] == ["unshare", "--cgroup"]
+
+        return wait_until(f"{name} to start", lambda: is_last_step() and parent.children(), timeout=60)[0]
 
     def kill(self, name):
         """Like a power cut: the member's link is gone before its processes can close their connections."""

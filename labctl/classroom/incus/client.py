@@ -9,6 +9,8 @@ import contextlib
 import json
 import re
 import shutil
+import time
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal
@@ -16,6 +18,7 @@ from urllib.parse import urlencode, urlsplit
 
 from labctl import run
 from labctl.classroom.record import IncusSettings
+from labctl.context import cancellation
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -24,10 +27,14 @@ PROGRAM = "incus"
 FEW = 3
 QUICK_SECONDS, ANSWER_SECONDS = 3.0, 10.0
 QUERY_SECONDS = 90.0  # a query waits for a dead member until the cluster has marked it as offline
-WORK_SECONDS = 3600.0
+CHANGE_SECONDS, WORK_SECONDS = 600.0, 3600.0
 DEFAULT_OFFLINE_SECONDS = 20
 STANDALONE = "none"  # the location of an instance on a server that is in no cluster
 FULL = re.compile(r"no space left|quota exceeded|out of space|reached maximum", re.IGNORECASE)
+# A member that has returned counts as online one heartbeat before the others forward requests to it
+# (EventListenerWait in Incus's internal/server/cluster/events.go).
+NOT_FORWARDED = re.compile(r"Missing event connection|Server isn't ready yet")
+RECONNECT_SECONDS = 45.0
 OWNER_KEY = "user.labctl.class"
 
 State = Literal["running", "stopped", "silent"]
@@ -83,13 +90,24 @@ class Incus:
 
     def __call__(self, *words: str | Path, stdin: str | Path | None = None) -> str:
         argv, env = self.command(*words)
-        return _output(run.run(argv, timeout=WORK_SECONDS, check=False, stdin=stdin, env=env))
+        return _output(argv, env, WORK_SECONDS, stdin)
 
     def get(self, path: str, timeout: float = QUERY_SECONDS, **query: str | int | None) -> Any:
+        answer = self._query([self._url(path, **query)], timeout)
+        return json.loads(answer or "{}")  # the client prints nothing for an empty object
+
+    def change(self, method: str, path: str, **data: object) -> None:
+        """Unlike a command, it waits for no event, which is lost if the member has only just returned."""
+        self._query(
+            ["--wait", "--request", method, "--data", json.dumps(data), self._url(path)], CHANGE_SECONDS
+        )
+
+    def _url(self, path: str, **query: str | int | None) -> str:
         given = {key: value for key, value in query.items() if value not in (None, STANDALONE)}
-        url = f"/1.0/{path}?{urlencode({**given, 'project': self.settings.project})}"
-        result = run.run([PROGRAM, "query", url], timeout=timeout, check=False, env=self._environment())
-        return json.loads(_output(result) or "{}")  # the client prints nothing for an empty object
+        return f"/1.0/{path}?{urlencode({**given, 'project': self.settings.project})}"
+
+    def _query(self, words: list[str], timeout: float) -> str:
+        return _output([PROGRAM, "query", *words], self._environment(), timeout)
 
     def members(self) -> dict[str, str]:
         """Each member's status: Online, Offline, Evacuated or Blocked. It also selects a remote."""
@@ -151,7 +169,15 @@ def _last_part(url: str) -> str:
     return urlsplit(url).path.rpartition("/")[2]
 
 
-def _output(result: run.Result) -> str:
+def _output(
+    argv: Sequence[str | Path], env: Mapping[str, str], timeout: float, stdin: str | Path | None = None
+) -> str:
+    deadline = time.monotonic() + (RECONNECT_SECONDS if timeout > QUICK_SECONDS else 0)
+    while True:
+        result = run.run(argv, timeout=timeout, check=False, stdin=stdin, env=env)
+        if result.ok or not NOT_FORWARDED.search(result.stderr) or time.monotonic() > deadline:
+            break
+        cancellation().sleep(2)
     if result.ok:
         return result.stdout
     reason = next(reversed(result.stderr.strip().splitlines()), "").removeprefix("Error: ")[:500]

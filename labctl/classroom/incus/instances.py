@@ -86,16 +86,16 @@ class Instances:
         """Start it unless it runs. Returns when `incus exec` works, which in a VM needs Incus's agent."""
         path = f"instances/{name}/state"
         if self.incus.get(path)["status"] != "Running":
-            self.incus("start", name)
+            self.incus.change("PUT", path, action="start")
         if not self.settings.trusted:
             what = Text("the instance {instance} to start", instance=name)
             wait_until(what, lambda: self.incus.get(path)["processes"] > 0, timeout=BOOT_SECONDS, every=1)
 
     def stop(self, name: str) -> None:
         try:
-            self.incus("stop", "--timeout", "60", name)
+            self.incus.change("PUT", f"instances/{name}/state", action="stop", timeout=60)
         except ActionFailed:
-            self.incus("stop", "--force", name)
+            self._power_off(name)
 
     def remove(self, found: Found) -> None:
         """Raises ActionFailed if its member is offline."""
@@ -112,7 +112,13 @@ class Instances:
                 ),
                 code="incus.member_offline",
             )
-        self.incus("delete", "--force", found.name)
+        self._power_off(found.name)
+        self.incus.change("DELETE", f"instances/{found.name}")
+
+    def _power_off(self, name: str) -> None:
+        path = f"instances/{name}/state"
+        if self.incus.get(path)["status"] != "Stopped":
+            self.incus.change("PUT", path, action="stop", force=True)
 
     def target(self, name: str, lab: str, spec: LabSpec, fix: str = "") -> Target:
         argv, env = self.incus.command("exec", "--force-noninteractive", name, "--", "sh", "-c", AGENT)

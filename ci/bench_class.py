@@ -120,8 +120,7 @@ class Bench:
             }
         volume = f"/var/lib/incus/storage-pools/default/containers/{name}"
         usage = self._cluster.on(member, "btrfs", "filesystem", "du", "--summarize", "--raw", volume)
-        total, own = map(int, usage.splitlines()[1].split()[:2])
-        figures |= {"disk": own / MIB, "copy disk": total / MIB}
+        figures["disk"] = int(usage.splitlines()[1].split()[0]) / MIB
         for key in ("first copy", "next copy"):
             began = time.monotonic()
             self._class("copy")
@@ -242,8 +241,7 @@ def table(rounds: Sequence[Mapping[str, Any]]) -> str:
         ["times `labctl up`", f"{median(inside) / median(plain):.2f}", "≤ 1.5"],
         ["a student's instance with an open page, MiB", spread("memory"), ""],
         ["its idle CPU use, cores", spread("cores", 3), ""],
-        ["its own disk space, MiB", spread("disk"), ""],
-        ["its copy's disk space, MiB", spread("copy disk"), ""],
+        ["its files with the image's, as in a copy, MiB", spread("disk"), ""],
         ["first copy, seconds", spread("first copy", 1), ""],
         ["next copy, seconds", spread("next copy", 1), ""],
         ["its connection on the gateway's host, MiB", spread("connection"), ""],

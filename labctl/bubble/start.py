@@ -55,7 +55,7 @@ def find(paths: LabPaths) -> Bubble | None:
     for pid, argv in processes.owned():
         if len(argv) >= 3 and argv[-1] == mine and argv[-2] == MODULE:
             if "--" in argv:  # the starter's own options end there (labctl.host.namespaces)
-                outer = pid
+                outer = outer if processes.is_nested(pid) else pid  # a container has the same paths
             elif parent := processes.parent_of_init(pid):
                 return Bubble(paths.lab, parent, pid)
     # The child has no argv of its own while it starts or exits.
@@ -71,10 +71,10 @@ def _settings_file(paths: LabPaths) -> Path:
 def running(labs: Path) -> list[str]:
     """Names of the labs below this directory whose bubbles are running, even if their directory is gone."""
     names = set()
-    for _, argv in processes.owned():
+    for pid, argv in processes.owned():
         if len(argv) >= 3 and argv[-2] == MODULE:
             root = Path(argv[-1]).parent.parent
-            if root.parent == labs:
+            if root.parent == labs and (processes.parent_of_init(pid) or not processes.is_nested(pid)):
                 names.add(root.name)
     return sorted(names)
 

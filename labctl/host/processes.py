@@ -43,13 +43,23 @@ def first_owned_child(pid: int) -> int:
 
 def parent_of_init(pid: int) -> int:
     """The parent of a process that is PID 1 of a direct child PID namespace; 0 for any other process."""
+    fields = _status(pid)
+    levels = fields.get("NSpid", "").split()
+    return int(fields["PPid"]) if len(levels) == 2 and levels[1] == "1" else 0
+
+
+def is_nested(pid: int) -> bool:
+    """Whether a process is in a child PID namespace, such as a container's."""
+    return len(_status(pid).get("NSpid", "").split()) > 1
+
+
+def _status(pid: int) -> dict[str, str]:
+    """The fields of proc_pid_status(5); none if the process has exited."""
     try:
         status = (PROC / f"{pid}/status").read_text()
     except OSError:
-        return 0
-    fields = dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
-    levels = fields.get("NSpid", "").split()
-    return int(fields["PPid"]) if len(levels) == 2 and levels[1] == "1" else 0
+        return {}
+    return dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
 
 
 def has_exited(pid: int) -> bool:

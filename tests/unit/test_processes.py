@@ -1,13 +1,17 @@
 """Reading the host's processes from /proc."""
 
 import os
+import shlex
 import shutil
+import subprocess
 import time
 from pathlib import Path
 
 import pytest
 
+from labctl.bubble import start
 from labctl.host import processes
+from labctl.paths import LabPaths
 from labctl.run import kill_group, spawn
 from labctl.wait import wait_until
 
@@ -43,3 +47,16 @@ def test_cpu_time_agrees_with_the_process_clock():
     before = time.process_time()
     measured = processes.cpu_seconds(os.getpid())
     assert before - 0.05 <= measured <= time.process_time()  # /proc counts whole ticks
+
+
+@pytest.mark.parametrize("in_container", [False, True])
+def test_a_lab_in_a_container_is_not_this_hosts(tmp_path, in_container):
+    """An Incus instance has its labs under the same paths, and the host sees their processes."""
+    paths, private = LabPaths("x", tmp_path / "x"), ["unshare", "--pid", "--fork", "--kill-child"]
+    script, ready = 'touch "$0"; read -r _', tmp_path / "ready"
+    lab = [*private, "--", "sh", "-c", script, ready, start.MODULE, paths.conf / "bubble.json"]
+    container = [*private, "sh", "-c", f"{shlex.join(map(str, lab))}; :"]
+    with subprocess.Popen(container if in_container else lab, stdin=subprocess.PIPE):
+        wait_until("the process", ready.exists, timeout=60)
+        found = (bool(start.find(paths)), start.running(tmp_path))
+    assert found == ((False, []) if in_container else (True, ["x"]))

@@ -290,20 +290,7 @@ def converse(argv: Sequence[str | Path], socket: int, *, env: Mapping[str, str] 
     """Start a command whose standard input and output are this socket. finish() ends it."""
     args = _strings(argv)
     log.debug("converse: %s", shlex.join(args))
-    try:
-        return subprocess.Popen(
-            args,
-            stdin=socket,
-            stdout=socket,
-            stderr=subprocess.PIPE,
-            start_new_session=True,
-            env=_environment(env),
-            cwd="/",
-            text=True,
-            errors="replace",
-        )
-    except FileNotFoundError:
-        raise _no_program(args[0]) from None
+    return _start(args, stdin=socket, stdout=socket, env=env, cwd=Path("/"))
 
 
 def finish(process: Process, seconds: float) -> str:
@@ -390,6 +377,7 @@ def _start(
     stdin: int | IO[bytes],
     env: Mapping[str, str] | None,
     cwd: Path | None,
+    stdout: int = subprocess.PIPE,
     pass_fds: Sequence[int] = (),
     merge: bool = False,
 ) -> subprocess.Popen[str]:
@@ -397,7 +385,7 @@ def _start(
         return subprocess.Popen(
             args,
             stdin=stdin,
-            stdout=subprocess.PIPE,
+            stdout=stdout,
             stderr=subprocess.STDOUT if merge else subprocess.PIPE,
             env=_environment(env),
             cwd=cwd,

@@ -62,7 +62,7 @@ def recoveries(result: Outcomes) -> None:
                 )
                 if one.copied
                 else Text(
-                    "the host was lost, and there is no copy; the lab starts anew, and the grades are kept"
+                    "the host was lost, and there is no copy; the lab is recreated, and the grades are kept"
                 )
             )
             console.warning(Text("{id} {name}: {state}", id=one.id, name=one.name, state=state))

@@ -53,6 +53,7 @@ FORMED = r"""
   printf '%s\n' "$seen" | grep -q 'with_quorum="true"' &&
     ! printf '%s\n' "$seen" | grep '<node ' | grep -v 'type="remote"' |
       grep -qE '(online="false"|pending="true"|unclean="true")' &&
+    ! printf '%s\n' "$seen" | grep '<fence_event ' | grep -q 'status="pending"' &&
     FENCING && break
 """
 # A started device may still be in its first monitor: pending="Monitoring".

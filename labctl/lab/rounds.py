@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Iterable
 from pathlib import Path
 
 from labctl.bubble import start as bubble
+from labctl.checks.roster import Roster
 from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
 from labctl.engine.pace import EMULATED
-from labctl.errors import ActionFailed, CommandFailed, TimedOut
+from labctl.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
-from labctl.lab.observe import Observed, observe
+from labctl.lab.observe import Observed, current_rosters, observe
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
-from labctl.probe.facts import Facts
+from labctl.probe.facts import Facts, Fencing
 from labctl.text import Text
 
 ROUNDS = 4  # a round can reveal more to do
@@ -38,19 +40,29 @@ def converge(
     else:
         bubble.await_podman(paths)
     seen = _observe(context, examined.facts) if examined else None
+    is_settled = False  # the last round has waited for its effects
     try:
-        for number in range(ROUNDS):
+        for number in range(1, ROUNDS + 1):
             with progress.during(Text("nodes")):
                 if context.pace > EMULATED and seen is None:
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
                 actions = plan(context.lab, observed, until, context.changed)
-                _apply(actions, context, observed)
             done += actions
-            if not actions and (number or _is_complete(context, observed)):
-                _await_pcsd(context, observed, progress)
-                return done, observed
-            seen = _wait_for(context, actions, progress)
+            try:
+                with progress.during(Text("nodes")):
+                    _apply(actions, context, observed)
+                if not actions and (is_settled or _is_complete(context, observed)):
+                    _await_pcsd(context, observed, progress)
+                    return done, observed
+                seen, is_settled = _wait_for(context, actions, progress), True
+            except ActionFailed as error:
+                if isinstance(error, TimedOut) or number == ROUNDS:
+                    raise
+                if not (fenced := _fenced_after(observed, context)):
+                    raise
+                progress.say(Text("the cluster fenced {nodes}; continuing", nodes=", ".join(fenced)))
+                seen, is_settled = None, False
         raise ActionFailed(
             Text(
                 "Lab {lab} is still not in the requested state after {count} attempts. These steps remain:",
@@ -63,6 +75,20 @@ def converge(
         )
     finally:
         context.engine.close()
+
+
+def _fenced_after(observed: Observed, context: apply.Context) -> list[str]:
+    """The nodes fenced after this observation, or being fenced. A command in such a node fails."""
+
+    def history(rosters: Iterable[Roster]) -> set[Fencing]:
+        return {one for roster in rosters if roster.view for one in roster.view.fencings}
+
+    try:
+        current = history(current_rosters(context.engine, context.lab))
+    except LabError:
+        return []
+    ended = {one for one in history(observed.rosters(context.lab)) if one.status != "pending"}
+    return sorted({one.target for one in current - ended if one.status != "failed"})
 
 
 def _apply(actions: list[Action], context: apply.Context, seen: Observed) -> None:

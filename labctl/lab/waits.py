@@ -29,6 +29,8 @@ CLUSTER_SECONDS = 90.0
 STORAGE_SECONDS = 60.0
 # A node that was fenced or rebooted is off until the others have noticed; for longer, it is broken.
 OFF_SECONDS = 30.0
+# Pacemaker's default stonith-timeout. An action that is pending for longer is a stale entry of the history.
+FENCING_SECONDS = 60.0
 LOOK_SECONDS = 0.1  # between looks that each wait in the node (labctl.cluster.state)
 # Where a boot stays until somebody comes: a kernel's panic, a shell of the initramfs (Debian's, dracut's),
 # systemd's emergency mode.  The last lines of a machine's console tell it minutes before the deadline does.
@@ -142,13 +144,21 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
     """Wait until each cluster has its members online, a DC, quorum, and (context.fencing) its fence devices.
 
     A device that has failed or cannot start is left to the checks, except in a new cluster: ActionFailed.
+    A node that rejoins does not cancel the fence action against it, so that has to end, too.
     Asks one node at a time, and none of a cluster that another has shown to be formed.
     """
     last: str = Text("Pacemaker does not answer on any node")
     late: list[str] = []
     pending = Pending(context)
     off_since: dict[str, float] = {}
+    fenced_since: dict[tuple[str, ...], float] = {}
     limit = OFF_SECONDS * context.pace
+
+    def is_fencing(view: ClusterView) -> bool:
+        if not view.being_fenced:
+            return False
+        since = fenced_since.setdefault(view.being_fenced, time.monotonic())
+        return time.monotonic() - since < FENCING_SECONDS * context.pace
 
     def check_machines() -> None:
         for name, machine in context.engine.observe().items():
@@ -190,7 +200,10 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
                 offline=", ".join(one.name for one in missing) or Text("none"),
                 stopped=", ".join(view.stopped_devices) or Text("none"),
             )
-            if is_formed(roster) and not _devices_may_start(context, node.name, view, is_new=is_new):
+            if is_fencing(view):
+                last = Text("the cluster is fencing {nodes}", nodes=", ".join(view.being_fenced))
+                pending.report(last)
+            elif is_formed(roster) and not _devices_may_start(context, node.name, view, is_new=is_new):
                 formed.update(roster.machines)
             else:
                 pending.report(last)

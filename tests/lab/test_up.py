@@ -114,6 +114,35 @@ def test_heals_everything_at_once(main: Driver) -> None:
     main.await_online(*ALL)
 
 
+def test_waits_for_a_fencing_that_comes_after_the_node_has_rejoined(main: Driver) -> None:
+    delay = ("crm_resource", "--resource=fence-node3")
+    main.on("node1", *delay, "--set-parameter=pcmk_delay_base", "--parameter-value=30s")
+    try:
+        main.on("node1", "crm_resource", "--wait")
+        main("podman", "--", "rm", "-f", "-t", "0", "node3")
+        wait_until("a fence action", lambda: main.view("node1").being_fenced, timeout=TIMEOUT)
+        main.up()
+        view = main.view("node1")
+        assert (view.being_fenced, len(view.healthy)) == ((), len(ALL))
+    finally:
+        main.on("node1", *delay, "--delete-parameter=pcmk_delay_base")
+
+
+def test_continues_when_a_node_is_fenced_under_its_command(main: Driver) -> None:
+    directory = "/run/systemd/system/corosync.service.d"  # the fencing empties /run
+    slow = f"mkdir -p {directory}; printf '[Service]\\nExecStartPre=sleep 50\\n' >{directory}/slow.conf"
+    main.on("node2", "sh", "-c", f"systemctl stop pacemaker corosync; {slow}; systemctl daemon-reload")
+    up = main.begin("up")
+    wait_until(
+        "corosync's start",
+        lambda: main.on("node2", "systemctl", "is-active", "corosync", check=False).stdout == "activating\n",
+        timeout=TIMEOUT,
+    )
+    main.on("node1", "stonith_admin", "--reboot", f"node2{FQDN}")
+    assert up.end() == 0, up.said
+    assert len(main.view("node1").healthy) == len(ALL)
+
+
 def pids_in_the_bubble(lab: Driver, pattern: str) -> list[str]:
     return lab.inside("pgrep", "-f", pattern, check=False).stdout.split()
 

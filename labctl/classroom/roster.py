@@ -32,6 +32,7 @@ FIRST, LAST = ("firstname", "givenname"), ("lastname", "surname", "familyname")
 # Not "no." or "번호": a row number changes when a student is inserted.
 NUMBER = ("studentid", "studentnumber", "studentno", "idnumber", "학번", "사번", "수강번호", "id", "아이디",
           "email", "emailaddress", "이메일", "메일")  # fmt: skip
+DECORATION = re.compile(r"[-=_~`*. ]+")  # a rule, a placeholder, or the fence of a pasted code block
 
 
 @dataclass(frozen=True)
@@ -64,6 +65,8 @@ def read(path: Path) -> list[Entry]:
     for row_number, row in enumerate(table[top + 1 :], top + 2):
         entry = _entry(row, columns)
         if row == table[top] or entry == Entry(""):  # headings repeat on each printed page
+            continue
+        if not entry.number and DECORATION.fullmatch(entry.name):
             continue
         if not entry.name:
             raise _bad_row(path, row_number, Text("the name is missing"))

@@ -64,6 +64,7 @@ def test_a_workbook_whose_roster_is_not_its_first_sheet_or_has_another_suffix(re
     [
         ("Name\nKim\n\nKim\n", ["Kim", "Kim"]),
         ("name\nDoe, Jane\n", ["Doe, Jane"]),
+        ("```csv\nname\n-----\nKim\n-\n```\n", ["Kim"]),
         ('sep=;\nNo.;Full name\n1;"Doe; Jane"\n', ["Doe; Jane"]),
         ("First name,Last name\nJane,Doe\n", ["Jane Doe"]),
         ("성,이름\n김,민수\n", ["김민수"]),

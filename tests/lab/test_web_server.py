@@ -25,6 +25,7 @@ from labctl.run import run
 from labctl.wait import wait_until
 from labctl.web.app import STATIC
 from tests.rig.driver import ROOT, TIMEOUT, labctl, refused
+from tests.rig.page import chromium, new_tab
 from tests.rig.web import Client, serving
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3)]
@@ -142,8 +143,10 @@ def test_an_installed_labctl_serves_the_page(lab, tmp_path, bundled):
         assert b"Terminal" in client.request("GET", "/vendor/xterm.js").content
         for file in filter(Path.is_file, STATIC.rglob("*")):
             assert client.request("GET", f"/{file.relative_to(STATIC)}").status_code == 200
-        with client.events() as events:
-            events.until("state", healthy)
+        with chromium() as browser, new_tab(browser) as tab:
+            tab.open(client.url)
+            tab.see(node="node1", state="online")
+            tab.run("node1", "pcs status >/dev/null")
 
 
 @readonly

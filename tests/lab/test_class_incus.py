@@ -207,6 +207,36 @@ def test_a_returning_host_starts_no_duplicate(class_):
 
 
 @pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
+def test_a_recreated_lab_is_new_and_has_the_same_link(class_, browser):
+    link, before = class_.link("03"), class_.running("03")
+    class_.inside("03", "exec", "node1", "--", "touch", "/root/old")
+    assert steps(class_.json("reset", "03", "--recreate")) == [("reset", None)]
+    assert before[0] not in class_.instances()
+    with new_tab(browser) as student:
+        student.open(link)
+        student.run("node1", "test ! -e /root/old && pcs status >/dev/null")
+
+
+@pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
+def test_the_gateway_copies_every_instance_to_another_member(class_):
+    settings = json.loads(class_.file.read_text())
+    settings["incus"]["copy_minutes"] = 60
+    class_.file.write_text(json.dumps(settings))
+    class_.up()
+    log = Store(NAME).directory / "gateway.log"
+    wait_until(
+        "a copy of each instance",
+        lambda: all(one["copied"] for one in class_.status().values()),
+        timeout=1800,
+        every=15,
+        last_seen=log.read_text,
+    )
+    for student in IDS:
+        (first, here), (second, there) = sorted(class_.instances(f"{student}-").values())
+        assert (first, second, here != there) == ("Running", "Stopped", True)
+
+
+@pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
 def test_down_leaves_only_the_grades(class_):
     cluster, grades = class_.cluster, class_.json("report")
     cluster.kill("m3")

@@ -152,33 +152,14 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
     pending = Pending(context)
     off_since: dict[str, float] = {}
     fenced_since: dict[tuple[str, ...], float] = {}
-    limit = OFF_SECONDS * context.pace
 
     def is_fencing(view: ClusterView) -> bool:
-        if not view.being_fenced:
-            return False
         since = fenced_since.setdefault(view.being_fenced, time.monotonic())
-        return time.monotonic() - since < FENCING_SECONDS * context.pace
-
-    def check_machines() -> None:
-        for name, machine in context.engine.observe().items():
-            if machine.state is not State.OFF:
-                off_since.pop(name, None)
-            elif time.monotonic() - off_since.setdefault(name, time.monotonic()) > limit:
-                raise ActionFailed(
-                    Text("{node} went down while the cluster was forming and has not restarted.", node=name),
-                    details=recent_log(context.engine, name),
-                    fix=Text(
-                        "check labctl logs {name} --lab {lab}, then run labctl up",
-                        name=name,
-                        lab=context.lab.name,
-                    ),
-                    code="cluster.node_down",
-                )
+        return bool(view.being_fenced) and time.monotonic() - since < FENCING_SECONDS * context.pace
 
     def settled() -> bool:
         nonlocal last
-        check_machines()
+        _require_restarts(context, off_since)
         known: dict[str, Membership] = {}
         formed: set[str] = set()
         wait = state.until_formed(context.pace, fencing=context.fencing)
@@ -231,6 +212,24 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
             for name in late
         ]
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
+
+
+def _require_restarts(context: Context, off_since: dict[str, float]) -> None:
+    """Raise ActionFailed if a node stays off. off_since: kept by the caller between calls."""
+    for name, machine in context.engine.observe().items():
+        if machine.state is not State.OFF:
+            off_since.pop(name, None)
+        elif time.monotonic() - off_since.setdefault(name, time.monotonic()) > OFF_SECONDS * context.pace:
+            raise ActionFailed(
+                Text("{node} went down while the cluster was forming and has not restarted.", node=name),
+                details=recent_log(context.engine, name),
+                fix=Text(
+                    "check labctl logs {name} --lab {lab}, then run labctl up",
+                    name=name,
+                    lab=context.lab.name,
+                ),
+                code="cluster.node_down",
+            )
 
 
 def missing_members(roster: Roster) -> list[Entry]:

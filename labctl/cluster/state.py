@@ -287,6 +287,26 @@ def still_member(peers: Iterable[Node], addresses: Iterable[str]) -> bool:
     A node that returns before the others have noticed its loss learns of its own fencing and leaves the
     cluster again. Real machines boot too slowly for that to happen, but containers do not.
     """
+    return _witness(peers, addresses)[1]
+
+
+def must_stay_off(peers: Iterable[Node], addresses: Iterable[str]) -> bool:
+    """Like still_member(), but also while that peer's cluster is fencing.
+
+    A fence agent fails if the node is switched on before the agent has seen it off.
+    """
+    peer, is_member = _witness(peers, addresses)
+    if peer is None or is_member:
+        return is_member
+    try:
+        view = membership(peer).view
+    except LabError:
+        return False
+    return bool(view and view.being_fenced)
+
+
+def _witness(peers: Iterable[Node], addresses: Iterable[str]) -> tuple[Node | None, bool]:
+    """The first peer that knows the addresses, and whether it counts their owner as a member."""
     wanted = frozenset(addresses)
     for node in peers:
         try:
@@ -295,8 +315,8 @@ def still_member(peers: Iterable[Node], addresses: Iterable[str]) -> bool:
             continue
         known = member_states(result.stdout) if result.ok else {}
         if wanted & known.keys():
-            return any(known.get(address, False) for address in wanted)
-    return False
+            return node, any(known.get(address, False) for address in wanted)
+    return None, False
 
 
 def is_recovering(peers: Iterable[Node]) -> bool:

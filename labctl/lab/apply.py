@@ -275,14 +275,14 @@ def _on_storage(action: Action, context: Context) -> None:
 
 
 def _await_departure(context: Context, name: str) -> None:
-    """Wait until the others no longer count a node in whose corosync is gone (see state.still_member)."""
+    """Wait until the others have dropped a node whose corosync is gone (see state.must_stay_off)."""
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
     others = state.running_peers(context.engine, name)
     with contextlib.suppress(TimedOut):
         wait_until(
             Text("the other nodes to notice that {node} is off", node=name),
-            lambda: not state.still_member(others, addresses),
+            lambda: not state.must_stay_off(others, addresses),
             timeout=60,
             every=0.3,
         )

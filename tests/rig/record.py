@@ -98,6 +98,10 @@ class Whole:
     def pytest_xdist_node_collection_finished(self, ids):
         self._chosen = len(ids)
 
+    def pytest_collection_finish(self, session):
+        """With -n0, this process collects."""
+        self._chosen = len(session.items)
+
     def pytest_report_header(self):
         return [f"record: {self._record.path}", *self._reused()]
 

@@ -58,9 +58,8 @@ PARENT = """
 import subprocess, sys
 with open("/proc/self/comm", "w") as file:
     file.write(sys.argv[1])
-subprocess.Popen(["sleep", "60"], env={"OCF_RESOURCE_INSTANCE": sys.argv[2], "PATH": "/usr/bin:/bin"})
-print("begun", flush=True)
-sys.stdin.read()
+# The child reports its start: Popen can return while /proc/PID/environ is still empty.
+subprocess.run(["/bin/sh", "-c", "echo begun; read -r line"], env={"OCF_RESOURCE_INSTANCE": sys.argv[2]})
 """
 
 
@@ -76,9 +75,6 @@ def test_what_pacemaker_itself_runs_is_no_service(parent: str, runs: bool) -> No
         assert process.stdout
         process.stdout.readline()
         assert (name in drill_watch.instances()) is runs
-        for child in Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split():
-            os.kill(int(child), signal.SIGKILL)
-        process.communicate()
 
 
 def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:

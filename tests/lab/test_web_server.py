@@ -143,6 +143,8 @@ def test_an_installed_labctl_serves_the_page(lab, tmp_path, bundled):
         assert b"Terminal" in client.request("GET", "/vendor/xterm.js").content
         for file in filter(Path.is_file, STATIC.rglob("*")):
             assert client.request("GET", f"/{file.relative_to(STATIC)}").status_code == 200
+        with client.events() as events:
+            events.until("state", healthy)
         with chromium() as browser, new_tab(browser) as tab:
             tab.open(client.url)
             tab.see(node="node1", state="online")

@@ -76,6 +76,7 @@ class Context:
     state_dir: directory of labs and images. Default: LABCTL_STATE, else /var/lib/labctl.
     owner: id of the user who, besides root, may use a new lab's forwarded ports. Default: the sudo caller.
     student: whose course record is used. Default: LABCTL_STUDENT, else the owner's login name.
+    students_dir: directory of the course records. Default: `students` in the state directory.
     language: used by translate().
     cancel: stops the operations that run with this context.
     on_event: receives progress events, possibly from several threads.
@@ -84,6 +85,7 @@ class Context:
     state_dir: Path | None = None
     owner: int | None = None
     student: str | None = None
+    students_dir: Path | None = None
     language: Code = "en"
     cancel: Cancellation = field(default_factory=Cancellation)
     on_event: Callable[[events.Event], object] | None = None

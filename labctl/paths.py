@@ -47,7 +47,12 @@ def vm_images() -> Path:
 
 def students_root() -> Path:
     """The course records, one file for each student."""
-    return state_root() / "students"
+    return current().students_dir or state_root() / "students"
+
+
+def exercise_tests_root() -> Path:
+    """The journals of `exercise test`, one directory for each run."""
+    return state_root() / "exercise-tests"
 
 
 GONE = ".gone"

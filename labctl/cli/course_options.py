@@ -85,7 +85,8 @@ class DefaultingGroup(Group):
 
     def _split(self, args: list[str]) -> tuple[list[str], list[tuple[str, list[str]]]]:
         """The positional arguments, and each option's flag with all its words."""
-        with_value = {flag for one in self.params if not getattr(one, "is_flag", True) for flag in one.opts}
+        declared = [parameter for command in (self, *self.commands.values()) for parameter in command.params]
+        with_value = {flag for each in declared if not getattr(each, "is_flag", True) for flag in each.opts}
         words: list[str] = []
         options = []
         rest = iter(args)

@@ -10,7 +10,7 @@ import typer
 
 from labctl import console
 from labctl.api.handle import valid_lab_name
-from labctl.cli import course_output, second_lab
+from labctl.cli import course_output, exercise_test, second_lab
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
@@ -60,6 +60,7 @@ def register(app: typer.Typer) -> None:
     examples = ["labctl exercise path", "labctl exercise day2", "labctl exercise day1/names --reset"]
     add(group, "start", start, result=f"{RESULTS}:Started", examples=examples)
     add(group, "lint", lint, result=f"{RESULTS}:LintReport", examples=["labctl exercise lint my-course/"])
+    exercise_test.register(group)
     app.add_typer(group, name="exercise")
 
 
@@ -73,7 +74,7 @@ def _group(
     yes: YesOption = False,
     other_lab: OtherLabOption = None,
 ) -> None:
-    """List or start exercises, or check exercise files.
+    """List or start exercises, or check and test exercise files.
 
     `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
     """

@@ -37,10 +37,12 @@ class Catalog:
     """The exercises in course order.
 
     broken: errors in a teacher's files, whose exercises are omitted.
+    added: the ids of a teacher's exercises.
     """
 
     exercises: tuple[Exercise, ...]
     broken: tuple[Mistake, ...] = ()
+    added: frozenset[str] = frozenset()
 
     @property
     def days(self) -> tuple[str, ...]:
@@ -119,7 +121,7 @@ def load(
     ranked = sorted(
         found.values(), key=lambda each: (each.day, each.id not in own_files, each.place, each.name)
     )
-    return Catalog(tuple(ranked), tuple(broken))
+    return Catalog(tuple(ranked), tuple(broken), frozenset(each.id for each in added))
 
 
 def read_exercise(

@@ -161,6 +161,10 @@ class Exercise(Frozen):
         told = whole.replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
         return Exercise.model_validate_json(told)
 
+    def variants(self) -> list[Exercise]:
+        """The exercise as learners get it: once for each of its cases."""
+        return [self.in_case(name) for name in self.cases] or [self]
+
     @property
     def workplace(self) -> str:
         """The node to log in to: the one with the most single-node steps in the solution."""

@@ -8,9 +8,12 @@ from typing import Any
 
 from labctl.cluster.state import LATE
 from labctl.probe.facts import Facts, NodeFacts, Unit
+from labctl.text import Text
+
+Fingerprint = dict[str, dict[str, Any]]
 
 
-def fingerprint(facts: Facts) -> dict[str, dict[str, Any]]:
+def fingerprint(facts: Facts) -> Fingerprint:
     """By node: names, units, addresses, time sources, cluster and mounts, but no times or boot ids."""
     return {
         name: _of_node(fact) if isinstance(fact, NodeFacts) else {"silent": True}
@@ -43,6 +46,16 @@ def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
     """A unit that starts late counts as active while it is starting, so callers need not wait for it."""
     coming = f"{name}.service" in LATE.intersection(fact.jobs)
     return f"{'active' if coming else unit.active}, {unit.enabled}"
+
+
+def differences(before: Fingerprint, after: Fingerprint) -> list[str]:
+    """One line for each value that differs."""
+    return [
+        Text("{node}: {key} was {old!r} and is {new!r}", node=node, key=key, old=old, new=new)
+        for node in sorted({*before, *after})
+        for key in sorted({*before.get(node, {}), *after.get(node, {})})
+        if (old := before.get(node, {}).get(key)) != (new := after.get(node, {}).get(key))
+    ]
 
 
 def digest(facts: Facts) -> str:

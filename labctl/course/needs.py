@@ -84,6 +84,7 @@ def other_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS, name: str 
     the suggested name is reused if it fits; otherwise that name is skipped, because `up` would not change it.
     """
     kind, options = _options(exercise, lab)
+    options["family"] = _family_for(exercise, lab)
     stem = _name_next_to(lab.name, kind)
     taken = {**existing, lab.name: lab}
 
@@ -93,6 +94,11 @@ def other_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS, name: str 
 
     name = name or next(filter(usable, (stem, *(f"{stem}-{n}" for n in range(2, len(taken) + 2)))))
     return OtherLab(name, {} if name in taken else options)
+
+
+def options_for(exercise: Exercise, lab: Lab) -> dict[str, str | int]:
+    """The options of `up`, except --family, that a lab like this one needs to run the exercise."""
+    return _options(exercise, lab)[1]
 
 
 def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
@@ -122,7 +128,7 @@ def _name_next_to(lab: str, kind: str) -> str:
 
 
 def _options(exercise: Exercise, lab: Lab) -> tuple[str, dict[str, str | int]]:
-    """A word for a lab that fits, and the options of `up` that create it."""
+    """A word for a lab that fits, and the options of `up` that it needs; "" and none if this one fits."""
     names = []
     options: dict[str, str | int] = {}
     if not NEED_VM.isdisjoint(exercise.needs):
@@ -139,10 +145,13 @@ def _options(exercise: Exercise, lab: Lab) -> tuple[str, dict[str, str | int]]:
         count = _nodes_up_to(exercise)
         names.append(f"nodes-{count}")
         options["nodes"] = count
-    # The lab's own family comes first: its image exists, and works on this host.
+    return next(iter(names), ""), options
+
+
+def _family_for(exercise: Exercise, lab: Lab) -> str:
+    """The lab's own family comes first: its image exists, and works on this host."""
     candidates = [name for name in (lab.family, *auto_families(), *families()) if name != "auto"]
-    family = next((name for name in candidates if not absent_from(name, exercise)), lab.family)
-    return names[0], {**options, "family": family}
+    return next((name for name in candidates if not absent_from(name, exercise)), lab.family)
 
 
 def _lacks_disks(exercise: Exercise, lab: Lab) -> bool:

@@ -42,13 +42,3 @@ class FakeHost:
         if self.fails:
             raise self.fails
         self.back = (name, 0.0)
-
-
-def differences(before, after):
-    """Each value that differs between two fingerprints: node, what, before, after."""
-    return [
-        f"{node}: {what} was {before.get(node, {}).get(what)!r} and is {after.get(node, {}).get(what)!r}"
-        for node in sorted({*before, *after})
-        for what in sorted({*before.get(node, {}), *after.get(node, {})})
-        if before.get(node, {}).get(what) != after.get(node, {}).get(what)
-    ]

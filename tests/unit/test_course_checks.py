@@ -14,7 +14,7 @@ from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv, with_lab
 from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge
-from labctl.course.fingerprint import fingerprint
+from labctl.course.fingerprint import differences, fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
@@ -28,7 +28,7 @@ from labctl.probe.gather import NOT_ON
 from labctl.run import Result, run
 from labctl.text import translate
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost, differences
+from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.fakes.recorded import Edit, edited, view
 

@@ -1,0 +1,152 @@
+"""The contract of an exercise: the grades that it must give on a real lab (docs/writing-exercises.md)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import Final, Literal
+
+from labctl.api.course.environment import connected
+from labctl.api.course.results import Grade
+from labctl.api.course.session import Course
+from labctl.api.result import Check
+from labctl.course.check_types import Proof
+from labctl.course.exercise import AlsoRight, Exercise, NearMiss
+from labctl.course.fingerprint import Fingerprint, differences, fingerprint
+from labctl.course.harmless import run_harmless_commands
+from labctl.course.observe import gather_facts
+from labctl.course.steps import run_steps
+from labctl.errors import ActionFailed
+from labctl.text import Joined, Text
+from labctl.wait import wait_until
+
+Depth = Literal["solution", "near-misses", "thorough"]
+BOOT_SECONDS: Final = 240.0
+
+
+class ContractBroken(ActionFailed):
+    """The exercise gave a wrong grade."""
+
+    code = "exercise.wrong_grade"
+
+
+@dataclass(frozen=True)
+class Clause:
+    """One step of an exercise's test. verify raises LabError."""
+
+    id: str
+    title: str
+    verify: Callable[[], object]
+
+
+class Contract:
+    """baselines: the lab's fingerprint in each start state; shared by the exercises of one lab."""
+
+    def __init__(self, course: Course, exercise: Exercise, baselines: dict[str, Fingerprint]) -> None:
+        self._course = course
+        self._exercise = exercise
+        self._baselines = baselines
+
+    def clauses(self, depth: Depth) -> Iterator[Clause]:
+        """The steps in order. Each continues from the lab that the previous one has left."""
+        thorough = depth == "thorough"
+        if thorough and self._exercise.start not in self._baselines:
+            yield Clause("baseline", Text("recording the state without an exercise"), self._record_baseline)
+        yield Clause("start", Text("starting the exercise"), self._restart)
+        yield Clause("at-start", Text("grading the untouched lab"), self._fails_at_start)
+        yield Clause("solve", Text("running the solution"), self._course.solve)
+        if thorough:
+            yield Clause("check-quick", Text("grading the solution"), partial(self._passes, proofs=False))
+            yield Clause("solve-again", Text("running the solution again"), self._course.solve)
+            yield Clause("harmless", Text("running harmless commands"), self._run_harmless_commands)
+        yield Clause("check", Text("grading the solution"), partial(self._passes, proofs=True))
+        if depth != "solution":
+            # Near misses spoil the solution, so the alternatives that build on it come first.
+            yield from self._alternatives(after="solution")
+            for number, miss in enumerate(self._exercise.near_miss, start=1):
+                title = Text("near miss {number}: {why}", number=number, why=miss.why.text)
+                yield Clause(f"near-miss-{number}", title, partial(self._detects, miss))
+            yield from self._alternatives(after="start")
+        if thorough:
+            yield Clause("finish", Text("finishing the exercise"), self._finishes_cleanly)
+
+    def _alternatives(self, *, after: str) -> Iterator[Clause]:
+        for number, alternative in enumerate(self._exercise.also_right, start=1):
+            if alternative.after == after:
+                title = Text("alternative solution {number}: {why}", number=number, why=alternative.why.text)
+                yield Clause(f"also-right-{number}", title, partial(self._accepts, alternative))
+
+    def _restart(self) -> None:
+        self._course.start(self._exercise.word, reset=True)
+
+    def _fails_at_start(self) -> None:
+        failed, expected = _failures(self._course.check()), set(self._exercise.at_start)
+        problems: list[str] = [
+            Text("{check} is in at_start, but does not fail.", check=check)
+            for check in sorted(expected - {check.id for check in failed})
+        ]
+        problems += [_describe(check) for check in failed if check.id not in expected]
+        if problems:
+            message = Text("The checks that fail at the start are not those of at_start.")
+            raise ContractBroken(message, details=Joined("\n", problems))
+
+    def _passes(self, *, proofs: bool) -> None:
+        grade = self._course.check(proofs=proofs)
+        if grade.failed or (proofs and not grade.done):
+            unpassed = _failures(grade) or [check for check in grade.checks if check.status == "skipped"]
+            message = Text("A correct solution does not pass.")
+            raise ContractBroken(message, details=Joined("\n", map(_describe, unpassed)))
+
+    def _accepts(self, alternative: AlsoRight) -> None:
+        self._apply(alternative)
+        self._passes(proofs=alternative.proofs)
+
+    def _detects(self, miss: NearMiss) -> None:
+        self._apply(miss)
+        is_proof = any(check.id == miss.fails and isinstance(check, Proof) for check in self._exercise.checks)
+        failed = _failures(self._course.check(proofs=is_proof))
+        if not any(check.id == miss.fails and miss.says in check.message for check in failed):
+            raise ContractBroken(
+                Text("Check {check} does not fail with {says!r}.", check=miss.fails, says=miss.says),
+                details=Joined("\n", map(_describe, failed)) if failed else Text("No check fails."),
+            )
+
+    def _apply(self, attempt: NearMiss | AlsoRight) -> None:
+        if attempt.after == "start":
+            self._restart()
+        with connected(self._course.lab) as env:
+            run_steps(env, self._exercise, attempt.steps)
+
+    def _run_harmless_commands(self) -> None:
+        with connected(self._course.lab) as env:
+            run_harmless_commands(env, self._exercise)
+
+    def _record_baseline(self) -> None:
+        with connected(self._course.lab) as env:
+            env.host.go_to(self._exercise.start)
+        self._baselines[self._exercise.start] = self._fingerprint()
+
+    def _finishes_cleanly(self) -> None:
+        self._course.finish()
+        if changes := differences(self._baselines[self._exercise.start], self._fingerprint()):
+            raise ContractBroken(Text("The exercise leaves changes behind."), details=Joined("\n", changes))
+
+    def _fingerprint(self) -> Fingerprint:
+        """Waits for pcsd, because a node that is still booting reports no units."""
+        with connected(self._course.lab) as env:
+
+            def booted() -> Fingerprint | None:
+                state = fingerprint(gather_facts(env, [node.name for node in env.lab.nodes]))
+                members = (state[node.name] for node in env.lab.nodes if node.is_member)
+                return state if all(node.get("unit pcsd") == "active, enabled" for node in members) else None
+
+            return wait_until(Text("pcsd to start"), booted, timeout=BOOT_SECONDS * env.engine.pace)
+
+
+def _failures(grade: Grade) -> list[Check]:
+    return [check for check in grade.checks if check.status == "failed"]
+
+
+def _describe(check: Check) -> str:
+    return Joined(": ", [f"{check.id} ({check.node})" if check.node else check.id, check.message])

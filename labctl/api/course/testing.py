@@ -1,0 +1,124 @@
+"""`labctl exercise test`: selects exercises, tests them, and reports the results."""
+
+from __future__ import annotations
+
+import shutil
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Final
+
+from labctl.api.course.contract import Depth
+from labctl.api.course.environment import variable_names
+from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.api.course.testing_results import ExerciseTested, ExerciseTestReport
+from labctl.api.families import valid_family
+from labctl.api.handle import operation
+from labctl.context import Context
+from labctl.course import catalog
+from labctl.course.exercise import Exercise
+from labctl.errors import UsageError
+from labctl.lab.options import Mode, Storage
+from labctl.paths import exercise_tests_root, require_output_path
+from labctl.text import Text
+
+KEEP_JOURNALS_SECONDS: Final = 14 * 24 * 3600
+
+
+@operation
+def run_tests(
+    context: Context,
+    names: Iterable[str] = (),
+    *,
+    directories: Iterable[Path | str] = (),
+    depth: Depth = "solution",
+    family: str | None = None,
+    mode: Mode | None = None,
+    storage: Storage | None = None,
+    journals: Path | str | None = None,
+    junit: Path | str | None = None,
+) -> ExerciseTestReport:
+    """Test exercises in temporary labs. The context receives an ExerciseTested event for each.
+
+    Raises UsageError, BadFile, and the errors of `up` if the first lab cannot be started.
+    """
+    began = time.monotonic()
+    folders = [Path(directory) for directory in directories]
+    if junit:
+        require_output_path(Path(junit))
+    choice = LabChoice(family and valid_family(family), mode, storage)
+    exercises = _by_lab(select(list(names), folders), choice)
+    target = _given_directory(Path(journals)) if journals else _default_directory()
+    results = []
+    with ExerciseTester(context, choice, target, folders) as tester:
+        if first := next((exercise for exercise in exercises if not choice.obstacle(exercise)), None):
+            tester.provide_lab(first)  # a host that cannot run a lab is not the exercises' fault
+        for exercise in exercises:
+            results.append(result := tester.test(exercise, depth))
+            context.emit(ExerciseTested(result.message, result))
+    counts = Counter(result.status for result in results)
+    report = ExerciseTestReport(
+        passed=counts["passed"],
+        failed=counts["failed"],
+        skipped=counts["skipped"],
+        seconds=round(time.monotonic() - began, 1),
+        journals=str(target) if any(result.journal for result in results) else None,
+        exercises=results,
+    )
+    if junit:
+        report.write_junit(Path(junit), context.language)
+    return report
+
+
+def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exercise]:
+    """The named exercises, days and cases, in every variant and each once. Raises UsageError, BadFile.
+
+    Without names: the exercises in the directories, or without those the built-in course.
+    """
+    course = catalog.load(directories, variables=variable_names() if directories else None)
+    if course.broken:  # skipping a file would let a test pass that has not run
+        raise catalog.bad_course(course.broken)
+    chosen: list[Exercise] = []
+    for name in names:
+        chosen += course.of_day(name) if course.is_day(name) else [course.find(name)]
+    if not names:
+        chosen = [each for each in course.exercises if not directories or each.id in course.added]
+    if not chosen:
+        raise UsageError(
+            Text("There are no exercise files in {paths}.", paths=", ".join(map(str, directories))),
+            fix=Text("Correct --course or LABCTL_COURSE."),
+            code="course.empty",
+        )
+    return list({variant.word: variant for each in chosen for variant in each.variants()}.values())
+
+
+def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
+    """Exercises that can share a lab follow each other. Virtual machines are slowest, and come last."""
+    labs = {exercise.word: choice.options_for(exercise) for exercise in exercises}
+    order = list(labs.values())
+    return sorted(
+        exercises, key=lambda each: (labs[each.word].get("mode") == "vm", order.index(labs[each.word]))
+    )
+
+
+def _given_directory(path: Path) -> Path:
+    try:
+        path.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise UsageError(
+            Text("Cannot create the directory {path}: {reason}", path=path, reason=error.strerror),
+            code="output.invalid_path",
+        ) from None
+    return path.absolute()
+
+
+def _default_directory() -> Path:
+    """A new directory for this run. Those of old runs are removed."""
+    root = exercise_tests_root()
+    root.mkdir(parents=True, exist_ok=True)
+    for old in root.iterdir():
+        if time.time() - old.stat().st_mtime > KEEP_JOURNALS_SECONDS:
+            shutil.rmtree(old, ignore_errors=True)
+    return Path(tempfile.mkdtemp(prefix=time.strftime("%Y%m%d-%H%M%S-"), dir=root))

@@ -1,0 +1,84 @@
+"""The results of `labctl exercise test`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from pydantic import Field
+
+from labctl.api.result import Message, Result
+from labctl.checks.result import CheckResult, Status
+from labctl.events import Event
+from labctl.language import Code, load
+from labctl.text import Joined, Text, translate
+
+
+class TestedStep(Result):
+    id: str = Field(description="lab, start, at-start, solve, check, near-miss-N, also-right-N, …")
+    title: Message
+    status: Literal["passed", "failed"]
+    seconds: float
+
+
+class TestedExercise(Result):
+    """The test of one exercise, or of one of its cases. It ends at the first step that fails."""
+
+    id: str
+    status: Literal["passed", "failed", "skipped"]
+    message: Message
+    details: Message = ""
+    fix: Message = ""
+    code: str | None = Field(default=None, description="The error code of a failure.")
+    family: str | None = Field(default=None, description="That of the lab; null if none was started.")
+    seconds: float = 0.0
+    steps: list[TestedStep] = Field(default_factory=list)
+    journal: str | None = Field(default=None, description="The file with the logs of the lab and its nodes.")
+
+    def explanation(self) -> str:
+        """What follows the message: details, fix and journal."""
+        fix = self.fix and Text("Fix: {command}", command=self.fix)
+        journal = self.journal and Text("Journals: {path}", path=self.journal)
+        return Joined("\n", filter(None, [self.details, fix, journal]))
+
+
+@dataclass(frozen=True)
+class ExerciseTested(Event):
+    """The test of an exercise has ended."""
+
+    result: TestedExercise
+
+
+class ExerciseTestReport(Result):
+    """The tests of exercises, in the order in which they ran."""
+
+    passed: int
+    failed: int
+    skipped: int
+    seconds: float
+    journals: str | None = Field(description="The directory of the journals; null if there are none.")
+    exercises: list[TestedExercise]
+
+    @property
+    def ok(self) -> bool:
+        """Whether no test failed."""
+        return not self.failed
+
+    def write_junit(self, path: Path, language: Code = "en") -> None:
+        """Write a JUnit XML file with one test case for each exercise. Raises OSError."""
+        from labctl.checks.report import write_junit
+
+        catalogue = load(language)
+        cases = [
+            CheckResult(
+                each.id,
+                None,
+                Status(each.status),
+                translate(each.message, catalogue),
+                translate(each.explanation(), catalogue),
+            )
+            for each in self.exercises
+        ]
+        seconds = {each.id: each.seconds for each in self.exercises}
+        write_junit(cases, path, "labctl exercise test", class_name="exercise", seconds=seconds)

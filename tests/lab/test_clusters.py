@@ -1,4 +1,4 @@
-"""Machines that are no members, and several clusters in one lab; and the exercises that need them."""
+"""Machines that are no members, and several clusters in one lab."""
 
 from __future__ import annotations
 
@@ -7,10 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from labctl.course.exercise import Exercise
 from labctl.engine.base import State
 from labctl.wait import wait_until
-from tests.rig.contract import IN_SCENARIOS, Starts, hold
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos
 
 SITES = (ALL[:2], ALL[2:])
@@ -32,11 +30,6 @@ def qdevice(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Dr
 @pytest.fixture(scope="module")
 def dr(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     yield from brought_up("dr", tmp_path_factory)
-
-
-@pytest.fixture(scope="module")
-def booth(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
-    yield from brought_up("booth", tmp_path_factory)
 
 
 def validated(lab: Driver) -> list[tuple[str, str | None]]:
@@ -125,12 +118,3 @@ def test_both_clusters_come_back_from_a_snapshot(dr: Driver) -> None:
     dr.snapshot("restore", "fresh")
     for site in SITES:
         dr.await_online(*site)
-
-
-# -- the exercises -------------------------------------------------------------------------------------
-
-
-@pytest.mark.timeout(1800)
-@pytest.mark.parametrize("exercise", IN_SCENARIOS, ids=lambda each: each.id)
-def test_the_contract(exercise: Exercise, request: pytest.FixtureRequest) -> None:
-    hold(request.getfixturevalue(exercise.needs[0]), exercise, Starts())

@@ -1,7 +1,4 @@
-"""The course as a learner and a teacher use it, and the contract of every exercise that containers can do.
-
-But for the two that tests/quick holds.
-"""
+"""The course as a learner and a teacher use it. tests/release/course tests the exercises."""
 
 from __future__ import annotations
 
@@ -16,13 +13,10 @@ import pytest
 
 from labctl import Context, Lab
 from labctl.api.course import students
-from labctl.api.course.environment import variable_names
 from labctl.course import catalog
-from labctl.course.exercise import Exercise
-from labctl.course.lint import lint
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.run import Result, run
-from tests.rig.contract import COURSE, IN_CONTAINERS, LONG, Contracts, Starts, graded, hold, wrong
+from tests.rig.course import COURSE, LONG, graded, wrong
 from tests.rig.driver import LABCTL, ROOT, Driver, labctl, refused
 
 NAME = "t-course"
@@ -36,49 +30,6 @@ def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver
     made.up()
     yield made
     made.down()
-
-
-@pytest.fixture(scope="module")
-def starts() -> Starts:
-    return Starts()
-
-
-@pytest.fixture(scope="module")
-def contracts(
-    request: pytest.FixtureRequest, lab: Driver, starts: Starts, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Contracts]:
-    """The contracts of all exercises that this run is to hold, under way in two labs side by side."""
-    items = [item for item in request.session.items if isinstance(item, pytest.Function)]
-    mine = [item for item in items if item.module is request.module]
-    ids = [item.callspec.id for item in mine if item.originalname == "test_the_contract"]
-    chosen = [COURSE.find(each) for each in ids]
-    second = Driver(f"{NAME}-two")
-    second.log = tmp_path_factory.mktemp(second.name)
-    with Contracts(chosen, [lab, second], starts) as running:
-        yield running
-    second.down()
-
-
-@pytest.mark.timeout(600)
-def test_the_documented_example(lab: Driver, starts: Starts, tmp_path: Path) -> None:
-    text = (ROOT / "docs" / "writing-exercises.md").read_text(encoding="utf-8")
-    [block] = re.findall(r"```yaml\n(id: .*?)```", text, re.DOTALL)
-    (tmp_path / "motd.yaml").write_text(block, encoding="utf-8")
-    found = lint([tmp_path], variables=variable_names())
-    [exercise], wrong_ones = found.exercises, found.mistakes
-    assert wrong_ones == []
-    hold(lab, exercise, starts, course=tmp_path)
-
-
-@pytest.mark.timeout(600)
-def test_a_broken_contract_fails_and_keeps_the_journals(lab: Driver, starts: Starts) -> None:
-    broken = COURSE.find("day1/names").model_copy(update={"at_start": ()})
-    with pytest.raises(AssertionError) as failure:
-        hold(lab, broken, starts)
-    file = lab.log / "day1-names.journal"
-    assert str(file) in failure.value.__notes__[0]
-    _, *journals = re.split(r"^== node\d$", file.read_text(encoding="utf-8"), flags=re.MULTILINE)
-    assert ["systemd[1]" in journal for journal in journals] == [True] * 4
 
 
 # -- as a learner uses it ---------------------------------------------------------------------------
@@ -309,12 +260,3 @@ def test_results_for_a_teacher(lab: Driver, tmp_path: Path) -> None:
     told = json.loads(lab("progress", "show", "--json").stdout)
     day1 = {told["exercises"][each.id]["state"] for each in COURSE.of_day("day1")}
     assert day1 == {"todo", "open"}
-
-
-# -- the contracts ----------------------------------------------------------------------------------
-
-
-@pytest.mark.timeout(2400)  # the first one waits while others are held, too
-@pytest.mark.parametrize("exercise", IN_CONTAINERS, ids=lambda each: each.word)
-def test_the_contract(contracts: Contracts, exercise: Exercise) -> None:
-    contracts.result(exercise)

@@ -8,13 +8,12 @@ import pytest
 
 from labctl.course.attempt import await_pcsd_everywhere
 from labctl.course.steps import UNLESS_SECONDS, run_steps
-from tests.rig.contract import IN_CONTAINERS, QUICK, course_timeout, graded, place
+from tests.rig.course import IN_DEFAULT_LAB, SEED, course_timeout, graded, place
 from tests.rig.driver import Driver
 from tests.rig.mutations import sample
 
 COUNT = os.environ.get("LABCTL_TEST_MUTATIONS", "12")
-SEED = os.environ.get("LABCTL_TEST_SEED", "1")
-MUTATIONS = sample([*QUICK, *IN_CONTAINERS], None if COUNT == "all" else int(COUNT), SEED)
+MUTATIONS = sample(IN_DEFAULT_LAB, None if COUNT == "all" else int(COUNT), SEED)
 
 
 @pytest.fixture(scope="module")

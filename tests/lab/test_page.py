@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from labctl.api.course import convert
 from labctl.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
-from tests.rig.contract import COURSE, place
+from tests.rig.course import COURSE, place
 from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
 from tests.rig.web import serving

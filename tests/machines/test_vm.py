@@ -10,8 +10,7 @@ import re
 import signal
 import time
 import uuid
-from collections.abc import Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pytest
@@ -20,7 +19,6 @@ from labctl.engine.base import File, State
 from labctl.engine.pace import EMULATED
 from labctl.errors import BAD_FILE, HOST_LACKS
 from labctl.host.tsc import counter_khz
-from labctl.run import Result
 from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.host_snapshot import (
@@ -31,15 +29,24 @@ from tests.rig.host_snapshot import (
     namespaces_in,
     snapshot,
 )
+from tests.rig.machines import (
+    BLOCK,
+    MACHINES,
+    MOUNTED,
+    SHARE,
+    UP_SECONDS,
+    disk,
+    mount_gfs2,
+    outputs,
+    registered,
+    writing,
+)
 
 NAME = "t-vm"
-UP_SECONDS = 900.0  # emulated, on a machine with other work
 NODES = ("node1", "node2", "node3")
 MEMBERS = [node + FQDN for node in NODES]
-MACHINES = ("--mode", "vm", "--storage", "lio")  # whatever the environment says
 BOOT_ID = "cat", "/proc/sys/kernel/random/boot_id"
 ROOM_KIB = 128 * 1024  # enough to boot, too little for what is written then
-BLOCK = "if=/dev/urandom bs=64k count=16 conv=fsync oflag=direct status=none"
 CHAP = """
 x-lab:
   storage:
@@ -69,15 +76,6 @@ def vm(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]
     assert_as_before(before, NAME)
 
 
-def disk(vm: Driver, node: str, name: str = "sdb") -> str:
-    """The disk's lasting name, as status knows it."""
-    storage = status(vm)["storage"]
-    [wwn] = [each["wwn"] for each in storage["disks"] if each["name"] == name]
-    path = f"/dev/disk/by-id/{wwn}"
-    assert vm.on(node, "test", "-b", path, check=False).ok
-    return path
-
-
 def status(vm: Driver) -> dict[str, Any]:
     found: dict[str, Any] = vm.json("status")
     return found
@@ -93,21 +91,6 @@ def is_whole(found: dict[str, Any]) -> bool:
     return sorted(found["cluster"]["online"]) == MEMBERS and logged_in == [True] * len(NODES)
 
 
-def everywhere(vm: Driver, *argv: str, nodes: Sequence[str] = NODES) -> dict[str, Result]:
-    """A command on these nodes at once, by their agents, well ended or not; by node."""
-    engine = vm.engine
-    with ThreadPoolExecutor(len(nodes)) as pool:
-        ran = pool.map(lambda node: engine.node(node).run(argv, timeout=UP_SECONDS, check=False), nodes)
-        return dict(zip(nodes, ran, strict=True))
-
-
-def said(vm: Driver, *argv: str, nodes: Sequence[str] = NODES) -> dict[str, str]:
-    """What a command prints on each of these nodes. Every one must end well."""
-    ran = everywhere(vm, *argv, nodes=nodes)
-    assert [result.describe() for result in ran.values() if not result.ok] == []
-    return {node: result.stdout for node, result in ran.items()}
-
-
 def test_it_is_up_in_its_own_mode(vm: Driver) -> None:
     found = status(vm)
     assert found["mode"] == "vm"
@@ -119,7 +102,7 @@ def test_it_is_up_in_its_own_mode(vm: Driver) -> None:
 
 
 def test_every_machine_has_a_kernel_of_its_own(vm: Driver) -> None:
-    assert len(set(said(vm, *BOOT_ID).values())) == len(NODES)
+    assert len(set(outputs(vm, *BOOT_ID).values())) == len(NODES)
     assert vm.on("node1", "systemd-detect-virt", check=False).stdout.strip() in ("qemu", "kvm")
     vm.on("node1", "modprobe", "gfs2")
 
@@ -127,7 +110,9 @@ def test_every_machine_has_a_kernel_of_its_own(vm: Driver) -> None:
 def test_an_emulated_machines_clock_goes_as_fast_as_the_hosts(vm: Driver) -> None:
     """However busy the host was when the machine began: its kernel was told the counter's rate."""
     told = re.compile(r"tsc: Detected ([0-9.]+) MHz")
-    rates = [float(found[1]) for log in said(vm, "journalctl", "-kb").values() if (found := told.search(log))]
+    rates = [
+        float(found[1]) for log in outputs(vm, "journalctl", "-kb").values() if (found := told.search(log))
+    ]
     if vm.engine.pace > EMULATED and (ours := counter_khz()):
         assert rates == pytest.approx([ours / 1000] * len(NODES), rel=1e-4)
 
@@ -135,28 +120,28 @@ def test_an_emulated_machines_clock_goes_as_fast_as_the_hosts(vm: Driver) -> Non
 def test_an_emulated_machine_loads_a_program_to_the_same_address_each_time(vm: Driver) -> None:
     """A QEMU that has translated it once need not do so again."""
     if vm.engine.pace > EMULATED:
-        loaded = [said(vm, "sed", "-n", "/libc/{s/-.*//p;q}", "/proc/self/maps") for _ in range(2)]
+        loaded = [outputs(vm, "sed", "-n", "/libc/{s/-.*//p;q}", "/proc/self/maps") for _ in range(2)]
         assert loaded[0] == loaded[1]
 
 
 def test_who_logs_in_to_an_emulated_machine_waits_for_systemd_as_its_services_do(vm: Driver) -> None:
     if vm.engine.pace > EMULATED:
-        [services] = said(vm, "systemctl", "show-environment", nodes=["node1"]).values()
+        [services] = outputs(vm, "systemctl", "show-environment", nodes=["node1"]).values()
         timeout = [line for line in services.splitlines() if line.startswith("SYSTEMD_BUS_TIMEOUT=")]
         assert timeout
         assert set(timeout) <= set(vm.on("node1", "env").stdout.splitlines())
 
 
 def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
-    said(vm, "true")
-    logs = said(vm, "journalctl", "--boot", "--unit", "qemu-guest-agent", "--output", "cat")
+    outputs(vm, "true")
+    logs = outputs(vm, "journalctl", "--boot", "--unit", "qemu-guest-agent", "--output", "cat")
     assert not [name for name, log in logs.items() if "guest-exec" in log]
 
 
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
     asked = "import pcs.settings as found; print(found.default_request_timeout)"
     timeout = f"{60 * vm.engine.pace:.0f}" if vm.engine.pace > EMULATED else "60"
-    assert set(said(vm, "python3", "-c", asked).values()) == {f"{timeout}\n"}
+    assert set(outputs(vm, "python3", "-c", asked).values()) == {f"{timeout}\n"}
 
 
 def test_validate_passes(vm: Driver) -> None:
@@ -215,7 +200,7 @@ def test_what_one_node_writes_the_others_read(vm: Driver) -> None:
     path = disk(vm, "node1")
     vm.on("node1", "sh", "-c", f"dd of={path} {BLOCK}")
     read = f"dd if={path} bs=64k count=16 iflag=direct status=none | sha256sum"
-    assert len(set(said(vm, "sh", "-c", read).values())) == 1
+    assert len(set(outputs(vm, "sh", "-c", read).values())) == 1
 
 
 def test_fence_scsi_takes_a_nodes_writes_away(vm: Driver) -> None:
@@ -224,7 +209,7 @@ def test_fence_scsi_takes_a_nodes_writes_away(vm: Driver) -> None:
     agent = ("fence_scsi", f"--devices={path}")
     keys = {node: f"{number:016x}" for number, node in enumerate(NODES, 1)}
     register = f'fence_scsi --devices={path} --action=on --key=$(printf %016x "$(hostname -s | tr -dc 0-9)")'
-    said(vm, "sh", "-c", register)
+    outputs(vm, "sh", "-c", register)
     assert registered(vm, path) == ["0x1", "0x2", "0x3"]
     assert writing(vm, path) == list(NODES)
     vm.on("node1", *agent, f"--key={keys['node2']}", "--action=off")
@@ -234,28 +219,16 @@ def test_fence_scsi_takes_a_nodes_writes_away(vm: Driver) -> None:
     assert writing(vm, path) == list(NODES)
 
 
-def writing(vm: Driver, path: str) -> list[str]:
-    """The nodes that can write to a disk now."""
-    ran = everywhere(vm, "sh", "-c", f"dd of={path} {BLOCK}")
-    return [node for node, result in ran.items() if result.ok]
-
-
-def registered(vm: Driver, path: str) -> list[str]:
-    """The keys of all initiators that may write."""
-    told = vm.on("node1", "sg_persist", "--in", "--read-keys", path).stdout
-    return sorted(line.strip() for line in told.splitlines() if line.strip().startswith("0x"))
-
-
 def test_a_snapshot_holds_memory_and_machines_go_on_from_there(vm: Driver) -> None:
     """Disks, and what is in no disk; the same boot of every kernel, and today's time."""
-    boots = said(vm, *BOOT_ID)
+    boots = outputs(vm, *BOOT_ID)
     vm.on("node1", "sh", "-c", "echo memory >/run/held; echo disk >/root/held")
     vm.snapshot("create", "held", timeout=UP_SECONDS)
     vm.on("node1", "rm", "/run/held", "/root/held")
     vm.engine.power_off("node2")
     vm.snapshot("restore", "held", timeout=UP_SECONDS)
     assert vm.on("node1", "cat", "/run/held", "/root/held").stdout == "memory\ndisk\n"
-    assert said(vm, *BOOT_ID) == boots
+    assert outputs(vm, *BOOT_ID) == boots
     assert abs(int(vm.on("node2", "date", "+%s").stdout) - time.time()) < UP_SECONDS / 10
     assert whole(vm)
     path = disk(vm, "node2")
@@ -264,13 +237,13 @@ def test_a_snapshot_holds_memory_and_machines_go_on_from_there(vm: Driver) -> No
 
 @pytest.mark.builds_on("test_a_snapshot_holds_memory_and_machines_go_on_from_there")
 def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
-    boots = said(vm, *BOOT_ID)
+    boots = outputs(vm, *BOOT_ID)
     file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("r+b") as held:
         held.write(bytes(4096))  # libvirt's header of it
     told = vm.snapshot("restore", "held", timeout=UP_SECONDS)
     assert "booting them instead" in told.stderr
-    assert set(said(vm, *BOOT_ID).values()).isdisjoint(boots.values())
+    assert set(outputs(vm, *BOOT_ID).values()).isdisjoint(boots.values())
     assert vm.on("node1", "cat", "/root/held").stdout == "disk\n"
     assert whole(vm)
 
@@ -309,7 +282,7 @@ def test_a_snapshot_that_is_interrupted_leaves_machines_that_go_on(
 
 
 def test_a_killed_libvirtd_comes_back_and_the_machines_never_notice(vm: Driver) -> None:
-    boots = said(vm, *BOOT_ID)
+    boots = outputs(vm, *BOOT_ID)
     old = vm.inside("pidof", "libvirtd", "virtqemud", check=False).stdout.split()
     assert len(old) == 1
     assert vm.state("node1") is State.ON
@@ -322,46 +295,15 @@ def test_a_killed_libvirtd_comes_back_and_the_machines_never_notice(vm: Driver) 
     told = vm("virsh", "--", "list", "--name", timeout=UP_SECONDS).stdout
     assert sorted(told.split()) == [*NODES, "target"]
     # By the connection to the old one, too: a BMC's must not fail at the first fencing after that.
-    assert said(vm, *BOOT_ID) == boots
+    assert outputs(vm, *BOOT_ID) == boots
     assert status(vm)["cluster"]["quorate"] is True
-
-
-SHARE = "/gfs2-share"
-MOUNTED = ("timeout", "600", "sh", "-c", f"until mountpoint -q {SHARE}; do sleep 1; done")
-SHARED = """
-<configuration><resources>
- <clone id="locks"><meta_attributes id="locks-meta">
-   <nvpair id="locks-interleave" name="interleave" value="true"/></meta_attributes>
-  <primitive id="dlm" class="ocf" provider="pacemaker" type="controld">
-   <operations><op id="dlm-monitor" name="monitor" interval="60s" on-fail="fence"/></operations>
-  </primitive></clone>
- <clone id="shares"><meta_attributes id="shares-meta">
-   <nvpair id="shares-interleave" name="interleave" value="true"/></meta_attributes>
-  <primitive id="share" class="ocf" provider="heartbeat" type="Filesystem">
-   <instance_attributes id="share-what">
-    <nvpair id="share-device" name="device" value="DEVICE"/>
-    <nvpair id="share-directory" name="directory" value="/gfs2-share"/>
-    <nvpair id="share-fstype" name="fstype" value="gfs2"/></instance_attributes>
-   <operations><op id="share-monitor" name="monitor" interval="60s" on-fail="fence"/></operations>
-  </primitive></clone>
-</resources>
-<constraints>
- <rsc_order id="locks-first" first="locks" then="shares" kind="Mandatory"/>
- <rsc_colocation id="locks-here" rsc="shares" with-rsc="locks" score="INFINITY"/>
-</constraints></configuration>"""
 
 
 def test_all_write_one_gfs2_and_a_fenced_node_stops_nobody(vm: Driver) -> None:
     """A node is fenced while all write: the others go on after recovery."""
-    path = disk(vm, "node1", "sdd")
-    vm.on("node1", "mkfs.gfs2", "-O", "-K", "-j", str(len(NODES)), "-J", "16", "-p", "lock_dlm",
-          "-t", "ha_cluster_lab:share", path, timeout=UP_SECONDS)  # fmt: skip
-    vm.on("node1", "cibadmin", "--modify", "--xml-text", SHARED.replace("DEVICE", path))
-    said(vm, *MOUNTED)
-    kinds = said(vm, "findmnt", "--noheadings", "--output", "FSTYPE", SHARE)
-    assert {kind.strip() for kind in kinds.values()} == {"gfs2"}
+    mount_gfs2(vm, disk(vm, "node1", "sdd"))
     write = f"while sleep 1; do date >>{SHARE}/$(hostname -s) && sync -f {SHARE}/$(hostname -s); done"
-    said(vm, "systemd-run", "--quiet", "--unit=writer", "sh", "-c", write)
+    outputs(vm, "systemd-run", "--quiet", "--unit=writer", "sh", "-c", write)
     for node in NODES:
         await_lines(vm, node, dict.fromkeys(NODES, 1))
     before = vm.started("node2")
@@ -383,11 +325,11 @@ def test_the_fenced_node_comes_back_to_its_disks_and_to_gfs2(vm: Driver) -> None
     )
     vm("up", *MACHINES, timeout=UP_SECONDS)
     assert whole(vm)
-    said(vm, *MOUNTED)
+    outputs(vm, *MOUNTED)
     seen = lines(vm, "node2")
     assert all(seen[node] >= then[node] for node in NODES), "node2 sees what was written meanwhile"
     mine = f"date >>{SHARE}/again.$(hostname -s) && sync -f {SHARE}/again.$(hostname -s)"
-    said(vm, "sh", "-c", mine)
+    outputs(vm, "sh", "-c", mine)
 
 
 def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: Driver) -> None:

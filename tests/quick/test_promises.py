@@ -10,12 +10,12 @@ import uuid
 from collections.abc import Iterator
 
 import pytest
+from tests.rig.contract import QUICK, Starts, hold
 
 from labctl.course.exercise import Exercise
 from labctl.engine.base import State
 from labctl.image.family import auto_families
 from labctl.wait import wait_until
-from tests.rig.contract import QUICK, Starts, hold
 from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.host_snapshot import (
     MARK,

@@ -1,0 +1,12 @@
+"""The container exercises of day 1."""
+
+import pytest
+
+from tests.rig.course import in_containers
+
+pytestmark = [pytest.mark.minutes(10), pytest.mark.timeout(2400)]
+
+
+@pytest.mark.parametrize("exercise", in_containers("day1"))
+def test_exercise(prove, exercise):
+    prove(exercise)

@@ -1,0 +1,53 @@
+"""`labctl exercise test` finds each kind of broken exercise, and removes its lab however it ends."""
+
+import signal
+
+import pytest
+
+from labctl import Context
+from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.api.course.testing import select
+from labctl.errors import INTERRUPTED
+from labctl.paths import labs_root
+from labctl.wait import wait_until
+from tests.rig.course import write_variant
+from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun, Driver
+
+pytestmark = pytest.mark.minutes(4)
+
+# The mistake in the documented example, and the step and error code that must report it.
+BROKEN = {
+    "prepare": (('": >/etc/motd"', "exit 3"), "start", "exercise.step_failed"),
+    "solved-at-start": (('": >/etc/motd"', "hostname -f >/etc/motd"), "at-start", "exercise.wrong_grade"),
+    "near-miss": (("says: does not name", "says: fails to name"), "near-miss-1", "exercise.wrong_grade"),
+    "alternative": (("$(uname -n)", "nobody"), "also-right-1", "exercise.wrong_grade"),
+    "appends": (('-f)." >/etc/motd', '-f)." >>/etc/motd'), "check", "exercise.wrong_grade"),
+}
+
+
+def test_each_mistake_fails_at_its_step(image, tmp_path):
+    course = tmp_path / "course"
+    for name, (mistake, _, _) in BROKEN.items():
+        write_variant(course, name, mistake)
+    outcomes = {}
+    choice = LabChoice(family=FAMILY, storage="none")
+    with ExerciseTester(Context(), choice, tmp_path, [course], prefix=Driver("t-ex").name) as tester:
+        for exercise in select([], [course]):
+            result = tester.test(exercise, "thorough" if exercise.name == "appends" else "near-misses")
+            outcomes[exercise.name] = (result.steps[-1].id, result.code)
+    assert outcomes == {name: (step, code) for name, (_, step, code) in BROKEN.items()}
+
+
+@pytest.mark.parametrize(
+    ("number", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)]
+)
+def test_an_interrupted_run_leaves_no_lab(image, tmp_path, number, code):
+    before = set(labs_root().glob("exercise-test-*"))
+    arguments = ["exercise", "test", "day1/names", "--family", FAMILY, "--journals", str(tmp_path)]
+    begun = Begun([*LABCTL, *arguments], tmp_path / "output", None)
+    begun.await_words("waiting for the nodes to boot")
+    [lab] = set(labs_root().glob("exercise-test-*")) - before
+    begun.signal(number)
+    assert begun.end() == code, begun.said
+    assert "Traceback" not in begun.said
+    wait_until("the lab to be removed", lambda: not lab.exists(), timeout=TIMEOUT)

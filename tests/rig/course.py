@@ -1,0 +1,109 @@
+"""The course for tests: its exercises, their grades, and their tests by the code of `exercise test`."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from labctl import Context, Lab
+from labctl.api.course.contract import Depth
+from labctl.api.course.environment import environment_of, variable_names
+from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.course import catalog
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import Exercise
+from labctl.course.needs import NEED_SCENARIO, NEED_VM
+from labctl.errors import FAILED
+from tests.rig.driver import FAMILY, ROOT, Driver
+
+COURSE = catalog.load(variables=variable_names())
+EXERCISES = [variant for exercise in COURSE.exercises for variant in exercise.variants()]
+IN_MACHINES = [each for each in EXERCISES if NEED_VM.intersection(each.needs)]
+IN_SCENARIOS = [each for each in EXERCISES if not NEED_SCENARIO.keys().isdisjoint(each.needs)]
+IN_DEFAULT_LAB = [each for each in EXERCISES if each not in [*IN_MACHINES, *IN_SCENARIOS]]
+LONG = 600.0  # s; pcs needs a minute for a cluster, and a busy machine several
+SEED = os.environ.get("LABCTL_TEST_SEED", "1")
+THOROUGH_SAMPLE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
+
+
+def _rank(exercise: Exercise) -> bytes:
+    """Independent of the other exercises, so adding one hardly changes the sample."""
+    return hashlib.sha256(f"{SEED}:{exercise.word}".encode()).digest()
+
+
+SAMPLE = {each.word for each in sorted([*IN_DEFAULT_LAB, *IN_SCENARIOS], key=_rank)[:THOROUGH_SAMPLE]}
+
+
+def in_containers(day: str) -> list[Any]:
+    """Test parameters: a day's container exercises, those that need another lab last."""
+    return [
+        pytest.param(each, id=f"{each.word}+near-misses" if each.word in SAMPLE else each.word)
+        for each in [*IN_DEFAULT_LAB, *IN_SCENARIOS]
+        if each.day == day
+    ]
+
+
+@contextmanager
+def open_tester(journals: Path, **options: Any) -> Iterator[ExerciseTester]:
+    choice = LabChoice(family=FAMILY, **{"storage": os.environ.get("LABCTL_STORAGE"), **options})
+    with ExerciseTester(Context(), choice, journals, prefix=Driver("t-ex").name) as tester:
+        yield tester
+
+
+def assert_contract(tester: ExerciseTester, exercise: Exercise, depth: Depth) -> None:
+    result = tester.test(exercise, depth)
+    if result.status == "skipped":
+        pytest.skip(result.message)
+    assert result.status == "passed", f"{result.message}\n{result.explanation()}"
+
+
+def documented_example() -> str:
+    """The exercise extra/motd of docs/writing-exercises.md."""
+    page = (ROOT / "docs" / "writing-exercises.md").read_text(encoding="utf-8")
+    [text] = re.findall(r"```yaml\n(id: .*?)```", page, re.DOTALL)
+    return text
+
+
+def write_variant(directory: Path, name: str, *replacements: tuple[str, str]) -> None:
+    """Write the documented example as extra/NAME, with some text replaced."""
+    text = documented_example().replace("extra/motd", f"extra/{name}")
+    for old, new in replacements:
+        assert old in text
+        text = text.replace(old, new)
+    directory.mkdir(exist_ok=True)
+    (directory / f"{name}.yaml").write_text(text, encoding="utf-8")
+
+
+def course_timeout(lab: Driver) -> float:
+    """Seconds that one command of the course may take in this lab."""
+    return max(LONG, lab.timeout)
+
+
+def place(lab: Driver) -> ExerciseEnv:
+    return environment_of(Lab(lab.name))
+
+
+def graded(lab: Driver, *words: str) -> dict[str, Any]:
+    """check --json; its exit code must agree with the document."""
+    result = lab("check", "--json", *words, check=False, timeout=course_timeout(lab))
+    assert "Traceback" not in result.stderr, result.stderr
+    document: dict[str, Any] = json.loads(result.stdout)
+    assert result.rc == (FAILED if document["failed"] else 0), result.describe()
+    return document
+
+
+def wrong(document: dict[str, Any]) -> dict[str, list[str]]:
+    """The messages of the failed checks, by id."""
+    messages: dict[str, list[str]] = {}
+    for check in document["checks"]:
+        if check["status"] == "failed":
+            messages.setdefault(check["id"], []).append(check["message"])
+    return messages

@@ -22,7 +22,8 @@ from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
 from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.engine.guest_files import cluster_pace_files, pace_files, peer_files
 from labctl.engine.handle import Handle
-from labctl.engine.podman_api import Api, reason_of
+from labctl.engine.podman_api import Api, reason_of, timed_out
+from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, not_started
 from labctl.errors import ActionFailed, LabError
 from labctl.run import Result
 from labctl.text import Text
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
+# podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
+DRAIN_INPUT = '"$@"; code=$?; cat >/dev/null; exit $code'
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 
 
@@ -43,10 +46,8 @@ class PodmanNode(Handle["PodmanEngine"]):
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
         """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
-        arguments, limit = list(argv), timeout * self._engine.pace
-        if stdin is not None:
-            arguments = ["sh", "-c", 'printf %s "$0" | "$@"', stdin, *arguments]
-        rc, out, err = self._engine.execute(self._name, self.limited(arguments, limit), timeout + 5)
+        limit, data = timeout * self._engine.pace, (stdin or "").encode(errors="replace")
+        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), timeout + 5, data)
         return self.judged(argv, rc, out, err, limit=limit, check=check)
 
 
@@ -68,6 +69,7 @@ class PodmanEngine:
         pace: multiplies every timeout (labctl.engine.pace).
         """
         self._lab = lab
+        self._socket = socket
         self._api = Api(lab, socket, pace)
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
@@ -228,22 +230,35 @@ class PodmanEngine:
             )
         return content
 
-    def execute(self, name: str, argv: Sequence[str], timeout: float) -> tuple[int, str, str]:
+    def execute(
+        self, name: str, argv: Sequence[str], timeout: float, stdin: bytes = b""
+    ) -> tuple[int, str, str]:
         """One exec: exit code, stdout, stderr."""
-        from podman.api.output_utils import demux_output
-
-        document = {"AttachStdout": True, "AttachStderr": True, "Cmd": list(argv), "Env": ["LC_ALL=C.UTF-8"]}
-        made = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
-        ran = self._api.call(
-            "POST",
-            f"/exec/{made}/start",
-            document={"Detach": False, "Tty": False},
-            timeout=timeout,
-            what=argv,
-        )
-        out, err = demux_output(ran.content)
-        code = self._api.call("GET", f"/exec/{made}/json").json()["ExitCode"]
-        return int(code), (out or b"").decode(errors="replace"), (err or b"").decode(errors="replace")
+        document = {
+            "AttachStdin": bool(stdin),
+            "AttachStdout": True,
+            "AttachStderr": True,
+            "Cmd": ["sh", "-c", DRAIN_INPUT, "sh", *argv] if stdin else list(argv),
+            "Env": ["LC_ALL=C.UTF-8"],
+            "DetachKeys": DETACH_KEYS,
+        }
+        session = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
+        start = f"/exec/{session}/start"
+        if stdin:
+            limit = timeout * self.pace
+            try:
+                with attach(self._socket, session, None, limit) as connection:
+                    frames = communicate(connection, stdin, limit)
+            except TimeoutError:
+                raise timed_out("POST", start, limit, argv) from None
+            except OSError as error:
+                raise not_started(name, error) from None
+        else:
+            options = {"Detach": False, "Tty": False}
+            frames = self._api.call("POST", start, document=options, timeout=timeout, what=argv).content
+        out, err = Frames().split(frames)
+        code = self._api.call("GET", f"/exec/{session}/json").json()["ExitCode"]
+        return int(code), out.decode(errors="replace"), err.decode(errors="replace")
 
     def writable_layer(self, name: str) -> Path | None:
         """GraphDriver of podman-container-inspect(1); only the overlay driver has an UpperDir."""
@@ -252,16 +267,14 @@ class PodmanEngine:
         return Path(upper) if upper else None
 
     def console(self, name: str) -> str:
-        from podman.api.output_utils import demux_output
-
         answer = self._api.call(
             "GET",
             f"/containers/{name}/logs",
             params={"stdout": "true", "stderr": "true", "tail": "30"},
             accept=(404,),
         )
-        out, err = demux_output(answer.content) if answer.status_code == 200 else (b"", b"")
-        return ((out or b"") + (err or b"")).decode(errors="replace")
+        out, err = Frames().split(answer.content if answer.status_code == 200 else b"")
+        return (out + err).decode(errors="replace")
 
     def close(self) -> None:
         self._api.close()

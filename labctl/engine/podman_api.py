@@ -66,16 +66,7 @@ class Api:
             answer = send(path, params=params, headers=headers, timeout=timeout, **payload)
         except requests.exceptions.RequestException as error:
             if _is_timeout(error):
-                raise TimedOut(
-                    Text(
-                        "podman did not answer the API request {method} {path} within {seconds:.0f} s.",
-                        method=method,
-                        path=path,
-                        seconds=timeout,
-                    ),
-                    details=shlex.join(what),
-                    code="podman.timeout",
-                ) from None
+                raise timed_out(method, path, timeout, what) from None
             raise ActionFailed(
                 Text("The lab's podman service does not answer ({error}).", error=type(error).__name__),
                 details=str(error),
@@ -98,6 +89,20 @@ class Api:
         if client is not None:
             client.close()
             self._local.client = None
+
+
+def timed_out(method: str, path: str, seconds: float, what: Sequence[str]) -> TimedOut:
+    """The error for a request without an answer. what: the command that it runs."""
+    return TimedOut(
+        Text(
+            "podman did not answer the API request {method} {path} within {seconds:.0f} s.",
+            method=method,
+            path=path,
+            seconds=seconds,
+        ),
+        details=shlex.join(what),
+        code="podman.timeout",
+    )
 
 
 def _is_timeout(error: BaseException | None) -> bool:

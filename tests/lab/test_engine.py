@@ -17,13 +17,27 @@ from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 from tests.rig.driver import TIMEOUT, Driver
 from tests.rig.engine_contract import *  # noqa: F403  the tests themselves
-from tests.rig.engine_contract import NAME, TARGET, TROUBLE, Bench, State
+from tests.rig.engine_contract import (
+    CHECKSUM,
+    FILE_TO_STDERR,
+    NAME,
+    TARGET,
+    TROUBLE,
+    Bench,
+    State,
+    checksum,
+    large_text,
+)
 
 
 def _fake(lab: Lab) -> Iterator[Bench]:
     engine = FakeEngine(strict=False)
     engine.script(TROUBLE, Result(tuple(TROUBLE), 3, "out\n", "err\n"))
     engine.script(["cat"], lambda words, stdin: Result(words, 0, stdin or "", ""))
+    engine.script(CHECKSUM, lambda words, stdin: Result(words, 0, f"{checksum(stdin)}  -\n", ""))
+    engine.script(
+        FILE_TO_STDERR, lambda words, _: Result(words, 0, "", engine.node("node1").get(words[-1]).decode())
+    )
     yield Bench(engine, lab, "an-image")
 
 
@@ -55,6 +69,15 @@ def test_a_hanging_command_leaves_nothing_behind(bench: Bench) -> None:
     with pytest.raises(TimedOut, match="sleep on node1 did not finish within 1 s"):
         node.run(["sleep", "4242"], timeout=1)
     assert node.run(["pgrep", "-f", "^sleep 4242"], timeout=10, check=False).rc == 1
+
+
+@ONLY_PODMAN
+def test_a_command_that_ignores_its_input_and_sigterm_is_killed(bench: Bench) -> None:
+    bench.on()
+    node = bench.engine.node("node1")
+    with pytest.raises(TimedOut, match="sh on node1 did not finish within 1 s"):
+        node.run(["sh", "-c", "trap '' TERM; sleep 4243"], timeout=1, stdin=large_text(2_000_000))
+    assert node.run(["pgrep", "-f", "^sleep 4243"], timeout=10, check=False).rc == 1
 
 
 @ONLY_PODMAN

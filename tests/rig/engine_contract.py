@@ -6,13 +6,15 @@ libvirt: each brings the fixture `lasting`, a Bench.
 
 from __future__ import annotations
 
+import hashlib
+import random
 from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
 
 from labctl.description.model import Lab
-from labctl.engine.base import Appliance, Engine, File, State
+from labctl.engine.base import Appliance, Engine, File, Node, State
 from labctl.errors import ActionFailed, CommandFailed
 from labctl.wait import wait_until
 from tests.rig.driver import TIMEOUT
@@ -20,6 +22,45 @@ from tests.rig.driver import TIMEOUT
 NAME = "t-engine"
 TROUBLE = ["sh", "-c", "echo out; echo err >&2; exit 3"]
 MARKER = File("/etc/t-marker", b"made before the first start\n", mode=0o600)
+LARGE_BYTES = 20_000_000
+LARGE_SECONDS = 120.0
+LARGE_FILE = "/root/t-large"
+CHECKSUM = ["sha256sum"]
+FILE_TO_STDERR = ["sh", "-c", 'cat "$0" >&2', LARGE_FILE]
+
+
+def large_text(size: int = LARGE_BYTES) -> str:
+    """At least `size` bytes of random UTF-8: characters of one to three bytes, control characters too."""
+    alphabet = [chr(code) for code in (*range(0x180), *range(0xAC00, 0xAC80))]
+    return "".join(random.Random(0).choices(alphabet, k=size * 51 // 100))  # noqa: S311
+
+
+def checksum(data: str | bytes) -> str:
+    """Compared instead of the data, whose difference pytest would try to print."""
+    return hashlib.sha256(data.encode() if isinstance(data, str) else data).hexdigest()
+
+
+def check_large_io(node: Node, size: int = LARGE_BYTES) -> None:
+    """Input, output, both at once, unread input and files of this size pass intact. The node must be on."""
+    text = large_text(size)
+    data, expected = text.encode(), checksum(text)
+    assert len(data) >= size
+
+    assert node.run(CHECKSUM, timeout=LARGE_SECONDS, stdin=text).stdout.split()[0] == expected
+
+    both = node.run(["cat"], timeout=LARGE_SECONDS, stdin=text)
+    assert (checksum(both.stdout), both.stderr) == (expected, "")
+
+    unread = node.run(TROUBLE, timeout=LARGE_SECONDS, stdin=text, check=False)
+    assert (unread.rc, unread.stdout, unread.stderr) == (3, "out\n", "err\n")
+
+    node.put([File(LARGE_FILE, data)])
+    try:
+        assert checksum(node.get(LARGE_FILE)) == expected
+        errors = node.run(FILE_TO_STDERR, timeout=LARGE_SECONDS)
+        assert (errors.stdout, checksum(errors.stderr)) == ("", expected)
+    finally:
+        node.run(["rm", "-f", LARGE_FILE], timeout=TIMEOUT)
 
 
 class Bench:
@@ -110,6 +151,11 @@ def test_run_hands_over_stdin(bench: Bench) -> None:
     bench.on()
     told = "a 'line' with \"marks\" and $dollars\nand another"
     assert bench.engine.node("node1").run(["cat"], timeout=10, stdin=told).stdout == told
+
+
+def test_input_and_output_of_any_size(bench: Bench) -> None:
+    bench.on()
+    check_large_io(bench.engine.node("node1"))
 
 
 @pytest.mark.parametrize("on", [True, False], ids=["on", "off"])

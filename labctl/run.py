@@ -14,6 +14,7 @@ import pwd
 import shlex
 import signal
 import subprocess
+import sys
 import threading
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -59,6 +60,14 @@ class Result:
         if not self.ok:
             raise CommandFailed(Text("{tool} failed.", tool=self.argv[0]), details=self.describe())
         return self
+
+
+def python_module(module: str, *arguments: str) -> list[str]:
+    """The command that runs a module with this interpreter.
+
+    -P keeps the current directory off sys.path: labctl runs as root, wherever the user happens to be.
+    """
+    return [sys.executable, "-P", "-m", module, *arguments]
 
 
 def run(

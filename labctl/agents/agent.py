@@ -137,7 +137,7 @@ class Agent:
         self._kill(host, "AGENT_PLAN=.*", 0, "wait")
 
     def _kill(self, host: Host, pattern: str, seconds: float, rule: str) -> list[str]:
-        argv = ["python3", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
+        argv = ["python3", "-IS", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
         killed = self.engine.node(host.name).run(argv, timeout=HELPER_SECONDS + GRACE)
         return sorted(set(killed.stdout.splitlines()))
 

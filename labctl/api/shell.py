@@ -16,7 +16,7 @@ from labctl.lab.channel import Channel, HostTerminal, open_channel
 from labctl.lab.transport import SSH_FAILED, marked
 from labctl.text import Text
 
-__all__ = ["Channel", "NodeShell", "open_program", "open_shell"]
+__all__ = ["Channel", "NodeShell", "open_module", "open_shell"]
 
 # The node shut down (SIGHUP, SIGKILL, SIGTERM), or ssh lost it.
 CUT_OFF = (None, -1, 129, 137, 143, SSH_FAILED)
@@ -73,8 +73,11 @@ def open_shell(lab: LabHandle, node: str, size: tuple[int, int]) -> NodeShell:
 
 
 @operation
-def open_program(
-    _lab: LabHandle, argv: Sequence[str], size: tuple[int, int], environment: Mapping[str, str]
+def open_module(
+    _lab: LabHandle, command: Sequence[str], size: tuple[int, int], environment: Mapping[str, str]
 ) -> Channel:
-    """Run a program of the host on a terminal, with the lab's state directory."""
-    return HostTerminal(argv, size, environment)
+    """Run a Python module on a terminal of the host, with the lab's state directory.
+
+    command: the module's name and its arguments.
+    """
+    return HostTerminal(run.python_module(*command), size, environment)

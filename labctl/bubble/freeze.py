@@ -10,7 +10,6 @@ from __future__ import annotations
 import contextlib
 import os
 import select
-import sys
 import time
 from pathlib import Path
 from types import TracebackType
@@ -19,7 +18,7 @@ import labctl
 from labctl.bubble.start import cgroup2_mounts
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.paths import LabPaths
-from labctl.run import kill_group, spawn
+from labctl.run import kill_group, python_module, spawn
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -59,7 +58,7 @@ class Freezer:
         self._answers, answers = os.pipe()
         try:
             self._guard = spawn(
-                [sys.executable, "-m", GUARD, str(found), str(longest), str(commands), str(answers)],
+                python_module(GUARD, str(found), str(longest), str(commands), str(answers)),
                 log_file=paths.logs / "freeze.log",
                 env={"PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent)},
                 pass_fds=(commands, answers),

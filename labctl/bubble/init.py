@@ -33,7 +33,7 @@ from labctl.errors import LabError
 from labctl.host.callers import CONNECTIONS
 from labctl.host.cgroups import REMOUNTED
 from labctl.paths import LabPaths
-from labctl.run import run, spawn
+from labctl.run import python_module, run, spawn
 
 log = logging.getLogger("labctl.bubble")
 
@@ -233,17 +233,16 @@ class Services:
         listeners: list[tuple[Forward, socket.socket]],
         host: HostHandles,
     ) -> None:
-        python = [sys.executable, "-m"]
         ports = [at.fileno() for _, at in listeners]
         namespaces = [f"--mount=/proc/self/fd/{host.mounts}", f"--net=/proc/self/fd/{host.network}"]
         inherited = [host.network, host.connections, *ports]
         commands: dict[str, list[str]] = {
             "podman": [*settings.podman, "system", "service", "--time", "0", f"unix://{settings.socket}"],
-            "labd": [*python, "labctl.bubble.labd", str(settings_file), *map(str, inherited)],
+            "labd": python_module("labctl.bubble.labd", str(settings_file), *map(str, inherited)),
             # It hands questions for names to the server in /etc/resolv.conf (libslirp, get_dns_addr):
             # that must be the host's file, as it is at that moment. Ours names this service.
             "outside": ["nsenter", *namespaces, "--", *settings.outside] if settings.outside else [],
-            "wires": [*python, "labctl.bubble.wires", settings.wires] if settings.wires else [],
+            "wires": python_module("labctl.bubble.wires", settings.wires) if settings.wires else [],
             "exports": settings.exports,
             "libvirtd": settings.libvirtd,
         }

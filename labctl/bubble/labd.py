@@ -33,6 +33,7 @@ from labctl.faults.base import DaemonAccess
 from labctl.faults.server import FaultServer
 from labctl.host.callers import PeerUidFilter
 from labctl.paths import LabPaths
+from labctl.run import python_module
 from labctl.storage.base import LIO
 from labctl.storage.cut import cut, cut_by_machine
 from labctl.storage.lio_daemon import LioKeeper
@@ -103,8 +104,8 @@ async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], peer_fil
 
     SIGHUP restarts the daemon with changed settings (labctl.bubble.daemon).
     """
-    again = [sys.executable, "-m", "labctl.bubble.labd", *sys.argv[1:]]
-    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, sys.executable, again)
+    again = python_module("labctl.bubble.labd", *sys.argv[1:])
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, again[0], again)
     servers = [
         await start_forwarding(listener, to.address, to.port, peer_filter) for to, listener in forwards
     ]

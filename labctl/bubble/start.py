@@ -11,7 +11,6 @@ import json
 import os
 import signal
 import socket
-import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,7 +21,7 @@ from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host import processes
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.paths import LabPaths
-from labctl.run import spawn
+from labctl.run import python_module, spawn
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -99,7 +98,7 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
     before = podman_log.stat().st_size if podman_log.exists() else 0
     ours = [] if lasting else ["setpriv", "--pdeathsig", "KILL"]
     process = spawn(
-        [*ours, *unshare(*PRIVATE), sys.executable, "-m", MODULE, str(settings_file)],
+        [*ours, *unshare(*PRIVATE), *python_module(MODULE, str(settings_file))],
         log_file=log_file,
         env=settings.environment,
     )

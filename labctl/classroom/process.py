@@ -8,7 +8,6 @@ import os
 import re
 import socket
 import ssl
-import sys
 import threading
 from collections.abc import Iterator
 
@@ -134,7 +133,7 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     libraries(say)
     say(Text("starting the gateway"))
     log = store.directory / "gateway.log"
-    argv = [sys.executable, "-P", "-m", "labctl", "class", "serve", "--class", store.name]
+    argv = run.python_module("labctl", "class", "serve", "--class", store.name)
     child = run.spawn(argv, log_file=log)
     threading.Thread(target=child.wait, daemon=True).start()  # reaps it if it ends before this process
     wait_until(

@@ -149,7 +149,7 @@ def execute(arguments: list[str], labs: Collection[str]) -> int:
         if message := error.format_message():
             console.error(UsageError(explained(message), fix=f"labctl {arguments[0]} --help"))
         return USAGE
-    return run.attach([sys.executable, "-P", "-m", "labctl", *arguments])
+    return run.attach(run.python_module("labctl", *arguments))
 
 
 def _print_help() -> None:

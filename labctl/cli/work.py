@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl import console, run
 from labctl.cli import course_output
 from labctl.cli.check import check
 from labctl.cli.course_options import CourseOption, LangOption, open_course
@@ -77,7 +77,7 @@ def work(
 def _shell(exercise: Assignment, *, on_host: bool) -> list[str]:
     """The command for the pane's pseudo-terminal, which needs a process of its own."""
     if not on_host:
-        return [sys.executable, "-m", "labctl", exercise.access, exercise.node, "--lab", exercise.lab]
+        return run.python_module("labctl", exercise.access, exercise.node, "--lab", exercise.lab)
     from labctl.api.terminal import host_shell
 
     console.prose(

@@ -29,11 +29,11 @@ def try_port(
     """
     program = scripts.source("port.py")
     try:
-        listen = ["python3", "-c", program, "listen", protocol, str(port), str(pace)]
+        listen = ["python3", "-IS", "-c", program, "listen", protocol, str(port), str(pace)]
         listening = target.run(listen, timeout=SECONDS, check=False)
         if not listening.ok:
             return "untried", SLOW if listening.rc in TIMEOUT_CODES else listening.stderr.strip()
-        ask = ["python3", "-c", program, "knock", protocol, address, str(port), str(pace)]
+        ask = ["python3", "-IS", "-c", program, "knock", protocol, address, str(port), str(pace)]
         answer = source.run(ask, timeout=SECONDS, check=False)
     except LabError as error:
         return "untried", error.message

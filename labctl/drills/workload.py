@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import sys
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -15,7 +14,7 @@ from labctl.drills import ledger
 from labctl.drills.ledger import Answer
 from labctl.errors import TimedOut
 from labctl.paths import LabPaths
-from labctl.run import kill_group, spawn
+from labctl.run import kill_group, python_module, spawn
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -33,7 +32,7 @@ class Workload:
             old.unlink(missing_ok=True)
         reader, self._writer = os.pipe()
         # The client uses the lab's network and the host's programs.
-        python = [*bubble.enter("--net"), sys.executable, "-m", CLIENT]
+        python = [*bubble.enter("--net"), *python_module(CLIENT)]
         argv = [*python, action, str(self._ledger), str(pace), *arguments]
         package = str(Path(labctl.__file__).resolve().parent.parent)
         try:

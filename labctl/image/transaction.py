@@ -94,7 +94,7 @@ class Transaction:
 def transaction(store: ImageStore, say: ProgressCallback) -> Iterator[Transaction]:
     """Lock the store for a transfer, and clean up after it. Raises NotPermitted, TimedOut."""
     current = Transaction(store)
-    with run.cleanup_on_exit([sys.executable, "-m", __name__, str(store.root)]), store.locked(say):
+    with run.cleanup_on_exit(run.python_module(__name__, str(store.root))), store.locked(say):
         current.clean_up()
         current.scratch.mkdir(exist_ok=True)
         try:

@@ -71,7 +71,8 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     Neither podman nor ssh stops a command in the node when its client goes away.
     """
     mark = secrets.token_hex(8)
-    return ["sh", "-c", MARKED, "sh", mark, *argv], ["python3", "-c", scripts.source("end_command.py"), mark]
+    end = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
+    return ["sh", "-c", MARKED, "sh", mark, *argv], end
 
 
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import abc
 import logging
 import secrets
-import sys
 from collections.abc import Mapping
 from contextlib import ExitStack
 from typing import Any, Final
@@ -133,7 +132,7 @@ class OwnLab(LabProvider):
         self.release()
         if self._guarded:
             down = ["down", "--lab", self.lab.name, "--wait", str(LOCK_SECONDS)]
-            self._cleanup.enter_context(run.cleanup_on_exit([sys.executable, "-m", "labctl", *down]))
+            self._cleanup.enter_context(run.cleanup_on_exit(run.python_module("labctl", *down)))
         self._cleanup.callback(self.lab.down, lock_timeout=LOCK_SECONDS)
         try:
             Lab.up(self.lab.name, context=self.lab.context, snapshot=False, keep_on_error=True, **options)

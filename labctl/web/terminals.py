@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import re
-import sys
 from collections.abc import Callable
 from functools import partial
 
@@ -94,14 +93,14 @@ class Terminals:
 
     def _prompt(self, size: tuple[int, int]) -> shell.Channel:
         language, home = f"/proc/{os.getpid()}/fd/{self._language}", self._settings.home
-        argv = [sys.executable, "-P", "-m", "labctl.cli.prompt", self._lab.name, home.name, language]
+        command = ["labctl.cli.prompt", self._lab.name, home.name, language]
         environment = {
             "LABCTL_COURSE": os.pathsep.join(map(str, self._settings.courses)),
             "LABCTL_STUDENT": home.context.student,
             "SUDO_UID": home.context.owner,
         }
         given = {name: str(value) for name, value in environment.items() if value not in (None, "")}
-        return shell.open_program(self._lab, argv, size, given)
+        return shell.open_module(self._lab, command, size, given)
 
     def _post(self) -> None:
         listed = [

@@ -30,6 +30,7 @@ HOST_PROGRAMS = (
 # With STANDIN_PIP its own pip installs into other environments, too.
 PYTHON = r"""#!/bin/sh
 log() { printf '%s\n' "$*" >>"$STANDIN_LOG"; }
+[ "$1" != -P ] || shift
 case "$*" in
     *"-m pip --version") exit 0 ;;
     "-m pip --python"*)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import ast
 import functools
 import graphlib
+import re
 import sys
 from pathlib import Path
 
@@ -127,6 +128,8 @@ OTHER_WAYS_TO_START_A_PROGRAM = {
     "asyncio.create_subprocess_exec", "asyncio.create_subprocess_shell",
 }  # fmt: skip
 
+UNSAFE_PYTHON = re.compile(r'(?<!"sudo", )(sys\.executable|"python3"),\s+"-[cm]?"')
+
 
 def module_files() -> dict[str, Path]:
     files = {}
@@ -184,6 +187,8 @@ def violations(module: str, source: str, *, package: bool = False) -> list[str]:
     started = [name for name in attributes if name in OTHER_WAYS_TO_START_A_PROGRAM]
     if "ThreadPoolExecutor" in source and not module.startswith(("labctl.threads", "labctl.guest")):
         found.append(f"{module} uses ThreadPoolExecutor: only labctl.threads.ThreadPool keeps the context")
+    if module != "labctl.run" and not module.startswith("labctl.guest") and UNSAFE_PYTHON.search(source):
+        found.append(f"{module} lets Python import from the current directory: use run.python_module or -I")
     return found + [f"{module} uses {name}: programs start in labctl.run" for name in started]
 
 
@@ -249,6 +254,8 @@ def test_nothing_imports_the_command_line() -> None:
         ("labctl.cli.up", "from labctl.lab import apply"),
         ("labctl.api.up", "from labctl import console"),
         ("labctl.lab.apply", "from concurrent.futures import ThreadPoolExecutor"),
+        ("labctl.cli.work", 'argv = [sys.executable, "-m", "labctl"]'),
+        ("labctl.lab.transport", 'argv = ["python3", "-c", source]'),
         ("labctl.nowhere", "import labctl.errors"),
     ],
 )

@@ -16,7 +16,7 @@ from labctl.api.logs import UNTIL_END_OF_INPUT
 from labctl.errors import TimedOut
 from labctl.guest import scripts
 from labctl.lab.transport import MARKED
-from labctl.run import Process, attach, run, spawn, stream
+from labctl.run import Process, attach, python_module, run, spawn, stream
 from labctl.wait import wait_until
 
 ROOT = Path(__file__).parents[2]
@@ -26,6 +26,11 @@ def test_a_command_whose_output_somebody_holds_times_out_all_the_same() -> None:
     """As sync(1) does, which no signal ends while it waits for a slow disk."""
     with pytest.raises(TimedOut, match="did not finish within"):
         run(["sh", "-c", "setsid sleep 6 & sleep 6"], timeout=0.2)
+
+
+def test_a_python_module_imports_nothing_from_the_current_directory(tmp_path: Path) -> None:
+    (tmp_path / "typer.py").write_text("raise SystemExit(42)")
+    assert run(python_module("labctl", "--version"), cwd=tmp_path, timeout=60, check=False).rc == 0
 
 
 def test_a_command_ended_by_a_signal_has_a_shells_exit_code() -> None:
@@ -52,7 +57,8 @@ def test_a_command_on_the_terminal_ends_with_labctl(tmp_path: Path) -> None:
 
 
 def test_what_follows_a_journal_ends_with_its_reader() -> None:
-    run(["sh", "-c", UNTIL_END_OF_INPUT, "sh", "sleep", "60"], stdin="", timeout=10, check=False)
+    result = run(["sh", "-c", UNTIL_END_OF_INPUT, "sh", "sleep", "60"], stdin="", timeout=10, check=False)
+    assert (result.rc, result.stderr) == (-signal.SIGTERM, "")
 
 
 def test_what_follows_a_journal_may_end_by_itself() -> None:

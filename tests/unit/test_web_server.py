@@ -57,7 +57,7 @@ def client(tmp_path_factory):
 @pytest.fixture
 def host_shell(client, monkeypatch):
     """The labctl terminal runs sh, so that terminals can be tested without a node."""
-    monkeypatch.setattr(shell, "open_program", lambda _, argv, size, env: HostTerminal(["sh"], size))
+    monkeypatch.setattr(shell, "open_module", lambda _, command, size, env: HostTerminal(["sh"], size))
     yield
     for name in ("_labctl", "_labctl~2"):
         client.request("DELETE", f"terminals/{name}")

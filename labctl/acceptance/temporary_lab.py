@@ -6,7 +6,6 @@ Run as a module, this removes the lab of a labctl that was interrupted or killed
 from __future__ import annotations
 
 import shutil
-import sys
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from pathlib import Path
@@ -30,7 +29,7 @@ JOURNAL = ("journalctl", "--no-pager", "--lines=2000")
 def reserved(say: ProgressCallback) -> Iterator[None]:
     """Let the block create the lab NAME, and remove it afterwards. Raises TimedOut."""
     # A separate process cleans up, because this one may be killed.
-    with run.cleanup_on_exit([sys.executable, "-m", __name__]), _locked(LOCK_SECONDS, say):
+    with run.cleanup_on_exit(run.python_module(__name__)), _locked(LOCK_SECONDS, say):
         _remove()  # left by a power failure
         yield
         _remove()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import secrets
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
@@ -27,7 +26,7 @@ def removed_on_exit(lab: LabHandle) -> Iterator[None]:
     with lab.context.active():
         state = f"LABCTL_STATE={state_root()}"
     arguments = ["down", "--lab", lab.name, "--wait", str(LOCK_SECONDS)]
-    with run.cleanup_on_exit(["env", state, sys.executable, "-P", "-m", "labctl", *arguments]):
+    with run.cleanup_on_exit(["env", state, *run.python_module("labctl", *arguments)]):
         try:
             yield
         finally:

@@ -11,9 +11,10 @@ from typing import Any, Final
 
 import pytest
 
-from labctl import events, run
+from labctl import events
 from labctl.api.handle import require_root
 from labctl.api.lab import Lab
+from labctl.api.temporary import LOCK_SECONDS, random_name, removed_on_exit
 from labctl.context import Context
 from labctl.errors import LabError
 from labctl.pytest_plugin.marker import LabRequest, Setup
@@ -21,7 +22,6 @@ from labctl.pytest_plugin.marker import LabRequest, Setup
 log = logging.getLogger(__package__)
 
 INITIAL: Final = "before-pytest"
-LOCK_SECONDS: Final = 60
 
 
 def provider_for(config: pytest.Config) -> LabProvider:
@@ -30,8 +30,7 @@ def provider_for(config: pytest.Config) -> LabProvider:
     context = Context(on_event=_log_event)
     if name := config.getoption("lab_use"):
         return BorrowedLab(Lab(name, context))
-    # A random name keeps runs and xdist workers apart, and is never that of a user's lab.
-    lab = Lab(f"{config.getini('lab_prefix')}-{secrets.token_hex(4)}", context)
+    lab = Lab(random_name(config.getini("lab_prefix")), context)
     return OwnLab(lab, guarded=not config.getoption("lab_keep"))
 
 
@@ -131,9 +130,9 @@ class OwnLab(LabProvider):
                 raise earlier
         self.release()
         if self._guarded:
-            down = ["down", "--lab", self.lab.name, "--wait", str(LOCK_SECONDS)]
-            self._cleanup.enter_context(run.cleanup_on_exit(run.python_module("labctl", *down)))
-        self._cleanup.callback(self.lab.down, lock_timeout=LOCK_SECONDS)
+            self._cleanup.enter_context(removed_on_exit(self.lab))
+        else:
+            self._cleanup.callback(self.lab.down, lock_timeout=LOCK_SECONDS)
         try:
             Lab.up(self.lab.name, context=self.lab.context, snapshot=False, keep_on_error=True, **options)
         except LabError as error:

@@ -360,10 +360,13 @@ def test_the_package_managers_output_goes_to_a_log(only_apt: Clone, words: tuple
     assert "Unpacking" in (only_apt.root / ".venv-packages.log").read_text()
 
 
-def test_of_the_class_commands_only_up_installs(only_apt: Clone) -> None:
+@pytest.mark.parametrize(
+    ("group", "other", "installing"), [("class", "status", "up"), ("exercise", "list", "test")]
+)
+def test_only_the_subcommand_that_creates_labs_installs(only_apt: Clone, group, other, installing) -> None:
     lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in"))
-    for words, calls in ((("status",), 0), (("up", "roster.csv"), 1)):
-        assert only_apt.lab("class", *words).rc == 0
+    for words, calls in (((other,), 0), ((installing, "argument"), 1)):
+        assert only_apt.lab(group, *words).rc == 0
         assert sum(line.startswith("apt") for line in only_apt.log()) == calls
 
 

@@ -1,10 +1,9 @@
-"""What holds for all tests: the language, which ones make real labs, and when those are skipped."""
+"""What holds for all tests: the plugins, the language and the student."""
 
 from __future__ import annotations
 
 import os
 import signal
-from pathlib import Path
 
 import pytest
 
@@ -12,10 +11,6 @@ from labctl.course import student
 
 pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs", "tests.rig.labs"]
 pytest.register_assert_rewrite("tests.rig")
-
-TESTS = Path(__file__).parent
-WITHOUT_A_LAB = (TESTS / "lint", TESTS / "unit")
-SKIP = "LABCTL_SKIP_LAB_TESTS"
 
 
 def pytest_configure(config):
@@ -38,14 +33,3 @@ def student_of_the_tests():
         yield name
     if os.geteuid() == 0:
         student.delete(name)
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
-    """Mark the tests that make real labs; skip them only for a reason that somebody gave."""
-    reason = os.environ.get(SKIP)
-    for item in items:
-        if not any(item.path.is_relative_to(folder) for folder in WITHOUT_A_LAB):
-            item.add_marker(pytest.mark.lab)
-            if reason:
-                item.add_marker(pytest.mark.skip(reason=f"{SKIP}: {reason}"))

@@ -99,6 +99,7 @@ def test_up_again_changes_nothing(lab: Driver) -> None:
     assert {node: lab.started(node) for node in ALL} == before
 
 
+@pytest.mark.alone
 def test_two_labs_have_the_same_addresses(lab: Driver) -> None:
     """Each with a cluster of its own; then one goes without a trace, and the other never notices."""
     twin, mark = Driver("t-quick-twin"), uuid.uuid4().hex

@@ -22,11 +22,12 @@ from labctl.engine.base import Engine, State
 from labctl.engine.podman import PodmanEngine
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.engine import engine_of
-from labctl.paths import LabPaths, lab_paths
+from labctl.paths import LabPaths, lab_paths, state_root
 from labctl.probe.facts import ClusterView
 from labctl.run import Result, run, spawn
 from labctl.wait import wait_until
 from tests.rig.errors import error_codes
+from tests.rig.sharing import PREFIX, Share
 from tests.rig.warm import labctl_warm
 
 ROOT = Path(__file__).parents[2]
@@ -47,6 +48,9 @@ def labctl(
     return run([*LABCTL, *words], timeout=timeout, check=check, env=env, cwd=ROOT)
 
 
+SHARE = Share(state_root(), lambda name: labctl("down", "--lab", name, "--wait", "60"))
+
+
 def refused(result: Result, code: int, *words: str, error: str = "", fix: str = "") -> None:
     """It failed with this exit code and error code, printed these words and this fix, and no traceback."""
     assert "Traceback" not in result.stderr + result.stdout, result.stderr
@@ -65,10 +69,11 @@ def dos(document: dict[str, Any]) -> list[tuple[str, str]]:
 
 
 class Driver:
-    """One lab."""
+    """One lab. Its name belongs to this process until the lab is down and the test file has ended."""
 
     def __init__(self, name: str) -> None:
-        assert name.startswith("t-")
+        assert name.startswith(PREFIX)
+        SHARE.claim(name)
         self.name = name
         self.log = ROOT  # where started commands write; the fixture sets it
         self.timeout = TIMEOUT  # s; a lab of emulated machines takes longer
@@ -101,10 +106,10 @@ class Driver:
 
     def down(self) -> Result:
         """Take the lab down; the connection to its podman goes with it."""
-        self._let_go()
+        self.disconnect()
         return self("down", "--wait", "60")
 
-    def _let_go(self) -> None:
+    def disconnect(self) -> None:
         if self._engine is not None:
             self._engine.close()
             self._engine = None
@@ -116,7 +121,7 @@ class Driver:
     def snapshot(self, verb: str, *words: str, timeout: float = 0, check: bool = True) -> Result:
         """labctl snapshot VERB WORDS. A restore starts the lab's podman and libvirt anew."""
         if verb == "restore":
-            self._let_go()
+            self.disconnect()
         words = ("snapshot", verb, *words, "--lab", self.name)
         return labctl(*words, timeout=timeout or self.timeout, check=check)
 

@@ -2,28 +2,28 @@
 
 from __future__ import annotations
 
-import fcntl
-import json
 import os
 from collections.abc import Callable, Generator, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
-from typing import IO
 
 import pytest
 
 from labctl.acceptance.selection import select
-from labctl.errors import LabError, TimedOut
+from labctl.errors import LabError
 from labctl.image.build import node_tag
 from labctl.lab.options import Options
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.paths import state_root
-from labctl.wait import wait_until
-from tests.rig.driver import FAMILY, Driver, labctl
+from tests.rig.driver import FAMILY, SHARE, Driver
+from tests.rig.schedule import uses
+from tests.rig.tiers import has_marker, makes_labs
 
 MakeLab = Callable[[str], Driver]
-LOCK = ".tests.lock"
+CURRENT_FILE = pytest.StashKey[Path]()
+# How to remove each lab that outlives a test file, by the fixture that provides it.
+KEPT = pytest.StashKey[dict[str, Callable[[], object]]]()
 LOG_TAIL = 4000  # bytes of each log of a lab that a failure shows
 
 
@@ -39,56 +39,68 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
     return report
 
 
-def sweep() -> None:
-    """End every lab of the tests, whatever state it is in."""
-    for lab in json.loads(labctl("ls", "--json").stdout)["labs"]:
-        if lab["lab"].startswith("t-"):
-            labctl("down", "--lab", lab["lab"], "--wait", "60")
+def _tests_of_file(item: pytest.Item | None) -> list[pytest.Item]:
+    return [other for other in item.session.items if other.path == item.path] if item else []
 
 
-def _lock() -> IO[str] | None:
-    """Lock the names of the tests' labs; None while another run has them, or has just removed the file."""
-    path = state_root() / LOCK
-    path.parent.mkdir(parents=True, exist_ok=True)
-    file = path.open("w")
-    with suppress(BlockingIOError, FileNotFoundError):
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        if os.path.samestat(path.stat(), os.fstat(file.fileno())):
-            return file
-    file.close()
-    return None
+def _needs_host_alone(item: pytest.Item) -> bool:
+    return makes_labs(item) and any(has_marker(test, "alone") for test in _tests_of_file(item))
 
 
-@contextmanager
-def no_other_run(timeout: float) -> Iterator[None]:
-    """The names of the tests' labs belong to one run at a time; before and after it there are none.
-
-    Raises TimedOut when another run has them for so many seconds.
-    """
-    with wait_until("another run of the tests to end", _lock, timeout=timeout, every=1.0):
-        sweep()
-        yield
-        sweep()
-        (state_root() / LOCK).unlink(missing_ok=True)
+def pytest_configure(config: pytest.Config) -> None:
+    config.stash[KEPT] = {}
 
 
-@pytest.fixture(scope="session")
-def image() -> Iterator[str]:
-    """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
-    with no_other_run(timeout=7200):
-        lab = Options(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
-        try:
-            family = select(lab, Request(lab.name), Progress(print)).family
-        except LabError as error:
-            pytest.fail(str(error)[-4000:], pytrace=False)
-        yield node_tag(family)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Processes take turns by file, because a file's fixtures keep labs between its tests."""
+    if makes_labs(item) and item.config.stash.get(CURRENT_FILE, None) != item.path:
+        SHARE.begin_turn(alone=_needs_host_alone(item))
+        item.config.stash[CURRENT_FILE] = item.path
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
+    provider = (getattr(item, "funcargs", None) or {}).get("_lab_provider")
+    if provider and not item.config.getoption("lab_keep"):
+        item.config.stash[KEPT]["_lab_provider"] = provider.release
+    try:
+        return (yield)
+    finally:
+        if makes_labs(item) and (nextitem is None or nextitem.path != item.path):
+            _end_file(item.config, nextitem)
+
+
+def _end_file(config: pytest.Config, nextitem: pytest.Item | None) -> None:
+    """A process has one lab at a time, so a shared lab stays only if the next file uses it."""
+    kept, following = config.stash[KEPT], _tests_of_file(nextitem)
+    for fixture in [fixture for fixture in kept if not uses(following, fixture)]:
+        kept.pop(fixture)()
+    SHARE.release_unused_names()
+    if nextitem is None or not makes_labs(nextitem):
+        _leave_host(config)
+
+
+def _leave_host(config: pytest.Config) -> None:
+    if not config.getoption("lab_keep"):
+        SHARE.close()
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
-    """After Ctrl-C, a process with labs (xdist) has ten seconds to end them: end what it has left."""
-    if not hasattr(config, "workerinput") and (state_root() / LOCK).exists():
-        with suppress(TimedOut), no_other_run(timeout=0):
-            pass
+    """After Ctrl-C, xdist gives its workers ten seconds to end their labs: remove what they have left."""
+    _leave_host(config)
+    if config.pluginmanager.has_plugin("dsession") and os.geteuid() == 0 and not config.getoption("lab_keep"):
+        SHARE.sweep()
+
+
+@pytest.fixture(scope="session")
+def image() -> str:
+    """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
+    lab = Options(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
+    try:
+        family = select(lab, Request(lab.name), Progress(print)).family
+    except LabError as error:
+        pytest.fail(str(error)[-4000:], pytrace=False)
+    return node_tag(family)
 
 
 @pytest.fixture
@@ -107,13 +119,16 @@ def make_lab(image: str, tmp_path: Path) -> Iterator[MakeLab]:
         lab.down()
 
 
-@pytest.fixture(scope="session")
-def _main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
+@pytest.fixture(scope="module")
+def _main(
+    image: str, tmp_path_factory: pytest.TempPathFactory, pytestconfig: pytest.Config
+) -> Iterator[Driver]:
     lab = Driver("t-main")
     lab.log = tmp_path_factory.mktemp("t-main")
+    pytestconfig.stash[KEPT]["_main"] = lab.down
     lab.up()
     yield lab
-    lab.down()
+    lab.disconnect()
 
 
 @pytest.fixture
@@ -126,5 +141,4 @@ def main(_main: Driver) -> Iterator[Driver]:
 @pytest.fixture(scope="module")
 def calm(_main: Driver) -> Driver:
     """The same lab, for tests that only look."""
-    _main.up()
     return _main

@@ -1,78 +1,135 @@
-"""Which tests a run takes, in which order, and how many processes share them.
+"""Which tests a run takes, and in how many processes.
 
-A path, -k or -m choose tests as always. Without them it is the quick run, and with --all every test, in two
-processes: one for the real labs, which mostly wait, and one for everything else.
+Without arguments it is the quick tier; a path, -k or -m select from all tests. --release and --all take those
+tiers and keep a record; with them, a path, -k or -m select a part. A whole tier runs in two processes.
 """
 
 from __future__ import annotations
 
+import json
+import tempfile
+from functools import cached_property
 from pathlib import Path
 
 import pytest
-from xdist.scheduler import LoadScopeScheduling
 
 from tests.rig.record import open_record
+from tests.rig.schedule import ByUnit, arrange, file_of
+from tests.rig.tiers import FOLDERS, TESTS, add_markers, has_marker
 
-TESTS = Path(__file__).parents[1]
-WITHOUT_A_LAB = ("lint", "unit")
-QUICK = (*WITHOUT_A_LAB, "quick")
-FOLDERS = (*QUICK, "lab", "machines", "hosts")  # in this order
 PROCESSES = 2
+MARKERS_OF = {"quick": ("quick",), "release": ("quick", "release")}
+TIER = pytest.StashKey[str]()
+PATHS = pytest.StashKey[list[str]]()
+PLAN = pytest.StashKey["Plan"]()
+
+
+class Plan:
+    """What collection has found. With xdist only the workers collect, and they report nothing but ids."""
+
+    def __init__(self, path):
+        self.path = path
+
+    def write(self, **content):
+        with tempfile.NamedTemporaryFile("w", dir=self.path.parent, delete=False) as file:
+            json.dump(content, file)
+        Path(file.name).replace(self.path)
+
+    def _read(self, key):
+        return json.loads(self.path.read_text())[key] if self.path.exists() else None
+
+    tier = cached_property(lambda self: self._read("tier"))  # the ids of the whole tier
+    selected = cached_property(lambda self: self._read("selected"))  # of the part, with earlier passes
+    units = cached_property(lambda self: self._read("units"))
+    without_labs = cached_property(lambda self: self._read("without_labs"))
 
 
 def pytest_addoption(parser):
     group = parser.getgroup("labctl")
-    group.addoption("--all", action="store_true", help="take every test; record what passes")
-    group.addoption("--resume", action="store_true", help="with --all: leave out what has passed")
+    group.addoption("--release", action="store_true", help="run the quick and release tiers; keep a record")
+    group.addoption("--all", action="store_true", help="run every test; keep a record")
+    group.addoption("--resume", action="store_true", help="with --release or --all: omit what has passed")
+
+
+def _tier(option, *, part):
+    """The name of the tier; empty for a plain selection of tests."""
+    if option.release and option.all:
+        raise pytest.UsageError("choose one of ./lab test release and ./lab test all")
+    if option.release or option.all:
+        return "release" if option.release else "all"
+    if option.resume:
+        raise pytest.UsageError("--resume needs a record: ./lab test release --resume, or all --resume")
+    return "" if part else "quick"
+
+
+def _test_id(config, argument):
+    """The beginning of the ids that a path on the command line selects."""
+    name, separator, rest = argument.partition("::")
+    path = (config.invocation_params.dir / name).resolve()
+    if not path.exists() or not path.is_relative_to(TESTS.resolve()):
+        raise pytest.UsageError(f"no such file or directory in {TESTS}: {argument}")
+    return f"{path.relative_to(TESTS.resolve().parent)}{separator}{rest}"
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config):
-    """Take a whole run's folders where nobody has said what to run."""
+    """A tier's tests can be in any directory, and the summary of a part needs all of them."""
     option = config.option
-    no_path = config.args_source is pytest.Config.ArgsSource.TESTPATHS
-    if option.resume and not option.all:
-        raise pytest.UsageError("only a run of all tests can be resumed: ./lab test all --resume")
-    if not option.all and (option.keyword or option.markexpr or not no_path):
-        return
-    if no_path:
-        folders = [TESTS / folder for folder in (FOLDERS if option.all else QUICK)]
-        config.args = [str(folder) for folder in folders if folder.is_dir()]
+    paths = [] if config.args_source is pytest.Config.ArgsSource.TESTPATHS else config.args
+    part = bool(paths or option.keyword or option.markexpr or option.deselect)
+    tier = config.stash[TIER] = _tier(option, part=part)
+    config.stash[PATHS] = [_test_id(config, path) for path in paths] if tier else []
+    if tier:
+        config.args = [str(TESTS / folder) for folder in FOLDERS if (TESTS / folder).is_dir()]
     if hasattr(config, "workerinput"):
+        config.stash[PLAN] = Plan(Path(config.workerinput["plan"]))
         return
-    if option.numprocesses is None and not option.usepdb:
+    folder = tempfile.TemporaryDirectory(prefix="labctl-tests-")
+    config.add_cleanup(folder.cleanup)
+    plan = config.stash[PLAN] = Plan(Path(folder.name, "plan.json"))
+    if tier and not part and option.numprocesses is None and not option.usepdb:
         option.numprocesses = PROCESSES
-    if option.all and not option.collectonly:
-        config.pluginmanager.register(open_record(resume=option.resume), "whole")
+    if tier in {"release", "all"} and not (option.collectonly or option.help):
+        config.pluginmanager.register(open_record(tier, plan, resume=option.resume, part=part), "recorder")
 
 
+def pytest_configure_node(node):
+    node.workerinput["plan"] = str(node.config.stash[PLAN].path)
+    node.workerinput["passed"] = passed_earlier(node.config)
+
+
+@pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(config, items):
-    """The cheapest tests first; with two processes the labs first, as the other process has the rest.
-
-    An idle lab uses CPU time. So the files that use the plugin's lab come first in their folder (it is
-    removed after the last of them), and the files that share the lab `_main` come last.
-    """
-    side_by_side = hasattr(config, "workerinput")
-    shared, plugin = (
-        {item.path for item in items if fixture in getattr(item, "fixturenames", ())}
-        for fixture in ("_main", "_lab_provider")
-    )
-
-    def place(item):
-        folder = item.path.relative_to(TESTS).parts[0]
-        within_folder = (item.path in shared, item.path not in plugin)
-        return (side_by_side and folder in WITHOUT_A_LAB, FOLDERS.index(folder), within_folder)
-
-    items.sort(key=place)
+    """pytest applies -k, -m and --deselect at the yield."""
+    for item in items:
+        add_markers(item)
+    if markers := MARKERS_OF.get(config.stash[TIER]):
+        keep(config, items, {item.nodeid for item in items if has_marker(item, *markers)})
+    tier = [item.nodeid for item in items]
+    if paths := config.stash[PATHS]:
+        keep(config, items, {test for test in tier if any(is_below(test, path) for path in paths)})
+    yield
+    selected = [item.nodeid for item in items]
     leave_out(config, items, passed_earlier(config))
+    units, without_labs = arrange(items, parallel=hasattr(config, "workerinput"))
+    config.stash[PLAN].write(tier=tier, selected=selected, units=units, without_labs=without_labs)
+
+
+def is_below(test_id, path):
+    return test_id == path or test_id.startswith((f"{path}/", f"{path}::", f"{path}["))
+
+
+def keep(config, items, wanted):
+    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in wanted])
+    items[:] = [item for item in items if item.nodeid in wanted]
 
 
 def passed_earlier(config):
     """The ids of the tests that a resumed run need not repeat."""
     if hasattr(config, "workerinput"):
-        return config.workerinput.get("passed", ())
-    whole = config.pluginmanager.get_plugin("whole")
-    return whole.passed if whole else ()
+        return config.workerinput["passed"]
+    recorder = config.pluginmanager.get_plugin("recorder")
+    return recorder.passed if recorder else []
 
 
 def leave_out(config, items, passed):
@@ -81,22 +138,9 @@ def leave_out(config, items, passed):
     for item in reversed(items):  # what a test builds on is above it
         if item.nodeid in wanted:
             for mark in item.iter_markers("builds_on"):
-                wanted.add(f"{item.nodeid.partition('::')[0]}::{mark.args[0]}")
-    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in wanted])
-    items[:] = [item for item in items if item.nodeid in wanted]
-
-
-class LabsTogether(LoadScopeScheduling):
-    """Hands out tests by file, and all real labs to one process: their names are the same in each."""
-
-    def __init__(self, config, log):
-        super().__init__(config, log)
-        config.option.loadscopereorder = False  # in the order above
-
-    def _split_scope(self, nodeid):
-        folder, file = Path(nodeid.partition("::")[0]).parts[1:3]
-        return file if folder in WITHOUT_A_LAB else "labs"
+                wanted.add(f"{file_of(item.nodeid)}::{mark.args[0]}")
+    keep(config, items, wanted)
 
 
 def pytest_xdist_make_scheduler(config, log):
-    return LabsTogether(config, log)
+    return ByUnit(config, log, config.stash[PLAN])

@@ -505,7 +505,13 @@ def test_no_machines_without_their_programs(only_apt: Clone) -> None:
 
 @pytest.mark.parametrize(
     ("words", "machines"),
-    [((), False), (("-x", "--junitxml=x"), False), (("-k", "vm"), True), (("tests/machines",), True)],
+    [
+        ((), False),
+        (("-x", "--junitxml=x"), False),
+        (("-k", "vm"), True),
+        (("tests/machines",), True),
+        (("release",), True),
+    ],
 )
 def test_lab_test_gets_what_its_tests_need(only_apt: Clone, words: tuple[str, ...], machines: bool) -> None:
     lacking_machines(only_apt)
@@ -525,10 +531,11 @@ def test_lab_test_hands_its_words_to_pytest_and_returns_its_code(only_apt: Clone
     assert [line for line in log if line.startswith("-m")] == ["-m pytest -k a b"]
 
 
-def test_lab_test_all_is_an_option_of_pytests(only_apt: Clone) -> None:
+@pytest.mark.parametrize("tier", ["release", "all"])
+def test_a_tier_of_lab_test_is_an_option_of_pytest(only_apt: Clone, tier: str) -> None:
     only_apt.put("apt-get", "exit 0")
-    only_apt.lab("test", "all", "--resume")
-    assert "-m pytest --all --resume" in only_apt.log()
+    only_apt.lab("test", tier, "--resume")
+    assert f"-m pytest --{tier} --resume" in only_apt.log()
 
 
 def test_tests_stay_possible_after_another_command(only_apt: Clone) -> None:

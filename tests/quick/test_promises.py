@@ -8,14 +8,16 @@ from __future__ import annotations
 import json
 import uuid
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
+from import_corpus import placement, simulate
 
-from labctl.course.exercise import Exercise
+from labctl import Context, Lab, cibfile
+from labctl.api.sandbox import pacemaker_sandbox
 from labctl.engine.base import State
 from labctl.image.family import auto_families
 from labctl.wait import wait_until
-from tests.rig.contract import QUICK, Starts, hold
 from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.host_snapshot import (
     MARK,
@@ -41,20 +43,21 @@ echo after >/root/kept; rm /root/twin; touch /root/made-since
 rm -r /etc/corosync /usr/share/empty/made /usr/share/doc; mkdir /usr/share/bash-completion /usr/share/doc
 echo after | dd of=/dev/sdc bs=512 count=1 conv=sync,fsync status=none
 """
+# A group of three whose last member cannot start, and two other resources.
+SHOP = """
+pcs cluster cib /root/before.xml; cp /root/before.xml /root/shop.xml
+create() { pcs -f /root/shop.xml resource create "$@"; }
+create cache ocf:pacemaker:Dummy; create queue ocf:pacemaker:Dummy
+create disk ocf:pacemaker:Dummy --group shop; create addr ocf:pacemaker:Dummy --group shop
+create web ocf:heartbeat:apache configfile=/absent.conf --group shop
+pcs cluster cib-push --config /root/shop.xml
+"""
 
 
 @pytest.fixture(scope="module")
-def starts() -> Starts:
-    return Starts()
-
-
-@pytest.fixture(scope="module")
-def lab(image: str, starts: Starts, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
-    """Four nodes: `up` in two steps keeps both as snapshots, which exercises start from."""
+def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver(NAME)
     made.log = tmp_path_factory.mktemp(NAME)
-    made.up("--until", "cluster")
-    starts.look(made, "cluster")
     made.up()
     yield made
     made.down()
@@ -231,12 +234,56 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     assert lab.up_json()["changed"] is False
 
 
-# -- the course, and the end ---------------------------------------------------------------------------
+# -- why, import and a drill ---------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("exercise", QUICK, ids=lambda each: each.id)
-def test_the_contract(lab: Driver, starts: Starts, exercise: Exercise) -> None:
-    hold(lab, exercise, starts)
+class TestFiveResources:
+    @pytest.fixture(scope="class", autouse=True)
+    @classmethod
+    def shop(cls, lab: Driver) -> Iterator[None]:
+        lab.on("node1", "sh", "-ec", SHOP)
+        Lab(lab.name).wait_for_resource("addr")
+        Lab(lab.name).wait_for_idle()
+        yield
+        lab.on("node1", "pcs", "cluster", "cib-push", "--config", "/root/before.xml")
+        Lab(lab.name).wait_for_idle()
+        lab.on("node1", "crm_resource", "--cleanup")
+
+    def test_why_names_the_failed_start(self, lab: Driver) -> None:
+        """The copies of this CIB that `why` sends to the scheduler exceed the size of one argument."""
+        answer = lab.json("why", "web")
+        assert not answer["runs"]
+        assert {cause["code"] for cause in answer["causes"]} == {"failed"}
+        assert {node for cause in answer["causes"] for node in cause["nodes"]} == {
+            node + FQDN for node in ALL
+        }
+
+    def test_import_makes_a_twin_in_which_all_resources_start(self, lab: Driver, tmp_path: Path) -> None:
+        (tmp_path / "cib.xml").write_text(lab.on("node1", "pcs", "cluster", "cib").stdout)
+        family = Lab(lab.name).status().family
+        words = (str(tmp_path / "cib.xml"), f"--output={tmp_path / 'twin'}", f"--family={family}", "--json")
+        twin = json.loads(labctl("import", *words).stdout)
+        assert twin["nodes"] == [node + FQDN for node in ALL]
+        assert any("apache" in change["before"] for change in twin["substitutions"])
+        result = simulate(pacemaker_sandbox(Context(), family), cibfile.read(Path(twin["cib"])).root)
+        node_of = {name: node for name, _, node in placement(result, "revised_cluster_status")}
+        assert node_of.keys() >= {"cache", "queue", "disk", "addr", "web"}
+        assert node_of["disk"] == node_of["addr"] == node_of["web"]
+
+
+def test_a_failover_drill_loses_no_write(lab: Driver) -> None:
+    before = {node: lab.started(node) for node in ALL}
+    report = json.loads(labctl("drill", "failover", "--lab", lab.name, "--json", timeout=600).stdout)
+    checks = {check["id"]: check["status"] for check in report["checks"]}
+    assert "drill.writes" in checks
+    assert set(checks.values()) == {"passed"}, checks
+    assert report["acknowledged"] > 0
+    [fault] = report["faults"]
+    assert [node for node in ALL if lab.started(node) != before[node]] == fault["fenced"] == [fault["where"]]
+    lab.await_online(*ALL)
+
+
+# -- the end -------------------------------------------------------------------------------------------
 
 
 def test_down_leaves_nothing(lab: Driver) -> None:

@@ -3,6 +3,7 @@ name: ci
 on:
   push:
     branches: [main]
+    tags: ["v*"]
   pull_request:
   schedule:
     - cron: "17 4 * * 1" # base images and packages change without us
@@ -65,11 +66,11 @@ jobs:
   hosts:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
-    continue-on-error: ${{ matrix.runner == 'ubuntu-24.04-arm' }} # nobody has run a lab on ARM yet
+    continue-on-error: ${{ matrix.runner != 'ubuntu-24.04' }} # ARM is unproven, and GitHub's 26.04 is a preview
     strategy:
       fail-fast: false
       matrix:
-        runner: [ubuntu-22.04, ubuntu-24.04, ubuntu-26.04, ubuntu-24.04-arm]
+        runner: [ubuntu-24.04, ubuntu-26.04, ubuntu-24.04-arm]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -77,7 +78,7 @@ jobs:
       # A fallback to Debian gives users a working lab, but here it is a failure.
       - run: ci/hosts --expect-family centos --expect-driver userspace here
 
-  # The families that the job "test" leaves out.
+  # The families that the job "quick" leaves out.
   families:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -107,16 +108,16 @@ jobs:
           nodes: 2
       - run: labctl validate
 
-  # The job "hosts" in other distributions, with the command that docs/hosts.md gives to those whose host is too old:
-  # Debian 13 runs on Ubuntu 22.04 here. All of them use Ubuntu's kernel, so none tests SELinux.
+  # The job "hosts" in other distributions, with the command that docs/hosts.md gives to those whose host is too old.
+  # All of them use Ubuntu's kernel, so none tests SELinux.
   containers:
-    runs-on: ${{ matrix.runner || 'ubuntu-24.04' }}
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         include:
-          - {image: "debian:13", runner: ubuntu-22.04}
+          - {image: "debian:13"}
           - {image: "ubuntu:24.04"} # with its own podman; GitHub's runner has a newer one
           - {image: "fedora:latest", install: dnf -y install}
           - {image: "almalinux:9", install: dnf -y install}
@@ -136,32 +137,53 @@ jobs:
           docker run --rm --privileged --volume /var/lib/labctl --volume "$PWD:/labctl" --workdir /labctl "$IMAGE" \
             sh -c "$PREPARE && ci/hosts --expect-family debian --expect-driver userspace here -- --family debian"
 
-  # A push gets the quick tests, the weekly run all of them.
-  test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 350
+  quick:
     strategy:
       fail-fast: false
       matrix:
         family: [debian, debian13, centos]
-    env:
-      LABCTL_FAMILY: ${{ matrix.family }} # which family the tests take
-      WHICH: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || '' }}
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - run: mkdir -p reports
-      - run: ./lab test ${WHICH:+"$WHICH"} --junitxml=reports/junit.xml
-      - name: reports belong to root
-        if: always()
-        run: sudo chown -R "$(id -u)" reports
-      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        if: always()
-        with:
-          name: reports-${{ matrix.family }}
-          path: reports/
-          if-no-files-found: ignore
+    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository] actionlint does not know the form $/
+    with:
+      name: quick
+      family: ${{ matrix.family }}
+      minutes: 45
+
+  # The last part takes whatever the others leave, so that no test is missed.
+  release:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        family: [debian, debian13, centos]
+        part:
+          - {name: course, tests: test_course_}
+          - {name: journeys, tests: journeys}
+          - {name: scale, tests: test_scale.py}
+          - {name: upgrade, tests: test_upgrade.py}
+          - {name: other, tests: not (test_course_ or journeys or test_scale.py or test_upgrade.py)}
+    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
+    with:
+      name: release-${{ matrix.part.name }}
+      family: ${{ matrix.family }}
+      markers: release and not quick
+      keywords: ${{ matrix.part.tests }}
+      minutes: 120
+
+  weekly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        family: [debian, debian13, centos]
+        directory: [lab, machines, hosts]
+    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
+    with:
+      name: weekly-${{ matrix.directory }}
+      family: ${{ matrix.family }}
+      path: tests/${{ matrix.directory }}
+      markers: not quick and not release
+      processes: 0
+      minutes: 350
 
   lio:
     runs-on: ubuntu-24.04

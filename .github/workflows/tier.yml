@@ -1,0 +1,45 @@
+# One call of ./lab test, with its report. ci.yml calls this for each tier and part.
+name: tier
+
+on:
+  workflow_call:
+    inputs:
+      name: {type: string, required: true}
+      family: {type: string, required: true}
+      minutes: {type: number, required: true}
+      path: {type: string, default: ""}
+      markers: {type: string, default: ""}
+      keywords: {type: string, default: ""}
+      processes: {type: number, default: 2}
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    name: ${{ inputs.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    env:
+      LABCTL_FAMILY: ${{ inputs.family }}
+      TESTS: ${{ inputs.path }}
+      MARKERS: ${{ inputs.markers }}
+      KEYWORDS: ${{ inputs.keywords }}
+      PROCESSES: ${{ inputs.processes }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: mkdir -p reports
+      - run: >-
+          ./lab test ${TESTS:+"$TESTS"} ${MARKERS:+-m "$MARKERS"} ${KEYWORDS:+-k "$KEYWORDS"}
+          --numprocesses="$PROCESSES" --junitxml=reports/junit.xml
+      - name: reports belong to root
+        if: always()
+        run: sudo chown -R "$(id -u)" reports
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: always()
+        with:
+          name: reports-${{ inputs.name }}-${{ inputs.family }}
+          path: reports/
+          if-no-files-found: ignore

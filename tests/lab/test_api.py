@@ -13,6 +13,8 @@ from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, ROOT, labctl, refused
 from tests.rig.errors import raises_code
 
+pytestmark = pytest.mark.alone
+
 
 @pytest.fixture(scope="module")
 def pair(image):

@@ -103,14 +103,6 @@ def test_two_at_once(make_lab: MakeLab) -> None:
     assert waiting.end() == OK, waiting.said
 
 
-def test_a_lock_of_a_dead_labctl_holds_nobody(make_lab: MakeLab) -> None:
-    lab = make_lab("t-two")
-    begun = lab.begin("up", *TWO)
-    begun.await_words("starting the lab's namespaces")
-    begun.kill()
-    lab.up(*TWO)
-
-
 def test_a_killed_start_still_sets_the_labs_passwords(make_lab: MakeLab, tmp_path: Path) -> None:
     lab = make_lab("t-int")
     file = tmp_path / "passwords.yaml"

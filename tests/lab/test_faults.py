@@ -198,9 +198,16 @@ def test_a_state_folder_with_a_long_name(image: str, tmp_path: Path) -> None:
 BROKEN_INIT = "#!/bin/sh\necho 'this init is broken on purpose' >&2\nexit 1\n"
 
 
-def test_a_node_that_does_not_boot(make_lab: MakeLab) -> None:
+@pytest.fixture(scope="module")
+def lab(image: str) -> Iterator[Driver]:
+    """For two nodes without a cluster; each test begins with `up`."""
+    made = Driver("t-boot")
+    yield made
+    made.down()
+
+
+def test_a_node_that_does_not_boot(lab: Driver) -> None:
     """Its last words are shown, the exit code says that it failed, and `down` works."""
-    lab = make_lab("t-boot")
     lab.up(*TWO)
     lab.on("node2", "sh", "-c", f"printf %s \"{BROKEN_INIT}\" > /usr/sbin/i && chmod +x /usr/sbin/i"
            " && mv -f /usr/sbin/i /usr/sbin/init")  # fmt: skip
@@ -215,8 +222,7 @@ def test_a_node_that_does_not_boot(make_lab: MakeLab) -> None:
     assert lab.json("status")["state"] == "nodes"
 
 
-def test_a_daemon_that_does_not_run_is_reported(make_lab: MakeLab) -> None:
-    lab = make_lab("t-boot")
+def test_a_daemon_that_does_not_run_is_reported(lab: Driver) -> None:
     lab.up(*TWO)
     lab.on("node2", "systemctl", "stop", "sshd.service")
     document = lab.json("validate", check=False)

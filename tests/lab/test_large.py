@@ -2,6 +2,8 @@
 
 import pytest
 
+pytestmark = pytest.mark.alone
+
 NODES = [f"node{number}" for number in range(1, 17)]
 
 

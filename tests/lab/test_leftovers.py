@@ -28,6 +28,8 @@ from tests.rig.host_snapshot import (
 )
 from tests.rig.labs import MakeLab
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-left"
 FRESH = ("--nodes", "2")
 

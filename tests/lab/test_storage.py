@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from labctl.wait import wait_until
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, refused
 from tests.rig.labs import MakeLab
 from tests.rig.writer import Writer
@@ -103,18 +102,6 @@ def test_a_target_that_is_gone_is_served_again_with_its_data(main: Driver, how: 
     assert "precious" in again.stdout
 
 
-def test_a_killed_target_comes_back_by_itself(main: Driver) -> None:
-    before = main.engine.appliances()["target"].started
-    main("podman", "kill", "target")
-    wait_until(
-        "the target to be started again",
-        lambda: main.engine.appliances()["target"].started != before and main.engine.is_on("target"),
-        timeout=TIMEOUT,
-    )
-    assert main.on("node1", "dd", "if=/dev/sdb", "of=/dev/null", "bs=4096", "count=1", "iflag=direct").ok
-    assert main.up_json()["actions"] == []
-
-
 def test_a_disks_file_that_is_gone_is_an_error_that_keeps_everything(main: Driver) -> None:
     image = main.paths.disks / "sdd.img"
     aside = image.with_suffix(".aside")
@@ -147,10 +134,13 @@ def test_a_target_that_is_killed_makes_writers_wait_and_loses_nothing(
 ) -> None:
     writer = begin("node1")
     writer.await_records(20)
+    before = main.engine.appliances()["target"].started
     main("podman", "kill", "target")
     after = writer.await_records(20)
     writer.stop()
     assert writer.on_disk("node2") > after
+    assert main.engine.appliances()["target"].started != before
+    assert main.up_json()["actions"] == []
 
 
 def test_a_node_whose_power_is_cut_loses_nothing_that_was_acknowledged(

@@ -16,7 +16,6 @@ from tests.rig.labs import MakeLab
 RECORD = "record"
 NAMESPACES = "starting the lab's namespaces"
 CREATING = "creating"
-FORMING = "waiting for the cluster"
 BMC_OF_NODE2 = (
     "ipmitool", "-I", "lanplus", "-H", "192.168.122.1", "-p", "7752", "-U", "centos", "-P", "centos"
 )  # fmt: skip
@@ -209,10 +208,10 @@ def test_up_completes_what_a_killed_up_began(make_lab: MakeLab) -> None:
     assert lab.up_json()["changed"] is False
 
 
-@pytest.mark.parametrize("at", [RECORD, NAMESPACES, CREATING, FORMING])
-def test_down_clears_what_a_killed_up_began(make_lab: MakeLab, at: str) -> None:
+def test_down_clears_a_lab_that_has_only_its_record(make_lab: MakeLab) -> None:
+    """test_leftovers.py kills `up` at the later moments."""
     lab = make_lab("t-half")
-    moment(lab, at)
+    moment(lab, RECORD)
     lab.down()
     assert not lab.runs()
     assert not lab.paths.root.exists()

@@ -26,6 +26,8 @@ from tests.rig.host_libvirt import SOMEBODY, HostLibvirt, host_libvirt
 from tests.rig.host_snapshot import assert_as_before, snapshot
 from tests.rig.host_ssh import HostSsh, host_ssh
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-remote"
 MACHINES = ["labctl-t-remote-node1", "labctl-t-remote-node2", "labctl-t-remote-target"]
 

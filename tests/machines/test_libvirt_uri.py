@@ -23,6 +23,8 @@ from tests.rig.driver import FAMILY, Driver, labctl, refused
 from tests.rig.host_libvirt import ACCOUNT, HostLibvirt, host_libvirt
 from tests.rig.host_snapshot import assert_as_before, snapshot
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-uri"
 BOTH = ("node1", "node2")
 MACHINES = ("labctl-t-uri-node1", "labctl-t-uri-node2", "labctl-t-uri-target")

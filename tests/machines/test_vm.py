@@ -32,6 +32,8 @@ from tests.rig.host_snapshot import (
     snapshot,
 )
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-vm"
 UP_SECONDS = 900.0  # emulated, on a machine with other work
 NODES = ("node1", "node2", "node3")

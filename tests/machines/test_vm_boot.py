@@ -13,6 +13,8 @@ from tests.machines.test_vm import BOOT_ID, UP_SECONDS
 from tests.rig.driver import FAMILY, Driver, refused
 from tests.rig.host_snapshot import MARK, assert_as_before, down_leaves_nothing, namespaces_in, snapshot
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-vm-boot"
 NODES = ("node1", "node2")
 WORDS = ("--mode", "vm", "--nodes", "2", "--storage", "none", "--until", "nodes", "--no-snapshot")

@@ -156,17 +156,20 @@ jobs:
       matrix:
         family: [debian, debian13, centos]
         part:
-          - {name: course, tests: test_course_}
-          - {name: journeys, tests: journeys}
-          - {name: scale, tests: test_scale.py}
-          - {name: upgrade, tests: test_upgrade.py}
-          - {name: other, tests: not (test_course_ or journeys or test_scale.py or test_upgrade.py)}
+          - {name: course, tests: tests/release/course}
+          - {name: journeys, tests: tests/release/journeys}
+          - {name: scale, tests: tests/release/test_scale.py}
+          - {name: upgrade, tests: tests/release/test_upgrade.py}
+          - name: other
+            tests: >-
+              --ignore=tests/release/course --ignore=tests/release/journeys
+              --ignore=tests/release/test_scale.py --ignore=tests/release/test_upgrade.py
     uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
     with:
       name: release-${{ matrix.part.name }}
       family: ${{ matrix.family }}
       markers: release and not quick
-      keywords: ${{ matrix.part.tests }}
+      arguments: ${{ matrix.part.tests }}
       minutes: 120
 
   weekly:
@@ -180,7 +183,7 @@ jobs:
     with:
       name: weekly-${{ matrix.directory }}
       family: ${{ matrix.family }}
-      path: tests/${{ matrix.directory }}
+      arguments: tests/${{ matrix.directory }}
       markers: not quick and not release
       processes: 0
       minutes: 350

@@ -7,9 +7,8 @@ on:
       name: {type: string, required: true}
       family: {type: string, required: true}
       minutes: {type: number, required: true}
-      path: {type: string, default: ""}
+      arguments: {type: string, default: ""} # for pytest, split at spaces
       markers: {type: string, default: ""}
-      keywords: {type: string, default: ""}
       processes: {type: number, default: 2}
 
 permissions:
@@ -22,18 +21,17 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     env:
       LABCTL_FAMILY: ${{ inputs.family }}
-      TESTS: ${{ inputs.path }}
+      ARGUMENTS: ${{ inputs.arguments }}
       MARKERS: ${{ inputs.markers }}
-      KEYWORDS: ${{ inputs.keywords }}
       PROCESSES: ${{ inputs.processes }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: mkdir -p reports
-      - run: >-
-          ./lab test ${TESTS:+"$TESTS"} ${MARKERS:+-m "$MARKERS"} ${KEYWORDS:+-k "$KEYWORDS"}
-          --numprocesses="$PROCESSES" --junitxml=reports/junit.xml
+      - run: |
+          read -ra words <<< "$ARGUMENTS"
+          ./lab test "${words[@]}" ${MARKERS:+-m "$MARKERS"} --numprocesses="$PROCESSES" --junitxml=reports/junit.xml
       - name: reports belong to root
         if: always()
         run: sudo chown -R "$(id -u)" reports

@@ -42,6 +42,8 @@ from tests.rig.machines import (
     writing,
 )
 
+pytestmark = pytest.mark.alone
+
 NAME = "t-vm"
 NODES = ("node1", "node2", "node3")
 MEMBERS = [node + FQDN for node in NODES]

@@ -17,7 +17,6 @@ def test_a_good_and_a_broken_exercise(image, tmp_path, monkeypatch):
     course, junit = tmp_path / "course", tmp_path / "report.xml"
     write_variant(course, "broken", ('"This is $(hostname -f)."', "hello"))
     write_variant(course, "motd")
-    before = set(labs_root().glob("exercise-test-*"))
 
     options = ["--family", FAMILY, "--course", str(course), "--journals", str(tmp_path / "journals")]
     result = labctl(
@@ -44,5 +43,5 @@ def test_a_good_and_a_broken_exercise(image, tmp_path, monkeypatch):
     assert cases == {"extra/broken": False, "extra/motd": True}
     journals = Path(broken["journal"]).read_text(encoding="utf-8").split("\n== node")[1:]
     assert ["systemd[1]" in journal for journal in journals] == [True] * 4
-    assert set(labs_root().glob("exercise-test-*")) <= before
+    assert not (labs_root() / good["lab"]).exists()
     assert not [name for name in (student, "exercise-test") if (students_root() / f"{name}.json").exists()]

@@ -1,17 +1,16 @@
 """`labctl exercise test` finds each kind of broken exercise, and removes its lab however it ends."""
 
+import re
 import signal
 
 import pytest
 
-from labctl import Context
-from labctl.api.course.tester import ExerciseTester, LabChoice
 from labctl.api.course.testing import select
 from labctl.errors import INTERRUPTED
 from labctl.paths import labs_root
 from labctl.wait import wait_until
-from tests.rig.course import write_variant
-from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun, Driver
+from tests.rig.course import open_tester, write_variant
+from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun
 
 pytestmark = pytest.mark.minutes(4)
 
@@ -30,8 +29,7 @@ def test_each_mistake_fails_at_its_step(image, tmp_path):
     for name, (mistake, _, _) in BROKEN.items():
         write_variant(course, name, mistake)
     outcomes = {}
-    choice = LabChoice(family=FAMILY, storage="none")
-    with ExerciseTester(Context(), choice, tmp_path, [course], prefix=Driver("t-ex").name) as tester:
+    with open_tester(tmp_path, [course]) as tester:
         for exercise in select([], [course]):
             result = tester.test(exercise, "thorough" if exercise.name == "appends" else "near-misses")
             outcomes[exercise.name] = (result.steps[-1].id, result.code)
@@ -42,11 +40,11 @@ def test_each_mistake_fails_at_its_step(image, tmp_path):
     ("number", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)]
 )
 def test_an_interrupted_run_leaves_no_lab(image, tmp_path, number, code):
-    before = set(labs_root().glob("exercise-test-*"))
     arguments = ["exercise", "test", "day1/names", "--family", FAMILY, "--journals", str(tmp_path)]
     begun = Begun([*LABCTL, *arguments], tmp_path / "output", None)
     begun.await_words("waiting for the nodes to boot")
-    [lab] = set(labs_root().glob("exercise-test-*")) - before
+    lab = labs_root() / re.search(r"exercise-test-\w+", begun.said)[0]
+    assert lab.exists()
     begun.signal(number)
     assert begun.end() == code, begun.said
     assert "Traceback" not in begun.said

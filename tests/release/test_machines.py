@@ -4,6 +4,7 @@ import pytest
 
 from labctl.wait import wait_until
 from tests.rig.driver import FQDN, Driver
+from tests.rig.engine_contract import check_large_io
 from tests.rig.machines import (
     MACHINES,
     SHARE,
@@ -15,7 +16,7 @@ from tests.rig.machines import (
     writing,
 )
 
-pytestmark = [pytest.mark.minutes(10), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.alone, pytest.mark.minutes(10), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
@@ -49,6 +50,10 @@ def vm(image, tmp_path_factory):
         yield lab
     finally:
         lab.down()
+
+
+def test_input_and_output_of_any_size(vm):
+    check_large_io(vm.engine.node("node1"))
 
 
 def test_gfs2_survives_a_fencing_by_fence_scsi(vm):

@@ -6,7 +6,7 @@ import hashlib
 import json
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -52,9 +52,9 @@ def in_containers(day: str) -> list[Any]:
 
 
 @contextmanager
-def open_tester(journals: Path, **options: Any) -> Iterator[ExerciseTester]:
+def open_tester(journals: Path, directories: Sequence[Path] = (), **options: Any) -> Iterator[ExerciseTester]:
     choice = LabChoice(family=FAMILY, **{"storage": os.environ.get("LABCTL_STORAGE"), **options})
-    with ExerciseTester(Context(), choice, journals, prefix=Driver("t-ex").name) as tester:
+    with ExerciseTester(Context(), choice, journals, directories, prefix="t-exercise") as tester:
         yield tester
 
 

@@ -6,6 +6,7 @@ import time
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, Self
 
@@ -104,29 +105,21 @@ class ExerciseTester:
         if reason := self._choice.obstacle(exercise):
             return TestedExercise(id=exercise.word, status="skipped", message=reason)
         steps: list[TestedStep] = []
-        family = None
-        error = self._verify(
-            exercise, Clause("lab", Text("starting a lab"), lambda: self._provide(exercise)), steps
-        )
+        starting = Clause("lab", Text("preparing the lab"), partial(self._provide, exercise))
+        error = self._verify(exercise, starting, steps)
+        result = TestedExercise(id=exercise.word, status="passed", message=exercise.title.text)
         if error is None:
             lab = self._provide(exercise)
             family = lab.handle.description().family
+            result = result.model_copy(update={"lab": lab.handle.name, "family": family})
             if reason := self._choice.obstacle(exercise, family):
-                return TestedExercise(id=exercise.word, status="skipped", message=reason, family=family)
-            for clause in Contract(Course(lab.handle, self._directories), exercise, lab.baselines).clauses(
-                depth
-            ):
-                if error := self._verify(exercise, clause, steps):
-                    break
-        result = TestedExercise(
-            id=exercise.word,
-            status="passed",
-            message=exercise.title.text,
-            family=family,
-            seconds=round(sum(step.seconds for step in steps), 1),
-            steps=steps,
-            journal=self._save_journals(exercise),
-        )
+                return result.model_copy(update={"status": "skipped", "message": reason})
+            contract = Contract(Course(lab.handle, self._directories), exercise, lab.baselines)
+            errors = (self._verify(exercise, clause, steps) for clause in contract.clauses(depth))
+            error = next(filter(None, errors), None)
+        seconds = round(sum(step.seconds for step in steps), 1)
+        journal = self._save_journals(exercise)
+        result = result.model_copy(update={"steps": steps, "seconds": seconds, "journal": journal})
         return result if error is None else _failed(result, error)
 
     def _verify(self, exercise: Exercise, clause: Clause, steps: list[TestedStep]) -> LabError | None:
@@ -152,6 +145,7 @@ class ExerciseTester:
             # The record is among the lab's logs, so it survives a restore and is removed with the lab.
             handle = handle.with_context(student=STUDENT, students_dir=handle.paths.logs / "students")
             self._lab = _TemporaryLab(handle, options)
+            self.context.say(Text("starting the temporary lab {lab}", lab=handle.name))
             self._removal.enter_context(removed_on_exit(handle))
             try:
                 up(handle, **options, until=STARTS[exercise.start].value)

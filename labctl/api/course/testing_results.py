@@ -31,7 +31,8 @@ class TestedExercise(Result):
     details: Message = ""
     fix: Message = ""
     code: str | None = Field(default=None, description="The error code of a failure.")
-    family: str | None = Field(default=None, description="That of the lab; null if none was started.")
+    lab: str | None = Field(default=None, description="The temporary lab; null if none was started.")
+    family: str | None = None
     seconds: float = 0.0
     steps: list[TestedStep] = Field(default_factory=list)
     journal: str | None = Field(default=None, description="The file with the logs of the lab and its nodes.")

@@ -2,15 +2,23 @@
 
 No network and no account of the machine is needed for it, so it works on a node whose learner has
 closed the firewall, too.  https://www.qemu.org/docs/master/interop/qemu-ga-ref.html
+
+A request or a response may have 4 MiB (REMOTE_STRING_MAX in libvirt's remote_protocol.x), and the agent
+discards output beyond 16 MiB (GUEST_EXEC_MAX_OUTPUT in QEMU's qga/commands.c). Larger input and output pass
+in chunks through files in the machine's memory, which has space when its disk is full.
 """
 
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
+import secrets
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
+from labctl.errors import ActionFailed, LabError
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -23,6 +31,22 @@ ENVIRONMENT = [
 # so the longest pause grows with the machine's pace.
 LOOK, LOOK_AT_MOST, LOOK_PER_PACE = 0.03, 0.5, 0.1
 
+CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
+CHUNK_SECONDS = 60.0
+SPOOL = "/dev/shm"  # noqa: S108 (in the machine, under a random name)
+# $0: the prefix of the files. Of each stream, a chunk is passed on; one byte more announces a file with the
+# rest. For the null byte, `read` stores nothing and %c prints it. The agent's own umask depends on its unit.
+WRAPPER = f"""umask 022
+[ ! -e "$0.in" ] || {{ exec <"$0.in"; rm "$0.in"; }}
+spool() {{
+    head -c {CHUNK_BYTES}; LC_ALL=C; IFS= read -r -d '' -n 1 byte || return
+    printf %c "$byte"; umask 077; cat >"$1" || {{ rm -f "$1"; cat >/dev/null; }}
+}} 2>/dev/null
+set -o pipefail
+{{ "$@" 2>&1 >&3 3>&- | {{ spool "$0.err" >&2; :; }} 3>&-; }} 3>&1 | {{ spool "$0.out"; :; }}
+"""
+APPEND = 'umask 077; exec cat >>"$0"'
+
 Ask = Callable[[dict[str, Any]], Any]
 
 
@@ -34,11 +58,57 @@ def asked(answer: str) -> Any:
 def execute(
     ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, *, pace: float = 1.0
 ) -> tuple[int, bytes, bytes]:
-    """Run a command to its end: exit code, stdout, stderr. Raises TimedOut.
+    """Run a command to its end: exit code, stdout, stderr. Raises TimedOut, ActionFailed.
 
     ask: sends one command of the agent's protocol and gives what it returns.
     timeout: seconds; the command itself is not ended by it.
     """
+    prefix = f"{SPOOL}/labctl-{secrets.token_hex(8)}"
+    transfer = partial(_transfer, ask, pace)
+
+    def remove_files() -> None:
+        with contextlib.suppress(LabError):
+            transfer(["/bin/rm", "-f", *(f"{prefix}.{stream}" for stream in ("in", "out", "err"))], b"")
+
+    with contextlib.ExitStack() as cleanup:
+        if len(stdin) > CHUNK_BYTES:
+            cleanup.callback(remove_files)
+            for start in range(0, len(stdin), CHUNK_BYTES):
+                transfer(["/bin/sh", "-c", APPEND, f"{prefix}.in"], stdin[start : start + CHUNK_BYTES])
+            stdin = b""
+        wrapped = ["/bin/bash", "-c", WRAPPER, prefix, *argv]
+        code, out, err = _guest_exec(ask, wrapped, stdin, timeout, pace, program=argv[0])
+        if max(len(out), len(err)) > CHUNK_BYTES:
+            cleanup.callback(remove_files)
+        return code, _whole(transfer, out, f"{prefix}.out"), _whole(transfer, err, f"{prefix}.err")
+
+
+def _whole(transfer: Callable[[Sequence[str], bytes], bytes], beginning: bytes, file: str) -> bytes:
+    """A stream's beginning, and the rest from its file if the beginning announces one."""
+    if len(beginning) <= CHUNK_BYTES:
+        return beginning
+    chunks: list[bytes] = []
+    while not chunks or len(chunks[-1]) == CHUNK_BYTES:
+        position = [f"bs={CHUNK_BYTES}", f"skip={len(chunks)}", "count=1"]
+        chunks.append(transfer(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"], b""))
+    return b"".join([beginning, *chunks])
+
+
+def _transfer(ask: Ask, pace: float, argv: Sequence[str], stdin: bytes) -> bytes:
+    code, out, err = _guest_exec(ask, argv, stdin, CHUNK_SECONDS * pace, pace)
+    if code != 0:
+        raise ActionFailed(
+            Text("The command's input or output does not fit in {directory} of the VM.", directory=SPOOL),
+            details=err.decode(errors="replace"),
+            fix=Text("free up space there, or copy large files with labctl cp"),
+            code="vm.transfer_failed",
+        )
+    return out
+
+
+def _guest_exec(
+    ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, pace: float, *, program: str = ""
+) -> tuple[int, bytes, bytes]:
     arguments: dict[str, Any] = {
         "path": argv[0],
         "arg": list(argv[1:]),
@@ -54,7 +124,11 @@ def execute(
 
     at_most = max(LOOK_AT_MOST, LOOK_PER_PACE * pace)
     status = wait_until(
-        Text("{program} to exit", program=argv[0]), ended, timeout=timeout, every=LOOK, at_most=at_most
+        Text("{program} to exit", program=program or argv[0]),
+        ended,
+        timeout=timeout,
+        every=LOOK,
+        at_most=at_most,
     )
     # A shell's way to say that a signal ended it.
     code = status["exitcode"] if "exitcode" in status else 128 + int(status.get("signal", 0))

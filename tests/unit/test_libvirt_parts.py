@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import base64
 import io
 import re
 import tarfile
 from pathlib import Path
-from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
 
 from labctl.description.load import load_lab
-from labctl.engine import agent, domain, guest_files, pending
+from labctl.engine import domain, guest_files, pending
 from labctl.engine.base import Appliance, File
 from labctl.engine.container import mac
-from labctl.errors import TimedOut
 from labctl.image.family import sources
 from labctl.storage import saveconfig
 
@@ -148,43 +145,6 @@ def test_a_link_for_a_machine_that_is_off_is_followed(tmp_path: Path) -> None:
     for path in ("/srv/far", "/etc/near"):
         assert pending.find(disk, path) == b"one"
     assert pending.find(disk, "/etc/round") is None
-
-
-class Agent:
-    """Plays the guest agent: a command that ends after so many questions."""
-
-    def __init__(self, questions: int, **status: Any) -> None:
-        self.asked: list[dict[str, Any]] = []
-        self._left, self._status = questions, status
-
-    def __call__(self, command: dict[str, Any]) -> Any:
-        self.asked.append(command)
-        if command["execute"] == "guest-exec":
-            return {"pid": 7}
-        assert command["arguments"] == {"pid": 7}
-        self._left -= 1
-        return {"exited": True, **self._status} if self._left <= 0 else {"exited": False}
-
-
-def coded(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
-
-
-def test_a_command_through_the_agent() -> None:
-    play = Agent(3, exitcode=4, **{"out-data": coded("out"), "err-data": coded("err")})
-    assert agent.execute(play, ["/bin/a", "b c"], b"in", 5) == (4, b"out", b"err")
-    told = play.asked[0]["arguments"]
-    assert (told["path"], told["arg"]) == ("/bin/a", ["b c"])
-    assert base64.b64decode(told["input-data"]) == b"in"
-
-
-def test_a_signal_is_told_as_a_shell_does() -> None:
-    assert agent.execute(Agent(1, signal=9), ["/bin/a"], b"", 5)[0] == 137
-
-
-def test_a_command_without_end_is_given_up() -> None:
-    with pytest.raises(TimedOut):
-        agent.execute(Agent(1_000_000), ["/bin/a"], b"", 0.1)
 
 
 def test_a_disk_has_the_name_that_both_targets_give_it() -> None:

@@ -11,7 +11,7 @@ from pydantic import Field
 from labctl.api.cluster_events import ClusterEvent
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, internal, optional
-from labctl.explain.answer import Account, Effect, Finding
+from labctl.explain.answer import Account, Effect, Finding, not_examined
 from labctl.explain.suspects_constraints import points
 from labctl.text import Text
 
@@ -35,7 +35,7 @@ class NodeScore(Result):
 
 
 class Cause(Result):
-    """A root cause that the scheduler has confirmed, or the code "unknown"."""
+    """A root cause that the scheduler has confirmed, or the code "unknown" or "not-examined"."""
 
     effect: Effect
     code: str
@@ -106,10 +106,10 @@ def account_fields(account: Account, hint: Hint = shlex.join) -> dict[str, Any]:
 
 def _causes(finding: Finding, hint: Hint) -> Iterator[Cause]:
     if not finding.causes:
-        text = Text("The cause is unknown.")
+        text = not_examined(finding.error) if finding.error else Text("The cause is unknown.")
         yield Cause(
             effect=finding.effect,
-            code="unknown",
+            code="not-examined" if finding.error else "unknown",
             resource="",
             nodes=[],
             id="",

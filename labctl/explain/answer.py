@@ -27,12 +27,16 @@ class Line:
 
 @dataclass(frozen=True)
 class Finding:
-    """The causes that keep a goal from being reached; none if they are unknown."""
+    """The causes that keep a goal from being reached; none if they are unknown.
+
+    error: why the scheduler could not be asked. The missing causes then say nothing about the cluster.
+    """
 
     effect: Effect
     goal: Goal
     causes: tuple[Cause, ...]
     is_complete: bool = True
+    error: str = ""
 
 
 @dataclass(frozen=True)
@@ -65,6 +69,10 @@ class Account:
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> Line:
     return Line(Text("Reason: {reason}.", reason=text), argv)
+
+
+def not_examined(error: str) -> str:
+    return Text("labctl could not examine the cause: {error}", error=error)
 
 
 def finding_lines(finding: Finding) -> Iterator[Line]:

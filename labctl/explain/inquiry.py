@@ -15,19 +15,26 @@ from labctl.explain.suspects import Suspects
 from labctl.probe.facts import ClusterView, Scores
 from labctl.scheduler.decision import Change, Decision, placements
 from labctl.scheduler.placement import Placement
+from labctl.text import Text
 
-MOST_ELEMENTS = 200_000  # in the copies that one command gets, to bound the memory
+BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored in the node's small /run
 
 
 class Inquiry:
-    """Without a runner, all causes are unknown."""
+    """Without a runner, no cause is found. error: why there is none."""
 
     def __init__(
-        self, cluster: Cluster, scores: Scores, runner: Runner | None = None, changes: Sequence[Change] = ()
+        self,
+        cluster: Cluster,
+        scores: Scores,
+        runner: Runner | None = None,
+        changes: Sequence[Change] = (),
+        *,
+        error: str = "",
     ) -> None:
         self.cluster, self.scores, self.changes = cluster, scores, changes
         self.suspects = Suspects(cluster)
-        self._runner = runner
+        self._runner, self._error = runner, error
         self._placements: dict[frozenset[Suspect], Placement | None] = {}
 
     @classmethod
@@ -43,7 +50,10 @@ class Inquiry:
         if not causes and goal.primitives[1:]:
             first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
             return replace(first, is_complete=not first.causes)
-        return Finding(effect, goal, tuple(causes), search.is_complete)
+        error = self._error
+        if not causes and search.has_failed:
+            error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")
+        return Finding(effect, goal, tuple(causes), search.is_complete, error)
 
     def without(self, trial: Trial) -> ET.Element:
         return without(self.cluster.cib, trial)
@@ -51,6 +61,6 @@ class Inquiry:
     def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
         if self._runner is None:
             return [None] * len(trials)
-        size = max(1, MOST_ELEMENTS // sum(1 for _ in self.cluster.cib.iter()))
+        size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))
         batches = (trials[start : start + size] for start in range(0, len(trials), size))
         return [one for batch in batches for one in placements(self._runner, list(map(self.without, batch)))]

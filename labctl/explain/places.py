@@ -71,6 +71,8 @@ class Places:
             text = Joined("; ", [clause for _, clause in found])
         elif any(one.causes for one in relevant):
             text = Text("same reason as above")
+        elif any(one.error for one in relevant):
+            text = Text("not examined")
         elif relevant or not self._after or (score or 0) < 0:
             text = Text("the scheduler does not use this node; the cause is unknown")
         else:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from xml.etree import ElementTree as ET
 
 from labctl.checks.placement import BUSY, anywhere
@@ -11,7 +10,7 @@ from labctl.checks.resource_state import find, is_held
 from labctl.checks.timeline import why_fenced
 from labctl.cibfile.schema import Runner
 from labctl.errors import ActionFailed
-from labctl.explain.answer import Account, Effect, Finding, Line, finding_lines, reason
+from labctl.explain.answer import Account, Effect, Finding, Line, finding_lines, not_examined, reason
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import Inquiry
 from labctl.explain.links import Reach
@@ -21,7 +20,7 @@ from labctl.explain.suspects_constraints import listed
 from labctl.probe.facts import ClusterView, Configuration, Scores
 from labctl.probe.facts.clones import primitive_of
 from labctl.scheduler.decision import decide
-from labctl.text import Text
+from labctl.text import Joined, Text
 
 MOST_NODES = 3  # for which a move or a missing instance is examined
 HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails
@@ -29,15 +28,15 @@ HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it
 
 def of_live(cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: Runner) -> Account:
     """The scheduler runs only if something is amiss. name: must be in the view."""
-    story = Story(Inquiry(Cluster(cib, view), scores), name, is_live=True)
+    cluster = Cluster(cib, view)
+    story = Story(Inquiry(cluster, scores), name, is_live=True)
     if not any(story.questions()):
         return story.account()
     try:
         return Story(Inquiry.of(decide(runner, cib), runner, view), name, is_live=True).account()
     except ActionFailed as error:
-        account = story.account()
-        note = Line(Text("The scheduler could not be asked: {error}", error=error.message))
-        return replace(account, lines=(*account.lines, note))
+        failure = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
+        return Story(Inquiry(cluster, scores, error=failure), name, is_live=True).account()
 
 
 class Story:
@@ -92,7 +91,9 @@ class Story:
         findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
         places = self._places.candidates(findings)
         lines = [*self._state(), *self._plan()]
-        causes = [line for one in findings for line in (*self._introduction(one), *finding_lines(one))]
+        examined = (one for one in findings if not one.error)
+        causes = [line for one in examined for line in (*self._introduction(one), *finding_lines(one))]
+        causes += map(Line, dict.fromkeys(not_examined(one.error) for one in findings if one.error))
         if self._after:
             promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
             named = {line.text for line in causes}

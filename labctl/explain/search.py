@@ -62,6 +62,7 @@ class Search:
         self._runs = 0
         self._reach = Reach(suspects.cluster, map(primitive_of, goal.primitives))
         self.is_complete = True
+        self.has_failed = False  # the scheduler gave no answer for a trial
 
     def causes(self) -> list[Cause]:
         """The causes, nearest first; empty if no remedy was found."""
@@ -175,6 +176,7 @@ class Search:
         """None if the scheduler failed."""
         self._ask([trial])
         placement = self._placements[frozenset(trial)]
+        self.has_failed |= placement is None
         return None if placement is None else self._goal.is_reached(placement)
 
     def _ask(self, trials: Iterable[Trial]) -> None:

@@ -26,12 +26,13 @@ cd "$directory" && export CIB_shadow_dir="$directory" || exit
 _RUN = "crm_simulate --run --output-as=xml"
 # Without --simulate, the output is the upgraded input. --save-input would add the implicit resources.
 ONE = rf"""{_ENTER}
-cat >cib; {_RUN} --xml-file cib --show-scores --save-graph graph --save-output input
+cat >cib || exit
+{_RUN} --xml-file cib --show-scores --save-graph graph --save-output input
 for part in graph input; do printf '\036'; cat $part 2>/dev/null; done; true
 """
 # Each line of the input is a CIB.
 MANY = rf"""{_ENTER}
-split -l 1 -d -a 4 - cib
+split -l 1 -d -a 4 - cib || exit
 ls | xargs -P "$(nproc)" -n 1 sh -c '{_RUN} --xml-file $0 --save-graph $0.graph >$0.out 2>/dev/null; true'
 for cib in cib????; do for part in out graph; do cat $cib.$part 2>/dev/null; printf '\036'; done; done
 """

@@ -6,9 +6,10 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.api.why_result import account_fields
 from labctl.errors import TimedOut
 from labctl.explain.cluster import Cluster
-from labctl.explain.inquiry import Inquiry
+from labctl.explain.inquiry import BATCH_BYTES, Inquiry
 from labctl.explain.links import Links
 from labctl.explain.locations import locations
 from labctl.explain.resource import Story, of_live
@@ -16,6 +17,7 @@ from labctl.explain.search import MOST_PARTS, Goal, Search
 from labctl.explain.suspect import without
 from labctl.explain.suspects import Suspects
 from labctl.probe.facts import ClusterNode, ClusterView, Fencing, Resource
+from labctl.run import Result
 from labctl.scheduler.placement import Placement, after
 from tests.rig.cib_states import (
     NEVER,
@@ -72,11 +74,40 @@ def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
     assert [one.codes for one in account.places] == [(), ("constraint",)]
 
 
-def test_without_the_scheduler_the_cause_is_unknown():
+def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluster():
     root = cib(primitive("a"), location("a", "n2"))
-    account = of_live(root, view_of(root), {}, "a", Unreachable())
-    assert [one.causes for one in account.findings] == [()]
-    assert account.places[1].codes == ("constraint",)
+    fields = account_fields(of_live(root, view_of(root), {}, "a", Unreachable()))
+    [cause] = fields["causes"]
+    assert (cause.code, "late" in cause.message) == ("not-examined", True)
+    assert [one.message for one in fields["reasons"][1:]] == [cause.message]
+    assert "scheduler" not in fields["nodes"][0].message
+    assert fields["nodes"][1].codes == ["constraint"]
+
+
+class Mute:
+    """A scheduler that gives no answer for any copy of the CIB."""
+
+    def __init__(self):
+        self.inputs = []
+
+    def run(self, argv, *, stdin, **_):
+        self.inputs.append(stdin)
+        return Result(tuple(argv), 0, "", "")
+
+
+def test_copies_that_the_scheduler_fails_on_are_not_an_unknown_cause():
+    inquiry = Inquiry(cluster_of(primitive("a"), location("a", "n1"), location("a", "n2")), {}, Mute())
+    [cause] = account_fields(Story(inquiry, "a").account())["causes"]
+    assert cause.code == "not-examined"
+
+
+def test_a_command_gets_only_as_many_copies_as_fit_in_a_node():
+    parts = primitive("a"), location("a", "n1"), location("a", "n2")
+    cluster, scheduler = cluster_of(*parts), Mute()
+    cluster.cib.find(".//primitive").set("description", "x" * (BATCH_BYTES * 2 // 3))
+    Inquiry(cluster, {}, scheduler).find("stopped", Goal(("a",)))
+    assert len(scheduler.inputs) > 1
+    assert max(map(len, scheduler.inputs)) <= BATCH_BYTES
 
 
 def story(root, view, name):

@@ -105,6 +105,10 @@ class Node:
             if done.rc in TIMEOUT_CODES:
                 raise TimedOut(done.stderr)
             return done
+        if stdin and self._spec.mode == "container":
+            from labctl.engine.podman_exec import draining_input
+
+            command = draining_input(command)
         client = transport.command(self._spec, command, stdin=stdin is not None)
         with run.cleanup_on_exit(transport.command(self._spec, kill, stdin=False)):
             return run.run(client, timeout=timeout, check=False, stdin=stdin)

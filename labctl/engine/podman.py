@@ -23,7 +23,7 @@ from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.engine.guest_files import cluster_pace_files, pace_files, peer_files
 from labctl.engine.handle import Handle
 from labctl.engine.podman_api import Api, reason_of, timed_out
-from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, not_started
+from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, draining_input, not_started
 from labctl.errors import ActionFailed, LabError
 from labctl.run import Result
 from labctl.text import Text
@@ -34,8 +34,6 @@ if TYPE_CHECKING:
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
-# podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
-DRAIN_INPUT = '"$@"; code=$?; cat >/dev/null; exit $code'
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 
 
@@ -238,7 +236,7 @@ class PodmanEngine:
             "AttachStdin": bool(stdin),
             "AttachStdout": True,
             "AttachStderr": True,
-            "Cmd": ["sh", "-c", DRAIN_INPUT, "sh", *argv] if stdin else list(argv),
+            "Cmd": draining_input(argv) if stdin else list(argv),
             "Env": ["LC_ALL=C.UTF-8"],
             "DetachKeys": DETACH_KEYS,
         }

@@ -104,6 +104,14 @@ def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: floa
     return connection
 
 
+def draining_input(argv: Sequence[str]) -> list[str]:
+    """The command, followed by one that reads the rest of its input, which must be finite.
+
+    podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
+    """
+    return ["sh", "-c", '"$@"; code=$?; cat >/dev/null; exit $code', "sh", *argv]
+
+
 def not_started(container: str, error: OSError) -> ActionFailed:
     """The error for a session that attach() could not start."""
     return ActionFailed(

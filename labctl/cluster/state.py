@@ -86,8 +86,10 @@ NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null
   /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
   /<revised_cluster_status/ { complete = 1 }
   END { exit busy || !complete }'"""
-# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too.
-IDLE = f'{NO_ACTIONS} && [ "$({DC_STATE})" = S_IDLE ]'
+# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too. The simulation copies the CIB
+# for each action, which takes minutes in a large transition, so it runs only if the DC is idle.
+DC_IDLE = f'[ "$({DC_STATE})" = S_IDLE ]'
+IDLE = f"{DC_IDLE} && {NO_ACTIONS} && {DC_IDLE}"
 
 
 @dataclass(frozen=True)

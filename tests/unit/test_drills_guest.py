@@ -198,3 +198,9 @@ def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
     processes.write_text("42\n")
     assert drill_watch.unit_runs(unit, [str(tmp_path)])
     assert not drill_watch.unit_runs("other", [str(tmp_path)])
+
+
+def test_the_status_of_a_large_cluster_is_not_cut_short(monkeypatch) -> None:
+    monkeypatch.setattr(drill_watch, "CRM_MON", ("head", "-c", "20000000", "/dev/zero"))
+    asked = drill_watch.Asked(pace=10)
+    assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000

@@ -60,6 +60,11 @@ def test_programs_run_side_by_side_and_none_is_waited_for_in_vain() -> None:
     assert (found["slow"]["rc"], found["slow"]["err"]) == (None, "no answer within 3 s")
 
 
+def test_the_output_of_a_large_cluster_is_not_cut_short() -> None:
+    output = script.run_all({"cib": ["seq", "1000000"]}, dict(os.environ), 120.0)["cib"]["out"]
+    assert output[-9:] == "\n1000000\n"
+
+
 def test_echo_requests_find_who_answers() -> None:
     found = script.ping(["127.0.0.1", "127.0.0.9", "255.255.255.255"], 0.4)
     if os.geteuid() == 0 and found:

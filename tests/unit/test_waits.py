@@ -17,7 +17,7 @@ from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.probe.facts import TargetFacts
-from labctl.run import Result
+from labctl.run import Result, run
 from labctl.wait import pauses
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
@@ -228,3 +228,12 @@ def test_a_fence_device_is_awaited_only_while_it_may_start():
     with pytest.raises(ActionFailed) as told:
         await_cluster(forming("fence-device-broken", idle=True), is_new=True)
     assert (type(told.value), told.value.code) == (ActionFailed, "cluster.not_formed")
+
+
+@pytest.mark.parametrize(("controller", "simulated"), [("S_TRANSITION_ENGINE", False), ("S_IDLE", True)])
+def test_a_running_transition_is_not_simulated(tmp_path, controller, simulated):
+    """With hundreds of pending actions, the simulation takes longer than the transition."""
+    tools = {"crmadmin": f"echo {controller}", "crm_simulate": "touch ran; echo '<revised_cluster_status/>'"}
+    functions = "".join(f"{name}() {{ {body}; }}; " for name, body in tools.items())
+    is_idle = run(["sh", "-c", functions + IDLE], timeout=60, check=False, cwd=tmp_path).ok
+    assert (is_idle, (tmp_path / "ran").exists()) == (simulated, simulated)

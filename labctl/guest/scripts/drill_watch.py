@@ -208,7 +208,7 @@ class Asked:
             self._process.kill()
             self._process.wait()
         good, self._process = self._process.returncode == 0, None
-        return os.pread(self._out, 1 << 24, 0) if good else b""
+        return os.pread(self._out, os.fstat(self._out).st_size, 0) if good else b""
 
 
 class Record:

@@ -34,7 +34,6 @@ NAME_SERVER_TIMEOUT = 1.0
 PCSD_TIMEOUT = 3.0
 QNETD_PORT = 5403  # corosync-qnetd(8), -p
 QNETD_TIMEOUT = 2.0
-LONGEST_OUTPUT = 2_000_000
 ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 UNIT_PROPERTIES = "Id,LoadState,ActiveState,SubState,UnitFileState,ActiveEnterTimestampMonotonic"
 JOURNALS = ("corosync", "pacemaker-controld", "pacemaker-schedulerd")
@@ -422,7 +421,7 @@ def _lines(path: str) -> list[str]:
 
 def _read(descriptor: int) -> str:
     try:
-        return os.pread(descriptor, LONGEST_OUTPUT, 0).decode("utf-8", "replace")
+        return os.pread(descriptor, os.fstat(descriptor).st_size, 0).decode("utf-8", "replace")
     finally:
         os.close(descriptor)
 

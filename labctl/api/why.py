@@ -11,13 +11,13 @@ from labctl.checks.resource_state import find
 from labctl.checks.result import in_node
 from labctl.checks.roster import Roster, find_machine, rosters
 from labctl.checks.timeline import concerning
-from labctl.engine.base import Engine
-from labctl.errors import unknown
+from labctl.engine.base import Engine, State
+from labctl.errors import ActionFailed, unknown
 from labctl.explain.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import for_lab
-from labctl.probe.facts import NodeFacts
+from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.probe.facts.elements import parse
 from labctl.scheduler.simulation import live_cib
 from labctl.text import Text
@@ -38,6 +38,8 @@ def why(lab: LabHandle, name: str) -> Explanation:
                 return result
     node = find_machine(known.lab, clusters, name)
     if node is None:
+        if not all(roster.view for roster in clusters):
+            require_answers(seen.facts, fix=f"labctl validate{lab.flag}")
         resources = (one for roster in clusters if roster.view for one in roster.view.resources)
         names = [
             *(each for one in resources for each in (*one.parents, one.id)),
@@ -61,6 +63,23 @@ def why(lab: LabHandle, name: str) -> Explanation:
         events=[ClusterEvent.of(each) for each in answer.events],
         faults=active_faults(lab),
     )
+
+
+def require_answers(facts: Facts, *, fix: str) -> None:
+    """Raises ActionFailed if a running node gave no status in time: its resources may well exist."""
+    for node, own in facts.items():
+        if isinstance(own, ProbeFailure):
+            reason = own.reason if own.state in ("", State.ON) else ""
+        else:
+            silence = own.silent.get("crm_mon", "")
+            reason = f"crm_mon: {silence}" if TIMED_OUT in silence else ""
+        if reason:
+            raise ActionFailed(
+                Text("Cannot read the cluster's status on {node}.", node=node),
+                details=reason,
+                fix=fix,
+                code="why.no_status",
+            )
 
 
 def _examine(engine: Engine, known: ResolvedLab, name: str) -> Examined:

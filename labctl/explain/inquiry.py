@@ -34,7 +34,7 @@ class Inquiry:
     ) -> None:
         self.cluster, self.scores, self.changes = cluster, scores, changes
         self.suspects = Suspects(cluster)
-        self._runner, self._error = runner, error
+        self._runner, self.error = runner, error
         self._placements: dict[frozenset[Suspect], Placement | None] = {}
 
     @classmethod
@@ -50,7 +50,7 @@ class Inquiry:
         if not causes and goal.primitives[1:]:
             first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
             return replace(first, is_complete=not first.causes)
-        error = self._error
+        error = self.error
         if not causes and search.has_failed:
             error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")
         return Finding(effect, goal, tuple(causes), search.is_complete, error)

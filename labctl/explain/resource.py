@@ -27,10 +27,10 @@ HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it
 
 
 def of_live(cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: Runner) -> Account:
-    """The scheduler runs only if something is amiss. name: must be in the view."""
+    """The scheduler runs only if something is amiss, or the scores are missing. name: must be in the view."""
     cluster = Cluster(cib, view)
     story = Story(Inquiry(cluster, scores), name, is_live=True)
-    if not any(story.questions()):
+    if scores and not any(story.questions()):
         return story.account()
     try:
         return Story(Inquiry.of(decide(runner, cib), runner, view), name, is_live=True).account()
@@ -93,8 +93,9 @@ class Story:
         lines = [*self._state(), *self._plan()]
         examined = (one for one in findings if not one.error)
         causes = [line for one in examined for line in (*self._introduction(one), *finding_lines(one))]
-        causes += map(Line, dict.fromkeys(not_examined(one.error) for one in findings if one.error))
-        if self._after:
+        errors = dict.fromkeys([self._inquiry.error, *(one.error for one in findings)])
+        causes += [Line(not_examined(error)) for error in errors if error]
+        if self._after and (self._inquiry.scores or not self._inquiry.error):
             promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
             named = {line.text for line in causes}
             lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in named]

@@ -6,8 +6,10 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.api.why import require_answers
 from labctl.api.why_result import account_fields
 from labctl.errors import TimedOut
+from labctl.explain.answer import not_examined
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import BATCH_BYTES, Inquiry
 from labctl.explain.links import Links
@@ -16,7 +18,7 @@ from labctl.explain.resource import Story, of_live
 from labctl.explain.search import MOST_PARTS, Goal, Search
 from labctl.explain.suspect import without
 from labctl.explain.suspects import Suspects
-from labctl.probe.facts import ClusterNode, ClusterView, Fencing, Resource
+from labctl.probe.facts import INFINITY, ClusterNode, ClusterView, Fencing, NodeFacts, ProbeFailure, Resource
 from labctl.run import Result
 from labctl.scheduler.placement import Placement, after
 from tests.rig.cib_states import (
@@ -35,6 +37,7 @@ from tests.rig.cib_states import (
     resource_set,
     section,
 )  # fmt: skip
+from tests.rig.errors import raises_code
 
 
 def view_of(root, **running):
@@ -69,7 +72,7 @@ class Unreachable:
 
 def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
     root, runner = cib(group("g", primitive("a"), primitive("b")), location("g", "n2")), Unreachable()
-    account = of_live(root, view_of(root, a="n1", b="n1"), {}, "g", runner)
+    account = of_live(root, view_of(root, a="n1", b="n1"), {"a": {"n1": 0, "n2": -INFINITY}}, "g", runner)
     assert (account.runs, account.findings, runner.calls) == (("n1",), (), 0)
     assert [one.codes for one in account.places] == [(), ("constraint",)]
 
@@ -82,6 +85,27 @@ def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluste
     assert [one.message for one in fields["reasons"][1:]] == [cause.message]
     assert "scheduler" not in fields["nodes"][0].message
     assert fields["nodes"][1].codes == ["constraint"]
+
+
+def test_missing_scores_are_not_taken_for_equal_scores():
+    root = cib(primitive("a"))
+    account = of_live(root, view_of(root, a="n1"), {}, "a", Unreachable())
+    assert [line.text for line in account.lines[1:]] == [not_examined("late")]
+
+
+@pytest.mark.parametrize(
+    "facts",
+    [
+        ProbeFailure("n1", "on", "late"),
+        ProbeFailure("n1", "", "podman does not answer"),
+        NodeFacts("n1", 1.0, silent={"crm_mon": "no answer within 5 s"}),
+    ],
+)
+def test_a_status_that_could_not_be_read_does_not_mean_that_a_resource_is_absent(facts):
+    stopped = {"n2": ProbeFailure("n2", "off", "off"), "n3": NodeFacts("n3", 1.0, silent={"crm_mon": "down"})}
+    require_answers(stopped, fix="")
+    with raises_code("why.no_status"):
+        require_answers({**stopped, "n1": facts}, fix="")
 
 
 class Mute:

@@ -19,6 +19,14 @@ from tests.rig.tiers import FOLDERS, TESTS, add_markers, has_marker
 
 PROCESSES = 2
 MARKERS_OF = {"quick": ("quick",), "release": ("quick", "release")}
+# These options hide tests from the collection, or report passes without running the tests.
+FALSIFY_A_RECORD = {
+    "ignore": "--ignore",
+    "ignore_glob": "--ignore-glob",
+    "lf": "--last-failed",
+    "setuponly": "--setup-only",
+    "setupplan": "--setup-plan",
+}
 TIER = pytest.StashKey[str]()
 PATHS = pytest.StashKey[list[str]]()
 PLAN = pytest.StashKey["Plan"]()
@@ -56,6 +64,8 @@ def _tier(option, *, part):
     if option.release and option.all:
         raise pytest.UsageError("choose one of ./lab test release and ./lab test all")
     if option.release or option.all:
+        if refused := [flag for name, flag in FALSIFY_A_RECORD.items() if getattr(option, name, None)]:
+            raise pytest.UsageError(f"{refused[0]} cannot be recorded; use a path, -k, -m or --resume")
         return "release" if option.release else "all"
     if option.resume:
         raise pytest.UsageError("--resume needs a record: ./lab test release --resume, or all --resume")

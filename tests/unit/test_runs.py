@@ -155,9 +155,17 @@ def test_all_has_its_own_record_and_accepts_other_commits(repo):
     assert repo.ran == ["test_weekly"]
 
 
-@pytest.mark.parametrize(("path", "code"), [("tests/relase", 4), ("tests/release/test_b.py::test_typo", 5)])
-def test_a_part_without_tests_is_an_error(repo, path, code):
-    assert repo.pytest("--release", "--resume", path).rc == code
+@pytest.mark.parametrize(
+    ("argument", "code"),
+    [
+        ("tests/relase", 4),
+        ("tests/release/test_b.py::test_typo", 5),
+        ("--ignore=tests/lab", 4),
+        ("--setup-only", 4),
+    ],
+)
+def test_an_argument_that_would_run_less_than_it_seems_is_an_error(repo, argument, code):
+    assert repo.pytest("--release", "--resume", argument).rc == code
 
 
 def test_two_processes_run_the_files_that_need_the_host_first_and_then_the_longest(repo):

@@ -24,7 +24,7 @@ from labctl.bubble import switch
 from labctl.bubble.exits import exits
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
-from labctl.bubble.power import PowerSupply
+from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Forward, Settings
 from labctl.engine.base import Engine
 from labctl.engine.podman import PodmanEngine
@@ -45,7 +45,7 @@ APPLIANCE_STARTS_PER_MINUTE = 5
 
 
 def main() -> int:
-    logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(message)s")
+    logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(levelname)s %(message)s")
     settings = Settings.load(Path(sys.argv[1]))
     inherited = [socket.socket(fileno=int(fd)) for fd in sys.argv[4:]]
     listeners = fitting(settings.listeners, inherited, int(sys.argv[2]))
@@ -117,7 +117,7 @@ def serve_bmcs(settings: Settings, supply: PowerSupply, stop: threading.Event) -
     """Answer IPMI for every node until stop is set."""
     from labctl.bmc.server import serve
 
-    serve(settings.bmcs, supply, stop=stop, on_event=log.info)
+    serve(settings.bmcs, BmcPower(supply), stop=stop, on_event=log.info)
 
 
 def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Event) -> None:
@@ -138,7 +138,7 @@ def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Even
                 elif code == EXIT_REBOOT:
                     supply.power_on(name)
         except (LabError, OSError) as error:
-            log.info("watching the nodes: %s", error)
+            log.warning("watching the nodes: %s", error)
             stop.wait(0.5)
 
 

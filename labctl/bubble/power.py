@@ -11,26 +11,24 @@ import time
 from collections.abc import Callable, Sequence
 
 from labctl.bubble.settings import Settings
-from labctl.cluster.state import is_recovering, running_peers, still_member
-from labctl.engine.base import Engine, Node
+from labctl.cluster.boot_gate import BootGate
+from labctl.engine.base import Engine
 from labctl.errors import LabError
 from labctl.storage.cut import cut
 from labctl.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.power")
 
+START_SECONDS = 60.0  # how long a start that the engine refuses is retried
+RETRY_SECONDS = 1.0
+
 
 class PowerSupply:
     """Power control through the engine, with the boot delay of a real server.
 
-    Firmware takes longer than corosync's token timeout. A container would be up again before the other nodes
-    notice its absence, learn of its own fencing, and leave the cluster permanently. So a node starts only
-    after the others have dropped it from the membership and recovered its resources, because joining earlier
-    interrupts the recovery. Its power state is reported as on during the delay.
+    A node starts only when its BootGate opens. Its power state is reported as on during the delay, so a fence
+    agent can finish the reboot that the gate waits for.
     """
-
-    LONGEST = 60.0  # s; then it starts whatever the others say
-    RECOVERY = 15.0  # s of these for starting what it ran; a server's firmware takes longer
 
     def __init__(
         self,
@@ -46,6 +44,7 @@ class PowerSupply:
         self._cut = cut
         self._addresses = settings.addresses
         self._machines = frozenset(settings.machines)
+        self._pace = settings.pace
         self._engine = engine
         self._starting: dict[str, threading.Event] = {}
         # Switched on, yet there is no machine behind the switch: its container was removed. A BMC
@@ -54,16 +53,23 @@ class PowerSupply:
         # Without power, yet with something under way to a disk: a node is off when it can do no harm.
         self._not_cut: set[str] = set()
         self._held: set[str] = set()
+        # Switched off by its BMC. A fence agent polls until it sees that, so a start that something else
+        # requests must not show before it happens.
+        self._off_by_bmc: set[str] = set()
         self._lock = threading.Lock()
 
     def is_on(self, name: str) -> bool:
         if name in self._without_machine and name in self._engine.observe():
             self._without_machine.discard(name)  # `labctl up` has made it again
-        lit = name in self._starting or name in self._without_machine or name in self._not_cut
-        return lit or self._engine.is_on(name)
+        is_starting = name in self._starting or name in self._without_machine
+        if is_starting and name not in self._off_by_bmc:
+            return True
+        return name in self._not_cut or self._engine.is_on(name)
 
-    def power_off(self, name: str) -> None:
+    def power_off(self, name: str, *, by_bmc: bool = False) -> None:
         with self._lock:
+            if by_bmc:
+                self._off_by_bmc.add(name)
             cancelled = self._starting.pop(name, None)
             self._without_machine.discard(name)
             self._not_cut.add(name)
@@ -75,8 +81,10 @@ class PowerSupply:
         self._cut(self._addresses.get(name, ()))
         self._not_cut.discard(name)
 
-    def power_on(self, name: str) -> None:
+    def power_on(self, name: str, *, by_bmc: bool = False) -> None:
         with self._lock:
+            if by_bmc:
+                self._off_by_bmc.discard(name)
             if name in self._starting or self._engine.is_on(name):
                 return
             if name not in self._engine.observe():
@@ -94,31 +102,56 @@ class PowerSupply:
         self._held.discard(name)
 
     def _start(self, name: str, cancelled: threading.Event) -> None:
-        addresses = self._addresses.get(name, ())
-
-        def held(why: Callable[[Sequence[Node]], bool], longest: float, pause: float) -> None:
-            deadline = time.monotonic() + longest
-            while time.monotonic() < deadline and why(running_peers(self._engine, name)):
-                if cancelled.wait(pause):
-                    return
-
         try:
             while name in self._held:  # a fault keeps it from booting
                 if cancelled.wait(0.3):
                     return
-            held(lambda others: still_member(others, addresses), self.LONGEST, 0.3)
-            if name not in self._machines:  # they take longer than a recovery by themselves
-                held(is_recovering, self.RECOVERY, 1.0)
-            with self._lock:
-                if cancelled.is_set():
+            addresses = self._addresses.get(name, ())
+            gate = BootGate(self._engine, name, addresses, pace=self._pace, is_vm=name in self._machines)
+            while delay := gate.delay():
+                if cancelled.wait(delay):
                     return
-                self._engine.power_on(name)
-                self._not_cut.discard(name)
-            if self._keeper is not None:
+            if self._boot(name, cancelled) and self._keeper is not None:
                 self._keeper.attach(name)
-        except LabError as error:
-            log.info("starting %s: %s", name, error)
         finally:
             with self._lock:
                 if self._starting.get(name) is cancelled:
                     del self._starting[name]
+
+    def _boot(self, name: str, cancelled: threading.Event) -> bool:
+        """Start the machine, with retries, because the BMC has reported it on. Returns whether it runs."""
+        deadline = time.monotonic() + START_SECONDS * self._pace
+        while True:
+            try:
+                with self._lock:
+                    if cancelled.is_set():
+                        return False
+                    if name not in self._engine.observe():  # removed during the delay
+                        self._without_machine.add(name)
+                        return False
+                    self._engine.power_on(name)
+                    self._not_cut.discard(name)
+                    self._off_by_bmc.discard(name)
+                    return True
+            except LabError as error:
+                if time.monotonic() >= deadline:
+                    log.error("%s did not start and stays off: %s", name, error)
+                    return False
+                log.warning("%s did not start; retrying: %s", name, error)
+            cancelled.wait(RETRY_SECONDS)
+
+
+class BmcPower:
+    """The supply as the BMCs use it (labctl.bmc.board.PowerPort)."""
+
+    def __init__(self, supply: PowerSupply) -> None:
+        self._supply = supply
+
+    def is_on(self, name: str) -> bool:
+        return self._supply.is_on(name)
+
+    def power_off(self, name: str) -> None:
+        self._supply.power_off(name, by_bmc=True)
+
+    def power_on(self, name: str) -> None:
+        self._supply.power_on(name, by_bmc=True)

@@ -11,15 +11,16 @@ from typing import TypeVar
 
 from labctl.bubble import start as bubble
 from labctl.checks.roster import rosters_from
-from labctl.cluster import state
+from labctl.cluster.boot_gate import BootGate
 from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
+from labctl.context import cancellation
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.pace import EMULATED
-from labctl.errors import ActionFailed, LabError, TimedOut
+from labctl.errors import ActionFailed, LabError
 from labctl.image.build import BuiltImage
 from labctl.image.family import load_family
 from labctl.lab import lent_key, prompt_advice, storage
@@ -31,7 +32,6 @@ from labctl.storage import disks
 from labctl.storage.driver import Driver
 from labctl.text import Joined, ProgressCallback, Text
 from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0
@@ -147,9 +147,11 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
     _by_node([one for one in actions if one.do in BUILDING], lambda one: _build(one, context, living))
     # A target that is changed disconnects its initiators: they log in afterwards.
     late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
+    # Nodes that start together must not wait for each other: the early ones would fence the late ones.
+    peers = {name for name, member in members.items() if member.corosync or member.silent}
     rest = [one for one in actions if one.do is not Do.REMOVE_NODE]
     for stage in ([one for one in rest if one.do not in late], [one for one in rest if one.do in late]):
-        _by_node(stage, lambda one: _perform(one, context, living))
+        _by_node(stage, lambda one: _perform(one, context, living, peers))
 
 
 def _cluster_configuration(
@@ -198,16 +200,20 @@ def _build(action: Action, context: Context, living: Mapping[str, Contents]) -> 
         _create(context, node, action.setup, living.get(node.name, {}))
 
 
-def _perform(action: Action, context: Context, living: Mapping[str, Contents]) -> None:
+def _perform(
+    action: Action, context: Context, living: Mapping[str, Contents], peers: Collection[str]
+) -> None:
     engine, name = context.engine, action.node
     if action.do not in BUILDING:
         _announce(action, context)
     if action.do is Do.CREATE_NODE:
-        _first_boot(context, context.lab.node(name), action.setup)
+        if action.setup is ClusterSetup.JOIN:
+            _await_gate(context, name, peers)
+        _start(context, context.lab.node(name))
     elif action.do is Do.START_NODE:
         if engine.is_on(name):
             engine.power_off(name)
-        _await_departure(context, name)
+        _await_gate(context, name, peers)
         _start(context, context.lab.node(name))
     elif action.do is Do.THAW_NODE:
         engine.thaw(name)
@@ -217,7 +223,7 @@ def _perform(action: Action, context: Context, living: Mapping[str, Contents]) -
         engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
         _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
     elif action.do is Do.START_CLUSTER:
-        _await_departure(context, name)
+        _await_gate(context, name, peers)
         _systemctl_start(context, name, "corosync", "pacemaker")
     elif action.do is Do.START_QNETD:
         engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
@@ -274,18 +280,13 @@ def _on_storage(action: Action, context: Context) -> None:
         driver.log_in(context.engine, lab, lab.node(action.node))
 
 
-def _await_departure(context: Context, name: str) -> None:
-    """Wait until the others have dropped a node whose corosync is gone (see state.must_stay_off)."""
+def _await_gate(context: Context, name: str, peers: Collection[str]) -> None:
+    """Wait until a node whose corosync is gone may rejoin these peers."""
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
-    others = state.running_peers(context.engine, name)
-    with contextlib.suppress(TimedOut):
-        wait_until(
-            Text("the other nodes to notice that {node} is off", node=name),
-            lambda: not state.must_stay_off(others, addresses),
-            timeout=60,
-            every=0.3,
-        )
+    gate = BootGate(context.engine, name, addresses, pace=context.pace, is_vm=node.mode == "vm", peers=peers)
+    while delay := gate.delay():
+        cancellation().sleep(delay)
 
 
 def _systemctl_start(context: Context, name: str, *units: str) -> None:
@@ -307,12 +308,6 @@ def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: Conte
         if volume.type == "bind" and not Path(volume.source).exists():  # as Compose does
             Path(volume.source).mkdir(parents=True)
     engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
-
-
-def _first_boot(context: Context, node: NodeSpec, setup: ClusterSetup) -> None:
-    if setup is ClusterSetup.JOIN:
-        _await_departure(context, node.name)
-    _start(context, node)
 
 
 def _start(context: Context, node: NodeSpec) -> None:

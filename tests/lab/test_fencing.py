@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from xml.etree import ElementTree as ET
 
 import pytest
 
@@ -25,6 +26,17 @@ def boots(lab):
 
 def states(lab):
     return {node.name: node.state for node in lab.status().nodes}
+
+
+def is_on(lab, node):
+    with lab.engine() as engine:
+        return engine.is_on(node)
+
+
+def fence_results(lab, node):
+    """The status of each fence action against a node."""
+    history = lab.node("node1").run("stonith_admin", "--history", node + FQDN, "--verbose", "--output-as=xml")
+    return [event.get("status") for event in ET.fromstring(history.stdout).iter("fence_event")]
 
 
 def assert_only_this_node_reboots(lab, fenced, before):
@@ -93,8 +105,23 @@ def test_pcs_stonith_fence_power_cycles_and_the_node_is_back(lab):
     before = boots(lab)
     lab.node("node1").run("pcs", "stonith", "fence", "node2.example.com")
     assert_only_this_node_reboots(lab, "node2", before)
-    history = lab.node("node1").run("pcs", "stonith", "history", "show", "node2.example.com").stdout
-    assert "success" in history or "reboot" in history
+    assert set(fence_results(lab, "node2")) == {"success"}
+
+
+def test_a_power_on_during_fencing_does_not_fail_the_fence_agent(lab):
+    """power_wait is the time between the agent's "off" and its query of the power state."""
+    before, node1 = boots(lab), lab.node("node1")
+    wait = ("crm_resource", "--resource=fence-node2")
+    node1.run(*wait, "--set-parameter=power_wait", "--parameter-value=10")
+    try:
+        lab.wait_for_idle()
+        node1.run("systemd-run", "stonith_admin", "--reboot", "node2.example.com")
+        wait_until("node2 to be off", lambda: not is_on(lab, "node2"), timeout=TIMEOUT)
+        lab.node("node2").power("on")
+        assert_only_this_node_reboots(lab, "node2", before)
+        assert set(fence_results(lab, "node2")) == {"success"}
+    finally:
+        node1.run(*wait, "--set-parameter=power_wait", "--parameter-value=0")
 
 
 def test_a_node_can_request_its_own_fencing(lab):

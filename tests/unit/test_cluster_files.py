@@ -9,10 +9,11 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.cluster import secrets
+from labctl.cluster.boot_gate import member_states
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import base_files, chrony_conf, cluster_files
-from labctl.cluster.state import Member, member_states, parse
+from labctl.cluster.state import Member, parse
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File

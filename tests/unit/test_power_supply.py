@@ -7,14 +7,17 @@ from collections.abc import Sequence
 
 import pytest
 
-from labctl.bubble.power import PowerSupply
+from labctl.bubble import power
+from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Settings
+from labctl.cluster import boot_gate
 from labctl.cluster.state import DC_STATE
 from labctl.description.load import load_lab
 from labctl.errors import ActionFailed
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
+from tests.fakes.peer import Peer
 
 ADDRESSES = {"node1": ["192.168.90.110", "192.168.100.110"], "node2": ["192.168.100.120"]}
 
@@ -98,13 +101,13 @@ def test_a_node_comes_back_when_the_others_have_started_what_it_ran(
     time.sleep(0.5)
     assert not engine.is_on("node1")
     dc[0] = "S_IDLE"
-    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=PowerSupply.RECOVERY - 5)
+    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=boot_gate.RECOVERY_SECONDS - 5)
 
 
 def test_a_recovery_without_end_keeps_no_node_off(
     supply: PowerSupply, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(PowerSupply, "RECOVERY", 0.5)
+    monkeypatch.setattr(boot_gate, "RECOVERY_SECONDS", 0.5)
     engine.script(["sh", "-c", DC_STATE], lambda argv, _: Result(argv, 0, "S_POLICY_ENGINE\n", ""))
     supply.power_off("node1")
     supply.power_on("node1")
@@ -133,3 +136,73 @@ def test_a_node_that_is_held_boots_when_it_is_let(supply: PowerSupply, engine: F
     assert not engine.called("power_on")
     supply.release("node1")
     wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
+
+
+def await_calls(engine: FakeEngine, method: str, count: int) -> None:
+    wanted = len(engine.called(method)) + count
+    wait_until(f"calls of {method}", lambda: len(engine.called(method)) >= wanted, timeout=30)
+
+
+@pytest.mark.parametrize("method", ["observe", "power_on"])
+def test_a_node_starts_after_errors_of_the_engine(
+    supply: PowerSupply, engine: FakeEngine, method: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    supply.hold("node1")
+    supply.power_off("node1")
+    supply.power_on("node1")
+    engine.failures[method] = ActionFailed("podman is restarting")
+    supply.release("node1")
+    await_calls(engine, method, 2)
+    assert supply.is_on("node1")
+    engine.failures.clear()
+    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
+    assert {entry.levelname for entry in caplog.records if "restarting" in entry.message} == {"WARNING"}
+
+
+def test_a_node_that_never_starts_is_reported_off(
+    supply: PowerSupply, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr(power, "START_SECONDS", 0.1)
+    engine.failures["power_on"] = ActionFailed("no space left")
+    supply.power_off("node1")
+    supply.power_on("node1")
+    wait_until("the supply to give up", lambda: not supply.is_on("node1"), timeout=30)
+    assert "ERROR" in {entry.levelname for entry in caplog.records if "no space left" in entry.message}
+
+
+def test_a_power_off_ends_the_retries(supply: PowerSupply, engine: FakeEngine) -> None:
+    engine.failures["power_on"] = ActionFailed("podman is restarting")
+    supply.power_off("node1")
+    supply.power_on("node1")
+    wait_until("an attempt", lambda: engine.called("power_on"), timeout=30)
+    supply.power_off("node1")
+    engine.failures.clear()
+    time.sleep(2 * power.RETRY_SECONDS)
+    assert not engine.is_on("node1")
+
+
+@pytest.mark.parametrize("user_interferes", [False, True])
+def test_a_fence_agent_sees_off_and_on_before_the_node_starts(
+    supply: PowerSupply, engine: FakeEngine, user_interferes: bool
+) -> None:
+    """The agent's reboot is the pending fence action, so its "on" must not wait for that action."""
+    peer, bmc = Peer(engine, "node2", ADDRESSES["node1"][0]), BmcPower(supply)
+    peer.is_fencing = True
+    bmc.power_off("node1")
+    if user_interferes:
+        supply.power_on("node1")
+    assert not bmc.is_on("node1")
+    bmc.power_on("node1")
+    assert bmc.is_on("node1")
+    await_calls(engine, "observe", 2)
+    assert not engine.is_on("node1")
+    peer.is_fencing = False
+    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
+
+
+def test_a_user_can_start_a_node_that_its_bmc_switched_off(supply: PowerSupply, engine: FakeEngine) -> None:
+    bmc = BmcPower(supply)
+    bmc.power_off("node1")
+    supply.power_on("node1")
+    wait_until("node1 to be on", lambda: bmc.is_on("node1"), timeout=30)
+    assert engine.is_on("node1")

@@ -1,0 +1,34 @@
+"""A cluster node's answers to the questions of labctl.cluster.boot_gate."""
+
+from __future__ import annotations
+
+from labctl.cluster.state import DC_STATE, MEMBERSHIP
+from labctl.run import Result
+from tests.fakes.engine import FakeEngine
+
+
+class Peer:
+    """is_member: it counts the owner of the address in.  is_fencing: a fence action is pending."""
+
+    def __init__(self, engine: FakeEngine, name: str, address: str) -> None:
+        self.is_member = self.is_fencing = False
+        self.dc_state = "S_IDLE"
+        self._address = address
+        engine.script(["corosync-cmapctl"], lambda argv, _: Result(argv, 0, self._members(), ""), node=name)
+        engine.script(["sh", "-c", DC_STATE], lambda argv, _: Result(argv, 0, self.dc_state, ""), node=name)
+        engine.script(
+            ["sh", "-c", MEMBERSHIP], lambda argv, _: Result(argv, 0, self._status(), ""), node=name
+        )
+
+    def _members(self) -> str:
+        return (
+            f"runtime.members.1.ip (str) = r(0) ip({self._address})\n"
+            f"runtime.members.1.status (str) = {'joined' if self.is_member else 'left'}\n"
+        )
+
+    def _status(self) -> str:
+        event = '<fence_event action="reboot" target="node1" status="pending"/>' if self.is_fencing else ""
+        return (
+            'xml\n<pacemaker-result><summary><current_dc present="true" name="node2"/></summary>'
+            f"<nodes/><resources/><fence_history>{event}</fence_history></pacemaker-result>\n"
+        )

@@ -1,0 +1,64 @@
+"""When a lost node may start again."""
+
+from __future__ import annotations
+
+import pytest
+
+from labctl.cluster.boot_gate import BootGate
+from labctl.errors import ActionFailed
+from tests.fakes.engine import FakeEngine
+from tests.fakes.peer import Peer
+
+ADDRESS = "192.168.90.110"
+
+
+def seconds_closed(engine, *, pace=1.0, is_vm=False, peers=None):
+    """How long the gate stays closed, by a clock that only its delays advance."""
+    now = 0.0
+    gate = BootGate(engine, "node1", [ADDRESS], pace=pace, is_vm=is_vm, peers=peers, clock=lambda: now)
+    while (delay := gate.delay()) and now < 1000:
+        now += delay
+    return int(now)
+
+
+@pytest.fixture
+def engine():
+    return FakeEngine(on=["node2"])
+
+
+@pytest.mark.parametrize("pace", [1, 3])
+@pytest.mark.parametrize(
+    ("state", "limit"),
+    [({}, 0), ({"is_member": True}, 60), ({"is_fencing": True}, 60), ({"dc_state": "S_POLICY_ENGINE"}, 15)],
+)
+def test_each_condition_has_a_limit_that_follows_the_timeout_factor(engine, state, limit, pace):
+    vars(Peer(engine, "node2", ADDRESS)).update(state)
+    assert seconds_closed(engine, pace=pace) == limit * pace
+
+
+def test_a_virtual_machine_does_not_wait_for_the_recovery(engine):
+    Peer(engine, "node2", ADDRESS).dc_state = "S_TRANSITION_ENGINE"
+    assert seconds_closed(engine, is_vm=True) == 0
+
+
+def test_a_node_that_corosync_does_not_know_waits_for_fencing(engine):
+    Peer(engine, "node2", "192.168.90.130").is_fencing = True
+    assert seconds_closed(engine) == 60
+
+
+def test_another_cluster_does_not_delay_the_node():
+    engine = FakeEngine(on=["other", "node2"])
+    vars(Peer(engine, "other", "192.168.90.130")).update(is_fencing=True, dc_state="S_TRANSITION_ENGINE")
+    Peer(engine, "node2", ADDRESS)
+    assert seconds_closed(engine) == 0
+
+
+def test_only_the_given_peers_are_asked(engine):
+    Peer(engine, "node2", ADDRESS).dc_state = "S_INTEGRATION"
+    assert seconds_closed(engine, peers=()) == 0
+
+
+def test_an_engine_that_fails_keeps_the_gate_closed_until_the_limit(engine, caplog):
+    engine.failures["observe"] = ActionFailed("podman is restarting")
+    assert seconds_closed(engine) == 60
+    assert [entry.levelname for entry in caplog.records] == ["WARNING"]

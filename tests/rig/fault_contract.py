@@ -11,6 +11,7 @@ import re
 import shlex
 import time
 from collections.abc import Iterator
+from itertools import pairwise
 
 import pytest
 
@@ -293,9 +294,25 @@ def test_who_reads_waits_for_a_target_that_is_gone(lab: Driver) -> None:
 
 
 def test_a_fault_ends_by_itself(lab: Driver) -> None:
-    began = time.monotonic()
-    inject(lab, "cut", "node3", "--network", "storage", "--for", "5s")
-    assert not reaches(lab, "node1", "node3", "storage") or time.monotonic() > began + 5
-    wait_until("its end", lambda: not active(lab.paths), timeout=lab.timeout)
-    assert time.monotonic() - began >= 5
+    """A ping that runs throughout records the cut, so a slow host cannot miss it."""
+
+    def replies() -> list[int]:
+        output = lab.on("node1", "cat", "/run/t-ping", check=False).stdout
+        return [int(number) for number in re.findall(r"bytes from .*icmp_seq=(\d+)", output)]
+
+    ping = "exec ping -n -i 0.2 -w 900 192.168.100.130 >/run/t-ping"
+    lab.on("node1", "systemd-run", "--quiet", "--collect", "--unit=t-ping", "sh", "-c", ping)
+    try:
+        wait_until("a first reply", replies, timeout=lab.timeout)
+        began = time.monotonic()
+        inject(lab, "cut", "node3", "--network", "storage", "--for", "5s")
+        wait_until("its end", lambda: not active(lab.paths), timeout=lab.timeout)
+        assert time.monotonic() - began >= 5
+        wait_until(
+            "replies after lost ones",
+            lambda: any(later - earlier > 1 for earlier, later in pairwise(replies())),
+            timeout=lab.timeout,
+        )
+    finally:
+        lab.on("node1", "sh", "-c", "systemctl stop t-ping; rm -f /run/t-ping")
     assert reaches(lab, "node1", "node3", "storage")

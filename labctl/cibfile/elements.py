@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from functools import cached_property
 from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
@@ -29,6 +30,7 @@ class Agent(NamedTuple):
                 element.set(name, value)
 
 
+INFINITY = 1_000_000
 STUB_PROVIDER = "stub"
 REMOTE_AGENT = Agent("ocf", "pacemaker", "remote")
 FENCE_AGENT = Agent("stonith", "", "fence_labctl")
@@ -66,8 +68,21 @@ def is_true(value: str | None) -> bool:
     return (value or "").lower() in ("true", "on", "yes", "y", "1")
 
 
+def score(text: str) -> int:
+    """Pacemaker's infinity is a million, and nothing is beyond it."""
+    if text.lstrip("+-") == "INFINITY":
+        return -INFINITY if text.startswith("-") else INFINITY
+    try:
+        return max(-INFINITY, min(INFINITY, int(text)))
+    except ValueError:
+        return 0
+
+
 class Configuration:
-    """A <configuration> element with an index of its ids, so that a pass over it takes linear time."""
+    """A <configuration> element with an index of its ids, so that a pass over it takes linear time.
+
+    Every reader of a CIB uses it, so that templates, tags, id-ref and the order of sets have one meaning.
+    """
 
     def __init__(self, element: ET.Element) -> None:
         self.element = element
@@ -80,7 +95,23 @@ class Configuration:
         return ET.SubElement(self.element, name) if found is None else found
 
     def primitives(self) -> list[ET.Element]:
-        return list(self.section("resources").iter("primitive"))
+        return self.element.findall("resources//primitive")
+
+    def referred(self, name: str) -> list[str]:
+        """The resources that a constraint means by an id, which can be that of a tag or a template."""
+        element = self._by_id.get(name)
+        if element is not None and element.tag == "tag":
+            return [reference.get("id", "") for reference in element.iterfind("obj_ref")]
+        if element is not None and element.tag == "template":
+            return self._template_users.get(name, [])
+        return [name]
+
+    @cached_property
+    def _template_users(self) -> dict[str, list[str]]:
+        users: dict[str, list[str]] = {}
+        for primitive in self.primitives():
+            users.setdefault(primitive.get("template", ""), []).append(primitive.get("id", ""))
+        return users
 
     def agent(self, primitive: ET.Element) -> Agent:
         return Agent.of(self.definitions(primitive)[-1])
@@ -94,27 +125,40 @@ class Configuration:
         """The element that an id-ref stands for; any other element itself."""
         return self._by_id.get(element.attrib["id-ref"], element) if "id-ref" in element.attrib else element
 
-    def pairs(self, owner: ET.Element, kind: str) -> Iterator[tuple[str, str]]:
-        """The names and values in all of the owner's sets of this kind, whatever their rules."""
-        for definition in self.definitions(owner):
-            for block in definition.iterfind(kind):
-                for pair in self.resolved(block).iterfind("nvpair"):
-                    target = self.resolved(pair)
-                    yield pair.get("name") or target.get("name", ""), target.get("value", "")
+    def sets(self, owner: ET.Element | None, kind: str) -> Iterator[ET.Element]:
+        """The owner's sets of this kind, then its template's, each by precedence. Rules are not evaluated.
 
-    def values(self, owner: ET.Element, kind: str) -> dict[str, str]:
-        """The first value of each name."""
-        found: dict[str, str] = {}
+        cib-bootstrap-options comes first, then the highest score (sort_pairs() in Pacemaker's
+        lib/pengine/rules.c).
+        """
+        for definition in () if owner is None else self.definitions(owner):
+            yield from sorted(
+                map(self.resolved, definition.iterfind(kind)),
+                key=lambda block: (
+                    block.get("id") != "cib-bootstrap-options",
+                    -score(block.get("score", "0")),
+                ),
+            )
+
+    def pairs(self, owner: ET.Element | None, kind: str) -> Iterator[tuple[str, str]]:
+        """The names and values in the owner's sets of this kind, by precedence."""
+        for block in self.sets(owner, kind):
+            yield from self.pairs_in(block)
+
+    def pairs_in(self, block: ET.Element) -> Iterator[tuple[str, str]]:
+        for pair in block.iterfind("nvpair"):
+            target = self.resolved(pair)
+            yield pair.get("name") or target.get("name", ""), target.get("value", "")
+
+    def values(self, owner: ET.Element | None, kind: str) -> dict[str, str]:
+        """The value of each name that takes precedence."""
+        values: dict[str, str] = {}
         for name, value in self.pairs(owner, kind):
-            found.setdefault(name, value)
-        return found
+            values.setdefault(name, value)
+        return values
 
     def properties(self) -> dict[str, str]:
-        section = self.section("crm_config")
-        first = ET.Element("crm_config")
-        first.extend(block for block in section if block.get("id") == "cib-bootstrap-options")
-        kind = "cluster_property_set"
-        return self.values(section, kind) | self.values(first, kind)
+        return self.values(self.element.find("crm_config"), "cluster_property_set")
 
     def add(self, parent: ET.Element, tag: str, wanted_id: str, **attributes: str) -> ET.Element:
         """Append an element with this id, or with a number after it if the id is taken."""

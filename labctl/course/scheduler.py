@@ -7,6 +7,7 @@ import re
 from collections.abc import Collection
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Configuration
 from labctl.engine.base import Node
 from labctl.scheduler.simulation import simulate
 
@@ -22,10 +23,11 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = RESOURCES) 
     every = [one for one in cib.iterfind("configuration/resources//*") if one.tag in kinds]
     if any(one.get("id") == name for one in every):
         return name
+    configuration = Configuration(next(cib.iter("configuration"), cib))
     for one in every:
-        values = [pair.get("value") for pair in one.iterfind("instance_attributes/nvpair")]
+        values = configuration.values(one, "instance_attributes").values()
         # systemd:mariadb.service is the same agent as systemd:mariadb.
-        if name in (one.get("type", "").removesuffix(".service"), *values):
+        if name in (configuration.agent(one).type.removesuffix(".service"), *values):
             return one.get("id", "")
     return ""
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Configuration
 from labctl.drills.watchlist import Watchlist, primitives, promoted_key
-from labctl.probe.facts.elements import pairs, parse
+from labctl.probe.facts.elements import read_configuration
 
 Evidence = Mapping[str, tuple[str, str]]
 ADDRESSES = frozenset({"IPaddr", "IPaddr2"})
@@ -18,15 +19,15 @@ POSTGRESQL, PGDATA = ("pgsql", "pgsqlms"), "/var/lib/pgsql/data"
 
 def evidence(configuration: str, watchlist: Watchlist) -> Evidence:
     """Map resources and promoted roles to a kind of evidence and its value (guest/scripts/drill_watch.py)."""
-    root = parse(configuration)
-    if root is None:
+    cib = read_configuration(configuration)
+    if cib is None:
         return {}
-    return {key: found for item in primitives(root) for key, found in _of(item, watchlist)}
+    return {key: found for item in primitives(cib) for key, found in _of(cib, item, watchlist)}
 
 
-def _of(item: ET.Element, watchlist: Watchlist) -> Iterator[tuple[str, tuple[str, str]]]:
-    name, provider, agent = item.get("id", ""), item.get("provider", ""), item.get("type", "")
-    options, clone = pairs(item, "instance_attributes/nvpair"), watchlist.clone_of(name)
+def _of(cib: Configuration, item: ET.Element, watchlist: Watchlist) -> Iterator[tuple[str, tuple[str, str]]]:
+    name, (standard, provider, agent) = item.get("id", ""), cib.agent(item)
+    options, clone = cib.values(item, "instance_attributes"), watchlist.clone_of(name)
     role = None
     if provider == "stub":  # it has the name of the agent that it replaces (guest/scripts/stub_agent.sh)
         yield name, ("process", name)
@@ -35,7 +36,7 @@ def _of(item: ET.Element, watchlist: Watchlist) -> Iterator[tuple[str, tuple[str
         yield name, ("address", options.get("ip", ""))
     elif agent == "Filesystem":
         yield name, ("mount", options.get("directory", "").rstrip("/"))
-    elif item.get("class") in ("systemd", "service"):
+    elif standard in ("systemd", "service"):
         yield name, ("unit", agent.removesuffix(".service"))
     elif agent in ("Dummy", "Stateful") and provider in STATE_DIRECTORIES and not options.get("state"):
         path = f"{STATE_DIRECTORIES[provider]}/{agent}-{name}.state"

@@ -6,14 +6,14 @@ waited for and timed like a resource of their own.
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Configuration
 from labctl.guest.scripts.drill_watch import PROMOTED_SUFFIX
 from labctl.probe.facts import Clone, parse_clones
-from labctl.probe.facts.elements import parse
+from labctl.probe.facts.elements import read_configuration
 
 
 def promoted_key(resource: str) -> str:
@@ -52,13 +52,13 @@ class Watchlist:
 
 def watchlist_of(configuration: str) -> Watchlist:
     """From the CIB's configuration section. A group is observed by its last member, which starts last."""
-    root, clones = parse(configuration), parse_clones(configuration)
-    if root is None:
+    cib, clones = read_configuration(configuration), parse_clones(configuration)
+    if cib is None:
         return Watchlist()
     promotable = {member for clone in clones if clone.promotable for member in clone.members}
-    own = {item.get("id", "") for item in primitives(root)}
+    own = {item.get("id", "") for item in primitives(cib)}
     keys, unsuitable = {}, set()
-    for item in root.iterfind("resources//*"):
+    for item in cib.element.iterfind("resources//*"):
         if item.tag in ("primitive", "group", "clone", "master", "bundle"):
             name, members = item.get("id", ""), [each.get("id", "") for each in item.iter("primitive")]
             if members and members[-1] in own:
@@ -68,13 +68,9 @@ def watchlist_of(configuration: str) -> Watchlist:
     return Watchlist(keys, clones, frozenset(unsuitable))
 
 
-def primitives(configuration: ET.Element) -> Iterator[ET.Element]:
-    """The primitives outside bundles, except fence devices, each merged with its template."""
-    templates = {item.get("id"): item for item in configuration.iterfind("resources/template")}
-    for top in configuration.iterfind("resources/*"):
+def primitives(cib: Configuration) -> Iterator[ET.Element]:
+    """The primitives outside bundles, except fence devices."""
+    for top in cib.element.iterfind("resources/*"):
         for item in top.iter("primitive") if top.tag != "bundle" else ():
-            merged = copy.deepcopy(templates.get(item.get("template"), ET.Element("primitive")))
-            merged.attrib.update(item.attrib)
-            merged.extend(item)
-            if merged.get("class") != "stonith":
-                yield merged
+            if cib.agent(item).standard != "stonith":
+                yield item

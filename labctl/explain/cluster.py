@@ -8,10 +8,9 @@ from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Configuration, is_true
+from labctl.cibfile.elements import Configuration, is_true, score
 from labctl.probe.facts import ClusterView, Resource
 from labctl.probe.facts.clones import primitive_of
-from labctl.probe.facts.configuration import score
 from labctl.scheduler.placement import Placement
 
 RESOURCES = ("primitive", "group", "clone", "master", "bundle")
@@ -64,27 +63,14 @@ class Cluster:
 
     def referred(self, name: str) -> list[str]:
         """The resources that a constraint means by an id, which can be that of a tag or a template."""
-        return self._aliases.get(name, [name])
-
-    @cached_property
-    def _aliases(self) -> dict[str, list[str]]:
-        found: dict[str, list[str]] = {}
-        for name, element in self.elements.items():
-            if template := element.get("template"):
-                found.setdefault(template, []).append(name)
-        for tag in self.cib.iterfind("configuration/tags/tag"):
-            found[tag.get("id", "")] = [one.get("id", "") for one in tag.iterfind("obj_ref")]
-        return found
+        return self.configuration.referred(name)
 
     # -- options ------------------------------------------------------------------------------------
 
     def pairs(self, owner: ET.Element | None, kind: str) -> Iterator[ET.Element]:
         """The nvpair elements in the owner's sets of this kind, by precedence. Rules are not evaluated."""
-        resolved = self.configuration.resolved
-        for definition in () if owner is None else self.configuration.definitions(owner):
-            blocks = map(resolved, definition.iterfind(kind))
-            for block in sorted(blocks, key=lambda one: -score(one.get("score", "0"))):
-                yield from map(resolved, block.iterfind("nvpair"))
+        for block in self.configuration.sets(owner, kind):
+            yield from map(self.configuration.resolved, block.iterfind("nvpair"))
 
     @cached_property
     def properties(self) -> dict[str, str]:

@@ -13,10 +13,9 @@ from itertools import pairwise
 from typing import Literal
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true
+from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.probe.facts import INFINITY, PROMOTED
-from labctl.probe.facts.configuration import score
 from labctl.text import Text
 
 

@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import score
 from labctl.explain.cluster import Cluster
 from labctl.probe.facts import INFINITY, PROMOTED, UNPROMOTED
-from labctl.probe.facts.configuration import score
 from labctl.text import Joined, Text
 
 COMPARISONS = {

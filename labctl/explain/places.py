@@ -92,7 +92,7 @@ class Places:
         if not self._after or (found and is_excluded):
             return found
         if cluster.properties.get("placement-strategy", "default") != "default":
-            config = configuration_of(cluster.configuration.element)
+            config = configuration_of(cluster.configuration)
             found += [
                 (one.code, one.text) for one in by_utilization(cluster.view, config, self._resource, node)
             ]

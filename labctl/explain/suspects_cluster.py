@@ -6,11 +6,10 @@ from collections.abc import Iterator
 from functools import partial
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import ONLINE, is_true
+from labctl.cibfile.elements import ONLINE, is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect, option
 from labctl.probe.facts import ClusterNode, is_fencing_on
-from labctl.probe.facts.configuration import score
 from labctl.text import Text
 
 

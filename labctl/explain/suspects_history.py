@@ -9,12 +9,11 @@ import re
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true, milliseconds
+from labctl.cibfile.elements import is_true, milliseconds, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect
 from labctl.probe.facts import INFINITY
 from labctl.probe.facts.clones import primitive_of
-from labctl.probe.facts.configuration import score
 from labctl.text import Joined, Text
 
 FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#:]+)")

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true
+from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Rank, Suspect, option, option_set
 from labctl.probe.facts import INFINITY, UNPROMOTED
 from labctl.probe.facts.clones import primitive_of
-from labctl.probe.facts.configuration import score
 from labctl.text import Text
 
 META = "meta_attributes"

@@ -37,7 +37,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
     "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family", "cibfile")),
     "engine.base": (("labctl.engine.base",), ("description", "run", "text", "errors")),
-    "facts": (("labctl.probe.facts",), ("text", "errors")),
+    "facts": (("labctl.probe.facts",), ("cibfile", "text", "errors")),
     "guest": (("labctl.guest",), ()),
     "host": (("labctl.host",), GROUND),
     "bmc": (("labctl.bmc",), ("text", "errors")),
@@ -73,12 +73,12 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "exercises": (
         ("labctl.course",),
         ("cluster", "checks", "probe", "facts", "guest", "engine.base", "description", "yamlfile",
-         "scheduler", "host", *GROUND),
+         "scheduler", "host", "cibfile", *GROUND),
     ),
     "drills": (
         ("labctl.drills",),
         ("lab", "faults", "bubble", "storage", "checks", "cluster", "facts", "guest", "engine",
-         "engine.base", "description", *GROUND),
+         "engine.base", "description", "cibfile", *GROUND),
     ),
     "agents": (
         ("labctl.agents",),

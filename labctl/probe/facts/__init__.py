@@ -1,5 +1,6 @@
 """What is known about a node: typed facts, parsed from the probe's one JSON document."""
 
+from labctl.cibfile.elements import INFINITY
 from labctl.probe.facts.clones import Clone, parse_clones, primitive_of
 from labctl.probe.facts.cluster import (
     ClusterNode,
@@ -12,7 +13,6 @@ from labctl.probe.facts.cluster import (
     parse_crm_mon,
 )
 from labctl.probe.facts.configuration import (
-    INFINITY,
     Configuration,
     Dependency,
     FenceDevice,

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.probe.facts.configuration import YES, score
-from labctl.probe.facts.elements import parse
+from labctl.cibfile.elements import Configuration, is_true
+from labctl.probe.facts.elements import read_configuration
 
 
 @dataclass(frozen=True)
@@ -36,12 +36,12 @@ class Clone:
 
 def parse_clones(text: str) -> tuple[Clone, ...]:
     """From a CIB's configuration section."""
-    configuration = parse(text) if "<clone" in text or "<master" in text else None
+    configuration = read_configuration(text) if "<clone" in text or "<master" in text else None
     return () if configuration is None else tuple(_clones(configuration))
 
 
-def _clones(configuration: ET.Element) -> Iterator[Clone]:
-    for item in configuration.iterfind("resources/*"):
+def _clones(configuration: Configuration) -> Iterator[Clone]:
+    for item in configuration.element.iterfind("resources/*"):
         members = tuple(each.get("id", "") for each in item.iter("primitive"))
         if item.tag not in ("clone", "master") or not members:
             continue
@@ -69,16 +69,13 @@ class _Meta:
     Rules are not evaluated, so an option can have several possible values.
     """
 
-    def __init__(self, resource: ET.Element, configuration: ET.Element) -> None:
+    def __init__(self, resource: ET.Element, configuration: Configuration) -> None:
         self._configuration = configuration
-        self._sets = [
-            each
-            for sets in (resource.findall("meta_attributes"), configuration.findall("rsc_defaults/*"))
-            for each in sorted(map(self._resolved, sets), key=lambda one: -score(one.get("score", "0")))
-        ]
+        owners = (resource, configuration.element.find("rsc_defaults"))
+        self._sets = [block for owner in owners for block in configuration.sets(owner, "meta_attributes")]
 
     def is_true(self, name: str) -> bool:
-        return any(value.lower() in YES for value in self._values(name))
+        return any(map(is_true, self._values(name)))
 
     def numbers(self, name: str, former: str = "") -> list[int]:
         """Like pcmk__scan_min_int(): text after the digits is ignored, and anything invalid is 0."""
@@ -90,14 +87,9 @@ class _Meta:
     def _values(self, name: str) -> list[str]:
         values = []
         for each in self._sets:
-            given = [one for one in map(self._resolved, each.iterfind("nvpair")) if one.get("name") == name]
-            if given and (value := given[0].get("value", "#default")) != "#default":
-                values.append(value)
+            given = [value for key, value in self._configuration.pairs_in(each) if key == name]
+            if given and given[0] not in ("", "#default"):
+                values.append(given[0])
                 if each.find("rule") is None:
                     break
         return values
-
-    def _resolved(self, item: ET.Element) -> ET.Element:
-        if not (wanted := item.get("id-ref")):
-            return item
-        return next((each for each in self._configuration.iter(item.tag) if each.get("id") == wanted), item)

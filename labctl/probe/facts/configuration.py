@@ -8,13 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import pairwise, product
 from xml.etree import ElementTree as ET
 
-from labctl.probe.facts.elements import PROMOTED, pairs, parse
-
-INFINITY = 1_000_000
-YES = frozenset({"true", "yes", "on", "y", "1"})
+from labctl.cibfile import elements
+from labctl.cibfile.elements import INFINITY, is_true, score
+from labctl.probe.facts.elements import PROMOTED, read_configuration
 
 
 @dataclass(frozen=True)
@@ -120,7 +119,7 @@ class Configuration:
     @property
     def is_opt_in(self) -> bool:
         """Whether a resource runs only where a constraint allows it; so do fence devices."""
-        return self.properties.get("symmetric-cluster", "true").lower() not in YES
+        return not is_true(self.properties.get("symmetric-cluster", "true"))
 
     def allows(self, names: Collection[str], node: str = "") -> bool:
         """Whether a constraint may allow one of these resources on a node, on any when none is named."""
@@ -132,84 +131,80 @@ class Configuration:
 
 def parse_cib(text: str) -> FenceSetup | None:
     """From a whole CIB or its configuration section; None when there is neither."""
-    configuration = _section(text)
-    if configuration is None:
+    cib = read_configuration(text)
+    if cib is None:
         return None
-    properties = pairs(configuration, "crm_config//nvpair")
+    properties = cib.properties()
     banned: dict[str, list[str]] = {}
-    for rule in _locations(configuration):
+    for rule in _locations(cib):
         if rule.score <= -INFINITY:
             banned.setdefault(rule.resource, []).append(rule.node)
     devices = [
         FenceDevice(
             id=item.get("id", ""),
-            hosts=_hosts(options := pairs(item, "instance_attributes/nvpair")),
+            hosts=_hosts(options := cib.values(item, "instance_attributes")),
             banned=tuple(banned.get(item.get("id", ""), ())),
             options=options,
         )
-        for item in configuration.iterfind("resources//primitive")
-        if item.get("class") == "stonith"
+        for item in cib.primitives()
+        if cib.agent(item).standard == "stonith"
     ]
     timeout = properties.get("fencing-watchdog-timeout", properties.get("stonith-watchdog-timeout", ""))
     return FenceSetup(
         enabled=is_fencing_on(properties),
         devices=tuple(devices),
-        topology=_topology(configuration),
+        topology=_topology(cib.element),
         cluster_name=properties.get("cluster-name", ""),
         switch="fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled",
         attributes={
-            node.get("uname", ""): pairs(node, "instance_attributes/nvpair")
-            for node in configuration.iterfind("nodes/node")
+            node.get("uname", ""): cib.values(node, "instance_attributes")
+            for node in cib.element.iterfind("nodes/node")
         },
-        watchdog=properties.get("have-watchdog") in YES and bool(re.match("-?0*[1-9]", timeout)),
+        watchdog=is_true(properties.get("have-watchdog")) and bool(re.match("-?0*[1-9]", timeout)),
     )
 
 
 def parse_configuration(text: str) -> Configuration | None:
     """The properties and constraints, from the same text."""
-    configuration = _section(text)
-    return None if configuration is None else configuration_of(configuration)
+    cib = read_configuration(text)
+    return None if cib is None else configuration_of(cib)
 
 
-def configuration_of(configuration: ET.Element) -> Configuration:
-    properties = pairs(configuration, "crm_config//nvpair")
+def configuration_of(cib: elements.Configuration) -> Configuration:
+    properties = cib.properties()
     counts = properties.get("placement-strategy", "default") != "default"
     return Configuration(
         properties=properties,
-        locations=tuple(_locations(configuration)),
-        together=tuple(_together(configuration)),
-        orders=tuple(_orders(configuration)),
-        tickets=_tickets(configuration),
+        locations=tuple(_locations(cib)),
+        together=tuple(_together(cib)),
+        orders=tuple(_orders(cib)),
+        tickets=_tickets(cib),
         to_promote=frozenset(
             name
-            for item in configuration.iterfind("constraints/rsc_ticket")
+            for item in cib.element.iterfind("constraints/rsc_ticket")
             if item.get("rsc-role") in PROMOTED
-            for name in _resources(item)
+            for name in _resources(cib, item)
         ),
-        needs=_utilization(configuration, "resources//primitive", "id") if counts else {},
-        room=_utilization(configuration, "nodes/node", "uname") if counts else {},
+        needs=_utilization(cib, "resources//primitive", "id") if counts else {},
+        room=_utilization(cib, "nodes/node", "uname") if counts else {},
     )
 
 
 def is_fencing_on(properties: Mapping[str, str]) -> bool:
     """Whether cluster properties leave fencing on. Pacemaker 3.0.2 has a new name for it."""
-    said = properties.get("fencing-enabled", properties.get("stonith-enabled", "true"))
-    return said.lower() in YES
+    return is_true(properties.get("fencing-enabled", properties.get("stonith-enabled", "true")))
 
 
-def _section(text: str) -> ET.Element | None:
-    root = parse(text)
-    return root if root is None or root.tag == "configuration" else root.find("configuration")
-
-
-def _locations(configuration: ET.Element) -> Iterator[Location]:
-    for item in configuration.iterfind("constraints/rsc_location"):
-        rule = item.find("rule")
+def _locations(cib: elements.Configuration) -> Iterator[Location]:
+    for item in cib.element.iterfind("constraints/rsc_location"):
+        rule = next(map(cib.resolved, item.iterfind("rule")), None)
         weight = item.get("score") or (rule.get("score", "0") if rule is not None else "0")
         role = item.get("role") or (rule.get("role") if rule is not None else None)
         node = item.get("node") or _node(rule)
-        limited = item.find("rule/date_expression") is not None
-        for resource in _resources(item):
+        limited = any(
+            cib.resolved(each).find("date_expression") is not None for each in item.iterfind("rule")
+        )
+        for resource in _resources(cib, item):
             yield Location(item.get("id", ""), resource, node, score(weight), role in PROMOTED, limited)
 
 
@@ -222,67 +217,70 @@ def _node(rule: ET.Element | None) -> str:
     return named[0] if len(named) == len(others) == 1 else ""
 
 
-def _resources(item: ET.Element) -> Iterator[str]:
+def _resources(cib: elements.Configuration, item: ET.Element) -> Iterator[str]:
     """The resources that a constraint is for."""
-    yield from filter(
-        None, [item.get("rsc", ""), *(each.get("id", "") for each in item.iterfind(".//resource_ref"))]
-    )
+    for name in filter(None, [item.get("rsc")]):
+        yield from cib.referred(name)
+    for group in item.iterfind("resource_set"):
+        yield from _members(cib, cib.resolved(group))
 
 
-def _together(configuration: ET.Element) -> Iterator[Dependency]:
-    for item in configuration.iterfind("constraints/rsc_colocation"):
+def _members(cib: elements.Configuration, group: ET.Element) -> Iterator[str]:
+    for reference in group.iterfind("resource_ref"):
+        yield from cib.referred(reference.get("id", ""))
+
+
+def _together(cib: elements.Configuration) -> Iterator[Dependency]:
+    for item in cib.element.iterfind("constraints/rsc_colocation"):
         own, weight = item.get("id", ""), score(item.get("score", "0"))
         if item.get("rsc") and item.get("rsc-role") not in PROMOTED:  # else it runs elsewhere, unpromoted
             promoted = item.get("with-rsc-role") in PROMOTED
-            yield Dependency(own, item.get("rsc", ""), item.get("with-rsc", ""), weight, promoted)
-        for before, after in _sets(item):
+            for resource, other in _ends(cib, item, "rsc", "with-rsc"):
+                yield Dependency(own, resource, other, weight, promoted)
+        for before, after in _sets(cib, item):
             yield Dependency(own, after, before, weight or INFINITY)
 
 
-def _orders(configuration: ET.Element) -> Iterator[Dependency]:
-    for item in configuration.iterfind("constraints/rsc_order"):
+def _orders(cib: elements.Configuration) -> Iterator[Dependency]:
+    for item in cib.element.iterfind("constraints/rsc_order"):
         if item.get("kind", "Mandatory") != "Mandatory" or item.get("score") == "0":
             continue
         first = item.get("first-action", "start")
         if item.get("then") and first in ("start", "promote") and item.get("then-action", first) == "start":
             own, promoted = item.get("id", ""), first == "promote"
-            yield Dependency(own, item.get("then", ""), item.get("first", ""), INFINITY, promoted)
-        for before, after in _sets(item):
+            for resource, other in _ends(cib, item, "then", "first"):
+                yield Dependency(own, resource, other, INFINITY, promoted)
+        for before, after in _sets(cib, item):
             yield Dependency(item.get("id", ""), after, before, INFINITY)
 
 
-def _tickets(configuration: ET.Element) -> dict[str, tuple[str, ...]]:
+def _tickets(cib: elements.Configuration) -> dict[str, tuple[str, ...]]:
     found: dict[str, list[str]] = {}
-    for item in configuration.iterfind("constraints/rsc_ticket"):
+    for item in cib.element.iterfind("constraints/rsc_ticket"):
         if item.get("rsc-role") in PROMOTED:  # without it, it runs unpromoted
             continue
-        for resource in _resources(item):
+        for resource in _resources(cib, item):
             found.setdefault(resource, []).append(item.get("ticket", ""))
     return {resource: tuple(tickets) for resource, tickets in found.items()}
 
 
-def _utilization(configuration: ET.Element, path: str, name: str) -> dict[str, dict[str, int]]:
+def _utilization(cib: elements.Configuration, path: str, name: str) -> dict[str, dict[str, int]]:
     return {
-        item.get(name, ""): {key: score(value) for key, value in pairs(item, "utilization/nvpair").items()}
-        for item in configuration.iterfind(path)
+        item.get(name, ""): {key: score(value) for key, value in cib.values(item, "utilization").items()}
+        for item in cib.element.iterfind(path)
     }
 
 
-def _sets(item: ET.Element) -> Iterator[tuple[str, str]]:
+def _sets(cib: elements.Configuration, item: ET.Element) -> Iterator[tuple[str, str]]:
     """Neighbours in a constraint's sets: the later one depends on the earlier."""
-    for group in item.iterfind("resource_set"):
-        if group.get("sequential", "true") in YES:
-            yield from pairwise(each.get("id", "") for each in group.iterfind("resource_ref"))
+    for group in map(cib.resolved, item.iterfind("resource_set")):
+        if is_true(group.get("sequential", "true")):
+            yield from pairwise(_members(cib, group))
 
 
-def score(text: str) -> int:
-    """Pacemaker's infinity is a million, and nothing is beyond it."""
-    if text.lstrip("+-") == "INFINITY":
-        return -INFINITY if text.startswith("-") else INFINITY
-    try:
-        return max(-INFINITY, min(INFINITY, int(text)))
-    except ValueError:
-        return 0
+def _ends(cib: elements.Configuration, item: ET.Element, own: str, other: str) -> Iterator[tuple[str, str]]:
+    """Each pair of resources that these two attributes of a constraint refer to."""
+    return product(cib.referred(item.get(own, "")), cib.referred(item.get(other, "")))
 
 
 def _topology(configuration: ET.Element) -> dict[str, tuple[tuple[str, ...], ...]]:

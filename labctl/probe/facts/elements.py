@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Configuration
+
 # Roles; the last ones are those of Pacemaker before 2.1.
 PROMOTED = frozenset({"Promoted", "Master"})
 UNPROMOTED = frozenset({"Unpromoted", "Slave"})
@@ -21,6 +23,12 @@ def yes(element: ET.Element, name: str) -> bool:
     return element.get(name, "false") == "true"
 
 
-def pairs(element: ET.Element, path: str) -> dict[str, str]:
-    """The nvpair elements at a path: name → value."""
-    return {pair.get("name", ""): pair.get("value", "") for pair in element.iterfind(path)}
+def read_configuration(text: str) -> Configuration | None:
+    """From a whole CIB, its configuration section or its resources; None for anything else."""
+    root = parse(text)
+    if root is not None and root.tag == "resources":
+        section, root = root, ET.Element("configuration")
+        root.append(section)
+    if root is not None and root.tag != "configuration":
+        root = root.find("configuration")
+    return None if root is None else Configuration(root)

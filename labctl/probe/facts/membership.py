@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.probe.facts.cluster import ClusterView
 from labctl.probe.facts.corosync import Corosync
-from labctl.probe.facts.elements import pairs, parse
+from labctl.probe.facts.elements import read_configuration
 
 
 @dataclass(frozen=True)
@@ -70,19 +71,22 @@ def parse_hosts(text: str) -> dict[str, str]:
 
 
 def parse_connections(cib: str) -> tuple[Connection, ...]:
-    """The remote and guest nodes in a CIB, or in any part of it that has the resources.
+    """The remote and guest nodes in a CIB, its configuration section or its resources.
 
     Both addresses default to the node's name (Pacemaker Explained, "Pacemaker Remote nodes").
     """
-    root = parse(cib) if 'type="remote"' in cib or "remote-node" in cib else None
-    found = []
-    for item in root.iter("primitive") if root is not None else ():
-        name, meta = item.get("id", ""), pairs(item, "meta_attributes/nvpair")
-        if (item.get("provider"), item.get("type")) == ("pacemaker", "remote"):
-            found.append(Connection(name, pairs(item, "instance_attributes/nvpair").get("server") or name))
+    configuration = read_configuration(cib) if 'type="remote"' in cib or "remote-node" in cib else None
+    if configuration is None:
+        return ()
+    connections = []
+    for item in configuration.primitives():
+        name, meta = item.get("id", ""), configuration.values(item, "meta_attributes")
+        if configuration.agent(item) == REMOTE_AGENT:
+            server = configuration.values(item, "instance_attributes").get("server")
+            connections.append(Connection(name, server or name))
         elif guest := meta.get("remote-node"):
-            found.append(Connection(guest, meta.get("remote-addr") or guest, guest=True))
-    return tuple(found)
+            connections.append(Connection(guest, meta.get("remote-addr") or guest, guest=True))
+    return tuple(connections)
 
 
 def _listed(values: Mapping[str, str]) -> Listed:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.probe.facts.configuration import score
+from labctl.cibfile.elements import score
 from labctl.probe.facts.elements import parse
 
 Scores = Mapping[str, Mapping[str, int]]

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Literal, get_args
 
@@ -16,7 +16,7 @@ from labctl.context import Interrupted
 from labctl.description.model import Lab as Description
 from labctl.errors import BadFile, HostLacks, LabError, unknown
 from labctl.host import packages
-from labctl.lab import down, resolved, storage
+from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import Mode, Options, Storage
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
@@ -24,6 +24,8 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.lab.up import bring_up
 from labctl.text import Text
+
+log = logging.getLogger(__name__)
 
 UntilName = Literal["nodes", "cluster", "storage", "all"]
 
@@ -135,6 +137,28 @@ def up(
 
 
 @operation
+def set_defaults(
+    lab: LabHandle,
+    *,
+    file: Path | None,
+    scenario: str | None,
+    nodes: int | None,
+    family: str | None,
+    storage: Storage | None,
+) -> None:
+    """Store the options with which any later `up` creates this lab, unless it is given others."""
+    family = family and valid_family(family)
+    defaults.save(
+        lab.name, Options(file=file, scenario=scenario, nodes=nodes, family=family, storage=storage)
+    )
+
+
+@operation
+def remove_defaults(lab: LabHandle) -> None:
+    defaults.remove(lab.name)
+
+
+@operation
 def count_nodes(lab: LabHandle, *, nodes: int | None, scenario: str | None, file: Path | None) -> int:
     """The nodes of the lab that these options describe. Raises BadFile, UsageError."""
     return len(Options(file=file, scenario=scenario, nodes=nodes).describe(lab.name).nodes)
@@ -178,9 +202,11 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
         return
     from labctl.drills import cleanup
 
-    with suppress(LabError):  # the drill's record stays, so a later call tries again
+    try:
         if cleanup.clean_up_interrupted(lab.name):
             lab.context.note(Text("Cleaned up after an interrupted drill."))
+    except LabError as error:  # the drill's record stays, so a later call tries again
+        log.info("cannot clean up after a drill yet: %s", error)
 
 
 def _require_programs() -> None:

@@ -35,7 +35,9 @@ class LocalPage:
         from labctl.web.app import create_app
 
         self._token = new_token()
-        self._app = create_app(student_lab(name, spec), self._token, hosts=hosts, courses=spec.courses)
+        lab = student_lab(name, spec)
+        spec.set_defaults(lab)  # the student may remove the lab and create it again
+        self._app = create_app(lab, self._token, hosts=hosts, courses=spec.courses)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from pathlib import Path
 from typing import Annotated, Any, Literal
@@ -12,9 +11,8 @@ from pydantic import Field, JsonValue
 from labctl.api.course.following import attempt_state
 from labctl.api.lab import Lab
 from labctl.api.ls import states
-from labctl.api.up import up
+from labctl.api.up import remove_defaults, set_defaults, up
 from labctl.classroom.record import ClassRecord, LabSettings, Model
-from labctl.errors import LabError
 from labctl.language import Code
 from labctl.web.protocol import encoded
 
@@ -32,9 +30,18 @@ class LabSpec(Model):
 
     @classmethod
     def of(cls, record: ClassRecord) -> LabSpec:
-        is_open = (record.lab.family or "auto").lower() == "auto"
-        settings = record.lab.model_copy(update={"family": record.family}) if is_open else record.lab
-        return cls(settings=settings, courses=record.courses, language=record.language)
+        spec = cls(settings=record.lab, courses=record.courses, language=record.language)
+        return spec.with_family(record.family)
+
+    def with_family(self, family: str | None) -> LabSpec:
+        """With the family of the class's first lab, unless the settings name one."""
+        if (self.settings.family or "auto").lower() != "auto":
+            return self
+        return self.model_copy(update={"settings": self.settings.model_copy(update={"family": family})})
+
+    def set_defaults(self, lab: Lab) -> None:
+        """Make every `up` that creates this lab use the class's settings, whoever runs it."""
+        set_defaults(lab, **dict(self.settings))
 
 
 class Start(Model):
@@ -43,12 +50,10 @@ class Start(Model):
     task: Literal["start"] = "start"
 
     def run(self, lab: Lab, spec: LabSpec) -> JsonValue:
-        options: dict[str, Any] = dict(spec.settings)
-        if lab.exists:
-            with contextlib.suppress(LabError):  # a start that was killed early has stored no options
-                lab.resolved()
-                options = {}
-        return up(lab, **options, lock_timeout=LOCK_SECONDS).summary.family
+        spec.set_defaults(lab)
+        family = up(lab, lock_timeout=LOCK_SECONDS).summary.family
+        spec.with_family(family).set_defaults(lab)
+        return family
 
 
 class StartExercise(Model):
@@ -123,6 +128,8 @@ class Remove(Model):
         for name in states(lab.context):
             if name == lab.name or name.startswith(f"{lab.name}-"):
                 Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
+        if not self.keep:
+            remove_defaults(lab)
 
 
 Task = Annotated[

@@ -12,7 +12,7 @@ from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.libvirt_uri import absolute, require_usable
 from labctl.engine.pace import configured_pace
 from labctl.errors import UsageError
-from labctl.lab import machines
+from labctl.lab import defaults, machines
 from labctl.lab.changes import Changes, compare
 from labctl.lab.options import Options, settled
 from labctl.lab.plan import Until
@@ -69,7 +69,7 @@ def asked_for(
     options = request.options or Options()
     if before:
         _require_unchanged(request, options, before, hypervisor)
-        options = options.over(before.options)
+    options = options.over(before.options if before else defaults.load(request.lab))
     options, described = options.described(request.lab, note)
     _require_machines(described, request)
     if before is None:

@@ -1,0 +1,46 @@
+"""Default options of `up` for one lab name. They outlast `down`, so a class's lab is recreated as it was."""
+
+from __future__ import annotations
+
+import contextlib
+from pathlib import Path
+
+from pydantic import ValidationError
+
+from labctl import files
+from labctl.errors import BadFile
+from labctl.lab.options import Options
+from labctl.paths import state_root
+from labctl.text import Text
+
+
+def load(lab: str) -> Options:
+    """Raises BadFile."""
+    path = _path(lab)
+    try:
+        return Options.model_validate_json(path.read_bytes())
+    except FileNotFoundError:
+        return Options()
+    except ValidationError:
+        raise BadFile(
+            Text("{path} is damaged, or was written by a newer version of labctl.", path=path),
+            fix="labctl class up",
+            code="class.damaged",
+        ) from None
+
+
+def save(lab: str, options: Options) -> None:
+    """Writes nothing if they are unchanged, so that a full disk does not matter then."""
+    with contextlib.suppress(BadFile):
+        if load(lab) == options:
+            return
+    _path(lab).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    files.write(_path(lab), options.model_dump_json(indent=1, exclude_defaults=True) + "\n")
+
+
+def remove(lab: str) -> None:
+    _path(lab).unlink(missing_ok=True)
+
+
+def _path(lab: str) -> Path:
+    return state_root() / "defaults" / f"{lab}.json"

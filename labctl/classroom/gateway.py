@@ -104,11 +104,14 @@ class Gateway:
             if self._revision != self._store.revision():
                 self._load()
         except (LabError, OSError) as error:
-            log.error("cannot read the class: %s", error)
+            if str(error) != self._read_error:  # every request tries again
+                log.error("cannot read the class: %s", error)
+            self._read_error = str(error)
 
     def _load(self) -> None:
-        self._revision = self._store.revision()  # first, so that a change in between is read again
+        revision = self._store.revision()  # first, so that a change in between is read again
         self._record = self._store.load()
+        self._revision, self._read_error = revision, ""  # last, so that a failed read is repeated
         before, self._students = self._students, {student.id: student for student in self._record.enrolled}
         for page in list(self._pages):
             if page not in self._students or _number(self._students[page]) != _number(before[page]):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import socket
 from pathlib import Path
@@ -12,10 +13,11 @@ import requests
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from labctl.classroom import grades, lifecycle, process
-from labctl.classroom.record import GatewaySettings, Store
+from labctl.classroom.gateway import Gateway
+from labctl.classroom.record import GatewaySettings, LabSettings, Store
 from labctl.classroom.roster import Entry
 from labctl.context import Context
-from tests.rig.classroom import PageClient, certificate_for, free_port
+from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
 
 NAME = "ha"
@@ -28,7 +30,8 @@ def context(tmp_path_factory):
         store = Store(NAME)
         gateway = GatewaySettings(port=free_port())
         entries = [Entry("=Kim"), Entry("이수민"), Entry("Oh")]
-        record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update={"gateway": gateway}))
+        settings = {"gateway": gateway, "lab": LabSettings(nodes=2), "family": "debian"}
+        record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update=settings))
         process.start(store, record, made.say)
     yield made
     lifecycle.stop_gateway(made, NAME)
@@ -56,6 +59,39 @@ def test_a_link_opens_its_own_page(context):
     assert own.request("GET", "/js/main.js").ok
     with own.events() as events:
         assert events.until("state")["phase"] == "absent"
+
+
+def test_a_lab_that_the_student_creates_has_the_classs_settings(context):
+    own = page(context, "01")
+    own.get("/api/session")
+    assert new_lab(context, own.lab) == (2, "debian", "userspace")
+
+
+def test_a_link_is_revoked_although_one_read_of_the_class_fails(tmp_path, monkeypatch):
+    async def status(gateway, token):
+        sent = []
+
+        async def send(message):
+            sent.append(message)
+
+        headers = [(b"authorization", f"Bearer {token}".encode())]
+        scope = {"type": "http", "method": "GET", "path": "/none", "root_path": "", "query_string": b""}
+        await gateway({**scope, "headers": headers, "path_params": {"page": "teacher"}}, None, send)
+        return sent[0]["status"]
+
+    def fail():
+        raise OSError("too many open files")
+
+    with (context := Context(state_dir=tmp_path)).active():
+        store = Store(NAME)
+        old = store.change(lambda new: new).token
+        gateway = Gateway(store, context)
+        assert asyncio.run(status(gateway, old)) == 404
+        store.change(lambda record: record.model_copy(update={"token": "renewed"}))
+        with monkeypatch.context() as patch:
+            patch.setattr(store, "load", fail)
+            asyncio.run(status(gateway, old))
+        assert asyncio.run(status(gateway, old)) == 401
 
 
 def test_a_link_opens_no_other_page_or_lab(context):

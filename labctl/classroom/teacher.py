@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
+import logging
 from dataclasses import replace
 from typing import Annotated, Literal
 
@@ -27,6 +27,8 @@ from labctl.web.calls import call
 from labctl.web.guard import json_response, language_of
 from labctl.web.protocol import Incoming, Problem, parsed
 from labctl.web.routes import body_of
+
+log = logging.getLogger(__name__)
 
 SURVEY_SECONDS = 1.0  # after this, the table has the previous states: the grades must not wait for Incus
 
@@ -119,10 +121,14 @@ class Teacher:
         record, observed = self._store.load(), grades.survey(self._context, self._store, self._place)[0]
         for student in record.enrolled:
             if student.id in observed and observed[student.id].state == "running":
-                with self._context.active(), contextlib.suppress(LabError):
-                    found = self._place.run(record, student, tasks.ListFaults(language=language))
-                    if isinstance(found, dict):
-                        return {key: found.get(key, []) for key in ("faults", "nodes")}
+                try:
+                    with self._context.active():
+                        offer = self._place.run(record, student, tasks.ListFaults(language=language))
+                except LabError as error:
+                    log.warning("cannot list the faults of student %s: %s", student.id, error)
+                    continue
+                if isinstance(offer, dict):
+                    return {key: offer.get(key, []) for key in ("faults", "nodes")}
         return {}
 
     async def _links(self, request: Request) -> Response:

@@ -24,6 +24,7 @@ from labctl.context import Context
 from labctl.course import progress
 from labctl.errors import ActionFailed
 from labctl.paths import lab_paths
+from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
 
 LAB = "ha-0000-01"
@@ -98,6 +99,16 @@ def test_an_agent_that_is_gone_or_sends_nonsense_is_an_error(outside, target, sc
         run_task(replace(target, argv=["sh", "-c", script]), Heal())
 
 
+def test_the_reason_why_an_agent_cannot_start_reaches_the_teacher(outside, inside, target):
+    inside.state_dir.mkdir()
+    (inside.state_dir / "class").touch()  # in the place of its directory
+    without_log = replace(target, argv=["sh", "-c", '"$@" 2>/dev/null', "sh", *target.argv])
+    with pytest.raises(ActionFailed) as caught:
+        run_task(without_log, Heal())
+    assert caught.value.code == "class.instance_unreachable"
+    assert str(inside.state_dir / "class") in caught.value.details
+
+
 @pytest.mark.parametrize(
     "record",
     [
@@ -145,6 +156,22 @@ def test_a_grade_is_stored_before_the_page_gets_its_next_answer(outside, inside,
     asyncio.run(asyncio.wait_for(scenario(), 120))
 
 
+def test_up_in_an_instance_uses_the_classs_settings_until_the_lab_is_removed(outside, inside, target):
+    spec = SPEC.model_copy(update={"settings": LabSettings(nodes=2, family="Debian")})
+
+    async def open_page():
+        page = InstancePage(lambda: replace(target, spec=spec), outside)
+        await get(page, "/api/session")
+        await page.close()
+
+    asyncio.run(asyncio.wait_for(open_page(), 120))
+    run_task(target, Remove(keep=True))
+    assert new_lab(inside, LAB) == (2, "debian", "userspace")
+    assert new_lab(inside, LAB, nodes=3) == (3, "debian", "userspace")
+    run_task(target, Remove())
+    assert new_lab(inside, LAB) == new_lab(inside, "other")
+
+
 async def connected():
     """The two ends of a channel, their writers and the tasks that serve them."""
     accepted, ends = asyncio.Queue(), []
@@ -188,7 +215,7 @@ def test_a_stream_that_is_not_read_holds_up_its_sender_and_no_other_stream():
     asyncio.run(asyncio.wait_for(scenario(), 120))
 
 
-def test_a_sender_that_ignores_the_window_is_disconnected():
+def test_a_sender_that_ignores_the_window_is_disconnected(caplog):
     async def scenario():
         _, (gateway, _, served), (_, writer, other_served) = await connected()
         stream = gateway.open(Kind.SOCKET, b"")
@@ -201,6 +228,7 @@ def test_a_sender_that_ignores_the_window_is_disconnected():
         assert stream.close_code == channel.LOST
 
     asyncio.run(asyncio.wait_for(scenario(), 120))
+    assert channel.__name__ in {entry.name for entry in caplog.records}
 
 
 FRAMES = st.builds(

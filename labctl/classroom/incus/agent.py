@@ -39,7 +39,13 @@ class Agent:
     async def handle(self, kind: Kind, number: int, payload: bytes) -> None:
         serve = {Kind.REQUEST: self._request, Kind.SOCKET: self._socket, Kind.TASK: self._task}.get(kind)
         if kind is Kind.SETUP:
-            self._set_up(Setup.model_validate_json(payload))
+            try:
+                self._set_up(Setup.model_validate_json(payload))
+            except Exception as error:  # on a full disk, the traceback does not reach the log
+                self._channel.write(
+                    Kind.SETUP, 0, f"{type(error).__name__}: {error}".encode(errors="replace")
+                )
+                raise
         elif serve:
             stream = self._channel.accept(number)
 

@@ -6,14 +6,16 @@ A student may control the other end, so everything that it can make this end sto
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import itertools
+import logging
 import struct
 from collections.abc import Awaitable, Callable
 from enum import IntEnum
 from typing import Self
 
 from starlette.types import Message
+
+log = logging.getLogger(__name__)
 
 HEADER = struct.Struct("!BII")  # kind, stream, length
 NUMBER = struct.Struct("!I")
@@ -28,7 +30,7 @@ NORMAL, LOST = 1000, 1011  # WebSocket close codes (RFC 6455, 7.4.1)
 class Kind(IntEnum):
     # Of the channel
     PING = 0
-    SETUP = 1
+    SETUP = 1  # from the agent: the reason why its setup failed
     RECORD = 2
     # The first frame of a stream
     REQUEST = 3
@@ -143,28 +145,37 @@ class Channel:
     async def serve(self, handle: Handler, first_seconds: float = SILENCE_SECONDS) -> None:
         """Read until the other end closes, is silent or breaks the protocol; then close all streams.
 
-        handle: gets the frames of no open stream. Later frames wait until it has returned.
+        handle: gets the frames of no open stream. Later frames wait until it has returned. Its exceptions are
+        passed on.
         """
-        pinging, loop = asyncio.create_task(self._ping()), asyncio.get_running_loop()
+        pinging, seconds = asyncio.create_task(self._ping()), first_seconds
         try:
-            with contextlib.suppress(
-                EOFError, OSError, ValueError, struct.error
-            ):  # TimeoutError is an OSError
-                async with asyncio.timeout(first_seconds) as deadline:
-                    while self.queued <= MAX_QUEUED and not self.closed:
-                        number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
-                        if length > MAX_FRAME:
-                            break
-                        kind, payload = Kind(number), await self._reader.readexactly(length)
-                        if kind <= Kind.TASK:
-                            deadline.reschedule(None)
-                            await handle(kind, stream, payload)
-                        elif stream in self._streams:
-                            self._streams[stream].deliver(kind, payload)
-                        deadline.reschedule(loop.time() + SILENCE_SECONDS)
+            while not self.closed and (frame := await self._receive(seconds)):
+                if frame[0] <= Kind.TASK:
+                    await handle(*frame)
+                seconds = SILENCE_SECONDS
         finally:
             pinging.cancel()
             self.close()
+
+    async def _receive(self, seconds: float) -> tuple[Kind, int, bytes] | None:
+        """Read a frame, and deliver it if its stream is open. None if the channel must close."""
+        try:
+            if self.queued > MAX_QUEUED:
+                raise ValueError("the other end ignores the window")
+            async with asyncio.timeout(seconds):
+                number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
+                if length > MAX_FRAME:
+                    raise ValueError(f"a frame has {length} bytes")
+                kind, payload = Kind(number), await self._reader.readexactly(length)
+            if kind > Kind.TASK and stream in self._streams:
+                self._streams[stream].deliver(kind, payload)
+        except (EOFError, ConnectionError):
+            return None
+        except (OSError, ValueError, struct.error) as error:  # TimeoutError is an OSError
+            log.warning("closing the channel: %r", error)
+            return None
+        return kind, stream, payload
 
     def close(self) -> None:
         if not self.closed:

@@ -112,6 +112,8 @@ class Connection:
             self._has_answered.set()
 
     async def _handle(self, kind: Kind, _: int, payload: bytes) -> None:
+        if kind is Kind.SETUP:
+            raise self._unreachable(payload.decode(errors="replace"))
         if kind is Kind.RECORD:
             try:
                 await call(lambda: students.merge(self._context, self._target.lab, payload, is_source=True))

@@ -193,8 +193,10 @@ class OnIncus(Place):
         with self._locked(student) as (now, found):
             own = found.get(now.instance.number) if now.instance else None
             if own and own.state == "running":
-                with contextlib.suppress(ActionFailed):  # the lab then loses power with its instance
+                try:
                     run_task(self._target(self.store.load(), now), Remove(keep=True))
+                except ActionFailed as error:
+                    log.warning("the lab in %s loses power without a shutdown: %s", own.name, error)
                 self._instances.stop(own.name)
 
     def _remove(self, student: Student) -> None:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
+import logging
 import os
 import select
 import threading
 import time
+import traceback
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -22,6 +25,8 @@ from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
 from labctl.probe.facts.elements import parse
 from labctl.threads import ThreadPool
+
+log = logging.getLogger(__name__)
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec
@@ -72,6 +77,12 @@ def parse_report(raw: Mapping[str, Any]) -> NodeReport:
     return NodeReport(membership, ids, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
 
 
+@functools.lru_cache
+def _log_once(message: str) -> None:
+    """A feed that fails is replaced within seconds, and the next one fails in the same way."""
+    log.error("%s", message)
+
+
 class Feed:
     """Reads one boot of one node in a thread. on_change is called from that thread.
 
@@ -113,9 +124,12 @@ class Feed:
     def _run(self) -> None:
         cancel = current().cancel
         try:
-            with contextlib.suppress(Interrupted, LabError, OSError, ValueError, KeyError, TypeError):
-                if self._stream(cancel) == SSH_FAILED and self.report is None:
-                    self._poll(cancel)
+            if self._stream(cancel) == SSH_FAILED and self.report is None:
+                self._poll(cancel)
+        except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
+            log.info("the reports of %s ended: %r", self._node.name, error)
+        except Exception:  # noqa: BLE001 (no thread waits for this one)
+            _log_once(f"cannot read the reports of {self._node.name}:\n{traceback.format_exc()}")
         finally:
             self.ended = self.ended or time.time()
             self._engine.close()  # this thread's connection

@@ -1,0 +1,25 @@
+"""A feed whose node sends a report that cannot be parsed."""
+
+from __future__ import annotations
+
+import json
+import threading
+from types import SimpleNamespace
+
+from labctl.description.load import load_lab
+from labctl.lab.channel import HostTerminal
+from labctl.lab.watch import feed
+from tests.fakes.engine import FakeEngine
+
+
+def test_a_report_that_cannot_be_parsed_is_logged_once(monkeypatch, caplog):
+    lab = load_lab("feed", nodes=2, environment={}).with_mode("vm")
+    script = ["sh", "-c", 'echo; echo "$0"; sleep 60', json.dumps({"time": 0, "conf": ""})]
+    monkeypatch.setattr(feed, "open_channel", lambda *_: HostTerminal(script, (200, 24)))
+    for _ in range(2):
+        ended = threading.Event()
+        reader = feed.Feed(SimpleNamespace(lab=lab), lab.node("node1"), FakeEngine(), ended.set)
+        assert ended.wait(60)
+        reader.close(wait=True)
+    [entry] = [entry for entry in caplog.records if entry.levelname == "ERROR"]
+    assert "KeyError" in entry.message

@@ -8,16 +8,20 @@ exercise, and the period in which proofs disturbed the lab.
 from __future__ import annotations
 
 import contextlib
+import logging
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from itertools import starmap
 
 from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.errors import LabError
-from labctl.probe.facts.history import LINE, OF_NODES, RESULT, TOGETHER, Event, read
+from labctl.probe.facts.history import LINE, OF_NODES, RESULT, Event, merged, read
 from labctl.threads import ThreadPool
+
+log = logging.getLogger(__name__)
 
 SECONDS = 20.0
 TAG = "labctl"
@@ -82,8 +86,10 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
 
 def _write(env: ExerciseEnv, exercise: Exercise, line: str) -> None:
     def write(name: str) -> None:
-        with contextlib.suppress(LabError):  # one node's line is enough, and a node may be off
+        try:
             env.node(name).run(["sh", "-c", WRITE, line], timeout=SECONDS)
+        except LabError as error:  # one node's line is enough, and a node may be off
+            log.info("cannot write to the journal of %s: %s", name, error)
 
     with ThreadPool(len(exercise.nodes)) as pool:
         list(pool.map(write, exercise.nodes))
@@ -113,13 +119,12 @@ def records(
         for node, lines in journals.items()
         for event in (*read(lines, members.get(node, {})), *_other_events(node, lines, {TAG, *programs}))
     ]
-    found.sort(key=lambda pair: pair[0].at)
     marks = [event for event, _ in found if (event.kind, event.about) == ("logged", TAG)]
     start = max((mark.at for mark in marks if STARTED.fullmatch(mark.reason)), default=0.0)
     tests = [(float(since[1]), mark.at) for mark in marks if (since := TESTED.fullmatch(mark.reason))]
     return [
         record
-        for record in _with_running(_once(found))
+        for record in _with_running(starmap(_record, merged(found)))
         if record.event.at > start and not any(begin <= record.event.at <= end for begin, end in tests)
     ]
 
@@ -136,22 +141,10 @@ def _other_events(node: str, lines: Iterable[str], programs: Collection[str]) ->
             yield Event(at, "leaves", leaves[1], leaves[2])
 
 
-def _once(reports: Iterable[tuple[Event, str]]) -> Iterator[Record]:
-    """Merge the reports that several nodes make of one fencing or membership change."""
-    last: dict[tuple[str, str], tuple[float, set[str]]] = {}
-    for event, reporter in reports:
-        if event.kind not in OF_NODES:
-            yield Record(event, _short(event.node))
-            continue
-        if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
-            yield Record(replace(event, about=reporter), reporter)
-            continue
-        at, reporters = last.get((event.kind, event.about), (0.0, set()))
-        if event.at - at > TOGETHER or reporter in reporters:
-            last[event.kind, event.about] = (event.at, {reporter})
-            yield Record(event, _short(event.about))
-        else:
-            reporters.add(reporter)
+def _record(event: Event, reporter: str) -> Record:
+    if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
+        return Record(replace(event, about=reporter), reporter)
+    return Record(event, _short(event.about if event.kind in OF_NODES else event.node))
 
 
 def _with_running(found: Iterable[Record]) -> Iterator[Record]:

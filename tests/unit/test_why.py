@@ -57,6 +57,30 @@ def test_the_journals_of_all_nodes_are_one_story(events) -> None:
     assert all(sentence(event) for event in events)
 
 
+FENCED = f"Peer {N3} was terminated (reboot) by {N1} on behalf of pacemaker-controld.7: OK"
+DECIDED = f"Cluster node {N3} will be fenced: peer is no longer part of the cluster"
+
+
+@pytest.mark.parametrize(
+    ("reports", "times"),
+    [
+        ([(100, N1, FENCED), (100.2, N2, FENCED)], [100]),
+        ([(100, N1, FENCED), (108, N1, FENCED)], [100, 108]),
+        ([(100, N1, FENCED), (100.1, N1, FENCED), (100.2, N2, FENCED)], [100]),
+        ([(100, N1, FENCED), (105, N1, FENCED), (107, N2, FENCED), (112, N2, FENCED)], [100, 105]),
+        ([(100, N1, FENCED), (120, N2, FENCED)], [100, 120]),
+        ([(100, N1, DECIDED), (103, N1, DECIDED)], [100]),
+        ([(100, N1, DECIDED), (102, N1, FENCED), (110, N1, DECIDED)], [100, 102, 110]),
+    ],
+    ids=["two nodes", "twice", "two clients", "late clock", "far apart", "same decision", "new decision"],
+)
+def test_reports_of_one_event_are_merged_and_a_repeated_event_is_kept(reports, times) -> None:
+    journals: dict[str, list[str]] = {}
+    for at, node, words in reports:
+        journals.setdefault(node, []).append(f"{at:.1f} {node} pacemaker-controld[7]:  notice: {words}")
+    assert [event.at for event in history(journals, NAMES)] == times
+
+
 def test_who_was_fenced_and_why(events) -> None:
     for host, asked in ((N3, ""), (N2, "stonith_admin")):
         found = last_fencing(events, host)

@@ -20,10 +20,11 @@ FENCED = re.compile(
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:([ \d]*)")
 STARTS = "starting up"
 NO_QUORUM, HAS_QUORUM = "within the non-primary component", "within the primary component"
-TOGETHER = 15.0  # s within which several nodes tell of the same thing
-
-
-# Of these every node tells; of the others the one on which it happened.
+TOGETHER = 15.0  # seconds within which several nodes log the same event
+# Seconds within which one node logs the same event again. The scheduler repeats its decision in every
+# transition, and a fencing is announced once for each client that asked for it.
+REPEATS = {"to-fence": TOGETHER, "fenced": 1.0}
+# The kinds that are about a node; the others are about a resource.
 OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced"})
 
 
@@ -49,18 +50,33 @@ DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": 
 
 
 def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[Event, ...]:
-    """All nodes' journals as one story. names: corosync's node ids → host names."""
-    told = sorted(
-        (event for lines in journals.values() for event in read(lines, names)), key=lambda event: event.at
-    )
-    last: dict[tuple[str, str], float] = {}
-    kept = []
-    for event in told:
-        what = (event.kind, event.about)
-        if event.kind not in OF_NODES or event.at - last.get(what, 0.0) > TOGETHER:
-            kept.append(event)
-            last[what] = event.at
-    return tuple(kept)
+    """The events of all nodes' journals, oldest first. names: corosync's node ids → host names."""
+    reports = ((event, node) for node, lines in journals.items() for event in read(lines, names))
+    return tuple(event for event, _ in merged(reports))
+
+
+def merged(reports: Iterable[tuple[Event, str]]) -> Iterator[tuple[Event, str]]:
+    """The first report of each event, oldest first. A report is an event and the node that logged it.
+
+    Every node logs a fencing or a change of membership. A node that logs it again has seen another one.
+    """
+    recent: dict[tuple[str, str], list[dict[str, float]]] = {}  # for each event, when each node logged it
+    for event, reporter in sorted(reports, key=lambda report: report[0].at):
+        if event.kind not in OF_NODES or event.kind == "quorum-lost":  # only one node logs it
+            yield event, reporter
+            continue
+        if event.kind == "fenced":  # any later decision is a new one
+            recent.pop(("to-fence", event.about), None)
+        earlier = recent.setdefault((event.kind, event.about), [])
+        earlier[:] = [times for times in earlier if event.at - min(times.values()) <= TOGETHER]
+        own = [times[reporter] for times in earlier if reporter in times]
+        if own and event.kind in REPEATS and event.at - max(own) <= REPEATS[event.kind]:
+            continue
+        if same := next((times for times in earlier if reporter not in times), None):
+            same[reporter] = event.at
+        else:
+            earlier.append({reporter: event.at})
+            yield event, reporter
 
 
 def read(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:

@@ -205,7 +205,8 @@ def test_the_property_that_disables_fencing_has_two_names() -> None:
     """Since Pacemaker 3.0.2, which heeds the new one first."""
     pair = '<nvpair name="{}" value="{}"/>'
     both = pair.format("stonith-enabled", "true") + pair.format("fencing-enabled", "false")
-    cib = parse_cib(f"<configuration><crm_config>{both}</crm_config></configuration>")
+    properties = f"<cluster_property_set>{both}</cluster_property_set>"
+    cib = parse_cib(f"<configuration><crm_config>{properties}</crm_config></configuration>")
     assert cib is not None
     assert (cib.enabled, cib.switch) == (False, "fencing-enabled")
 

@@ -114,7 +114,8 @@ def test_a_node_without_room(view) -> None:
     """Only where placement-strategy counts it, and less what runs there already."""
     [resource], host = find(view, "d1"), N1
     running = next(one.id for one in view.resources if one.runs and host in one.nodes)
-    xml = """<configuration><crm_config><nvpair name="placement-strategy" value="{}"/></crm_config>
+    xml = """<configuration><crm_config><cluster_property_set>
+    <nvpair name="placement-strategy" value="{}"/></cluster_property_set></crm_config>
     <nodes><node uname="node1.example.com"><utilization><nvpair name="memory" value="8"/></utilization></node>
     </nodes>
     <resources><primitive id="d1"><utilization><nvpair name="memory" value="5"/></utilization></primitive>

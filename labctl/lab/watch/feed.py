@@ -26,10 +26,10 @@ from labctl.probe.facts import Membership, parse_connections, parse_corosync, pa
 from labctl.probe.facts.elements import parse
 from labctl.threads import ThreadPool
 
-log = logging.getLogger(__name__)
-
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec
+
+log = logging.getLogger(__name__)
 
 HISTORY_SECONDS = 3600
 REFRESH_SECONDS_PER_NODE = 30  # tools also run without an event, at a rate that does not grow with the lab

@@ -70,7 +70,8 @@ def test_no_second_device_and_none_without_fencing(lab):
 
 
 def test_an_opt_in_cluster_allows_the_connection_and_the_device(lab):
-    opt_in = '<crm_config><set><nvpair name="symmetric-cluster" value="false"/></set></crm_config>'
+    pair = '<nvpair name="symmetric-cluster" value="false"/>'
+    opt_in = f"<crm_config><cluster_property_set>{pair}</cluster_property_set></crm_config>"
     allowed = ET.fromstring(added(lab, opt_in)).iterfind("constraints/rsc_location[rule]")
     assert {each.get("rsc") for each in allowed} == {"far.example.com", "fence-far"}
 

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
+import logging
 import os
 import select
 import threading
 import time
+import traceback
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -25,6 +28,8 @@ from labctl.threads import ThreadPool
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec
+
+log = logging.getLogger(__name__)
 
 HISTORY_SECONDS = 3600
 REFRESH_SECONDS_PER_NODE = 30  # tools also run without an event, at a rate that does not grow with the lab
@@ -72,6 +77,12 @@ def parse_report(raw: Mapping[str, Any]) -> NodeReport:
     return NodeReport(membership, ids, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
 
 
+@functools.lru_cache
+def _log_once(message: str) -> None:
+    """A feed that fails is replaced within seconds, and the next one fails in the same way."""
+    log.error("%s", message)
+
+
 class Feed:
     """Reads one boot of one node in a thread. on_change is called from that thread.
 
@@ -113,9 +124,12 @@ class Feed:
     def _run(self) -> None:
         cancel = current().cancel
         try:
-            with contextlib.suppress(Interrupted, LabError, OSError, ValueError, KeyError, TypeError):
-                if self._stream(cancel) == SSH_FAILED and self.report is None:
-                    self._poll(cancel)
+            if self._stream(cancel) == SSH_FAILED and self.report is None:
+                self._poll(cancel)
+        except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
+            log.info("the reports of %s ended: %r", self._node.name, error)
+        except Exception:  # noqa: BLE001 (no thread waits for this one)
+            _log_once(f"cannot read the reports of {self._node.name}:\n{traceback.format_exc()}")
         finally:
             self.ended = self.ended or time.time()
             self._engine.close()  # this thread's connection

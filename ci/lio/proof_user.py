@@ -6,9 +6,12 @@ import contextlib
 import json
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
 
+from labctl.bubble import apparmor
+from labctl.paths import lab_paths
 from labctl.run import run
 from labctl.storage import lio_kernel
 from labctl.storage.lio_session import RECOVERY_SECONDS
@@ -27,6 +30,8 @@ FILE_SYSTEM = """\
 LSBLK_PROFILE = """profile lsblk /usr/bin/lsblk {
   /usr/** mr, /{etc,proc,sys/devices}/** r, /sys/{,class/,dev/}block/ r,
 }"""
+# Ubuntu 26.04 sets it: a process without CAP_MAC_OVERRIDE cannot leave its policy namespace.
+RESTRICTED = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_unconfined")
 SETTLE = "crm_resource --wait --timeout 280s"
 
 
@@ -149,13 +154,18 @@ def step_profiles() -> str:
     """A host profile for lsblk breaks it in a running node, but not in a lab that starts with the profile."""
     listed = "lsblk --noheadings --output NAME,SIZE | grep '^sdb *2G'"
     node("node1", listed)
+    restricted = RESTRICTED.read_text()
     run(["apparmor_parser", "--replace"], stdin=LSBLK_PROFILE, timeout=120)
     try:
+        RESTRICTED.write_text("1")
         show(not node("node1", listed, check=False).ok, "the profile has no effect in a node")
+        show(apparmor.confines_nodes(lab_paths(LAB)), "labctl does not notice that the profile applies")
         labctl("down", "--keep", "--lab", LAB)
         up()
         node("node1", listed)
+        show(not apparmor.confines_nodes(lab_paths(LAB)), "labctl reports that the profile still applies")
     finally:
+        RESTRICTED.write_text(restricted)
         run(["apparmor_parser", "--remove"], stdin=LSBLK_PROFILE, timeout=120)
     return "lsblk lost the shared disks under the profile, and lists them after the lab's restart"
 

@@ -8,11 +8,16 @@ from __future__ import annotations
 
 import contextlib
 import logging
+import socket
+from collections.abc import Callable
 from pathlib import Path
+from typing import TypeVar
 
 from labctl.errors import LabError
+from labctl.host import processes
 from labctl.paths import LabPaths
 from labctl.run import run
+from labctl.threads import ThreadPool
 
 log = logging.getLogger("labctl.bubble")
 
@@ -20,26 +25,55 @@ APPARMOR = Path("/sys/kernel/security/apparmor")
 # Of AppArmor 5's profiles/apparmor.d: lsblk may not read a node's own /sys/block, and curl may write only
 # below home and temporary directories.
 HARMFUL = frozenset({"lsblk (enforce)", "curl (enforce)"})
-# What aa_change_onexec(2) does.
-ENTER = 'printf "exec :%s:unconfined" "$0" >/proc/self/attr/apparmor/exec && exec "$@"'
+# aa_change_onexec(2) writes here. The request belongs to the thread, and its children inherit it.
+ON_EXEC = Path("/proc/thread-self/attr/apparmor/exec")
+
+T = TypeVar("T")
 
 
-def create_namespace(paths: LabPaths) -> list[str]:
-    """A prefix that runs a command in an empty policy namespace; nothing if none is needed or possible."""
-    try:
-        if HARMFUL.isdisjoint((APPARMOR / "profiles").read_text().splitlines()):
-            return []
-    except OSError:  # no AppArmor
-        return []
+def create_namespace(paths: LabPaths) -> str:
+    """The name of a new, empty policy namespace; "" if none is needed or possible."""
+    if not _has_harmful_profiles():
+        return ""
     namespace = _namespace(paths)
-    prefix = ["sh", "-c", ENTER, namespace.name]
     try:
         namespace.mkdir(exist_ok=True)
-        run([*prefix, "true"], timeout=10)
+        start_in(namespace.name, lambda: run(["true"], timeout=10))
     except (OSError, LabError) as error:
         log.warning("the host's AppArmor profiles apply in the nodes: %s", error)
-        return []
-    return prefix
+        return ""
+    return namespace.name
+
+
+def start_in(namespace: str, start: Callable[[], T]) -> T:
+    """Call start; the program that it starts runs in the policy namespace, if one is named.
+
+    With kernel.apparmor_restrict_unprivileged_unconfined=1, only a process with CAP_MAC_OVERRIDE can leave
+    its namespace; any other stays in both (Linux, security/apparmor/domain.c, aa_change_profile). The
+    bubble's PID 1 has that capability, but no program that it starts. So it makes the request itself, in a
+    thread that starts nothing else.
+    """
+    if not namespace:
+        return start()
+
+    def request_and_start() -> T:
+        ON_EXEC.write_text(f"exec :{namespace}:unconfined")
+        return start()
+
+    with ThreadPool(1) as pool:
+        return pool.submit(request_and_start).result()
+
+
+def confines_nodes(paths: LabPaths) -> bool:
+    """Whether harmful profiles of the host apply in the running lab. Call it from the host's side."""
+    if not _has_harmful_profiles():
+        return False
+    try:
+        label = (processes.PROC / f"{_server_pid(paths.socket)}/attr/apparmor/current").read_text()
+    except OSError:  # podman is restarting
+        return False
+    # A label in two namespaces is "unconfined//&:NAME:unconfined" (aa_stack_profile(2)).
+    return "//&" in label or not label.startswith(f":{_namespace(paths).name}:")
 
 
 def remove_namespace(paths: LabPaths) -> None:
@@ -50,3 +84,18 @@ def remove_namespace(paths: LabPaths) -> None:
 
 def _namespace(paths: LabPaths) -> Path:
     return APPARMOR / "policy/namespaces" / "-".join(paths.cgroup.parts)
+
+
+def _has_harmful_profiles() -> bool:
+    try:
+        return not HARMFUL.isdisjoint((APPARMOR / "profiles").read_text().splitlines())
+    except OSError:  # no AppArmor
+        return False
+
+
+def _server_pid(path: Path) -> int:
+    """The process that listens on a Unix socket (unix(7), SO_PEERCRED)."""
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(10)
+        client.connect(str(path))
+        return client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)  # the first field of struct ucred

@@ -20,7 +20,8 @@ import socket
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from labctl import files
@@ -55,7 +56,7 @@ def main() -> int:
         connections = os.open(CONNECTIONS, os.O_RDONLY)
         paths = LabPaths(settings.lab, Path(settings.root))
         enter_cgroup(paths.cgroup)
-        settings = replace(settings, podman=[*apparmor.create_namespace(paths), *settings.podman])
+        policy_namespace = apparmor.create_namespace(paths)
         load_configfs()
         private_run(settings)
         private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)
@@ -81,7 +82,7 @@ def main() -> int:
             tell(settings, {"error": str(error)})
         return 1
     host = HostHandles(host_network, host_mounts, connections)
-    services = Services(settings, settings_file, listeners, host)
+    services = Services(settings, settings_file, listeners, host, policy_namespace)
     services.start_all()
     tell(settings, settings.ready([listener.getsockname()[1] for _, listener in listeners]))
     return services.reap()
@@ -232,6 +233,7 @@ class Services:
         settings_file: Path,
         listeners: list[tuple[Forward, socket.socket]],
         host: HostHandles,
+        policy_namespace: str = "",
     ) -> None:
         python = [sys.executable, "-m"]
         ports = [at.fileno() for _, at in listeners]
@@ -249,6 +251,7 @@ class Services:
         }
         self._commands = {name: words for name, words in commands.items() if words}
         self._descriptors = {"labd": inherited, "outside": [host.mounts, host.network]}
+        self._policy_namespaces = {"podman": policy_namespace}  # AppArmor's
         self._logs = Path(settings.root) / "log"
         self._environment = settings.environment
         self._running: dict[int, str] = {}
@@ -259,12 +262,14 @@ class Services:
             self._start(name)
 
     def _start(self, name: str) -> None:
-        process = spawn(
+        start = partial(
+            spawn,
             self._commands[name],
             log_file=self._logs / f"{name}.log",
             env=self._environment,
             pass_fds=self._descriptors.get(name, ()),
         )
+        process = apparmor.start_in(self._policy_namespaces.get(name, ""), start)
         # PID 1 reaps everything itself; Popen must not wait for this child a second time.
         process.returncode = 0
         self._running[process.pid] = name

@@ -9,12 +9,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
+from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
 from labctl.checks.roster import rosters_from
 from labctl.cluster import state
 from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
+from labctl.context import current
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
@@ -136,6 +138,14 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         hardware = context.known.machines
         settings = prepare(context.lab, context.paths, context.images, hardware, context.pace)
         bubble.start(context.paths, settings)
+        if apparmor.confines_nodes(context.paths):
+            current().warn(
+                Text(
+                    "The host's AppArmor profiles for lsblk and curl also apply in the nodes, so lsblk may"
+                    " omit the shared disks and curl may be unable to write files. Log: {path}",
+                    path=context.paths.logs / "bubble.log",
+                )
+            )
         for user in settings.callers:
             lent_key.lend(context.paths, user)
         hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])

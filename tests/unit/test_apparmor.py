@@ -1,0 +1,59 @@
+"""The AppArmor namespace, with files in place of the kernel; ci/lio has a real one."""
+
+import os
+import socket
+import threading
+from pathlib import Path
+
+import pytest
+
+from labctl.bubble import apparmor
+from labctl.host import processes
+from labctl.paths import LabPaths
+
+
+@pytest.fixture
+def paths(tmp_path_factory, monkeypatch):
+    top = tmp_path_factory.mktemp("aa")  # short enough for a socket
+    (top / "policy/namespaces").mkdir(parents=True)
+    (top / "profiles").write_text("lsblk (enforce)\n")
+    monkeypatch.setattr(apparmor, "APPARMOR", top)
+    monkeypatch.setattr(apparmor, "ON_EXEC", top / "exec")
+    monkeypatch.setattr(processes, "PROC", top / "proc")
+    return LabPaths("a", top / "a")
+
+
+def test_the_change_is_requested_before_the_start_by_a_thread_that_starts_nothing_else(paths):
+    name = apparmor.create_namespace(paths)
+    apparmor.ON_EXEC.unlink()
+    request, thread = apparmor.start_in(
+        name, lambda: (apparmor.ON_EXEC.read_text(), threading.current_thread())
+    )
+    assert request == f"exec :{name}:unconfined"
+    assert not thread.is_alive()
+
+
+def test_a_kernel_that_refuses_the_change_leaves_the_lab_without_a_namespace(paths, monkeypatch):
+    monkeypatch.setattr(apparmor, "ON_EXEC", Path("/proc/self/no-such-file"))
+    assert apparmor.create_namespace(paths) == ""
+    assert apparmor.start_in("", lambda: "started") == "started"
+
+
+@pytest.mark.parametrize(
+    ("label", "confined"),
+    [
+        (":{}:unconfined", False),
+        (":{}://unconfined", False),
+        ("unconfined//&:{}:unconfined (mixed)", True),
+        ("unconfined", True),
+    ],
+)
+def test_the_label_of_the_podman_service_tells_whether_host_profiles_apply(paths, label, confined):
+    file = processes.PROC / f"{os.getpid()}/attr/apparmor/current"
+    file.parent.mkdir(parents=True)
+    file.write_text(label.format(apparmor.create_namespace(paths)))
+    paths.socket.parent.mkdir(parents=True)
+    with socket.create_server(str(paths.socket), family=socket.AF_UNIX):
+        assert apparmor.confines_nodes(paths) is confined
+        (apparmor.APPARMOR / "profiles").write_text("lsblk (complain)\n")
+        assert not apparmor.confines_nodes(paths)

@@ -5,12 +5,13 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import takewhile
 
-from labctl.acceptance import temporary_lab, verdicts
+from labctl.acceptance import temporary_lab, units, verdicts
 from labctl.acceptance.verdicts import Combination, Verdict
 from labctl.description.model import Lab
 from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
-from labctl.image.build import BuiltImage, find_image
+from labctl.image.build import BuiltImage, attempt_notice, find_image, has_failed_build
 from labctl.image.family import AUTO, auto_families
 from labctl.image.store import ImageStore
 from labctl.lab import storage
@@ -66,6 +67,8 @@ def select(lab: Lab, request: Request, progress: Progress) -> Lab:
         )
     selection = Selection(lab, request, progress)
     chosen = selection.candidates()[0] if request.dry_run else selection.first_accepted(test=_enabled())
+    if (verdict := verdicts.load(chosen)) and verdict.tolerated_units:
+        progress.notes.append(units.warning(verdict))
     return settled(lab, chosen.family, chosen.driver)
 
 
@@ -129,7 +132,9 @@ class Selection:
         """Obtain images and test them until one passes. Raises LabError if none does."""
         waiting = self.candidates()
         while waiting:
-            result = self._try(waiting.pop(0), test=test)
+            candidate = waiting.pop(0)
+            self._announce(candidate, waiting)
+            result = self._try(candidate, test=test)
             if isinstance(result, Combination):
                 self._mention_known_failures(waiting, result)
                 return result
@@ -140,6 +145,12 @@ class Selection:
                 self._progress.notes.append(result.line)
         raise _none_accepted(self.rejections)
 
+    def _announce(self, candidate: Combination, waiting: Sequence[Combination]) -> None:
+        """Before a build, which takes minutes, say how to go straight to the family that would follow it."""
+        following = next((other.family for other in waiting if other.family != candidate.family), None)
+        if following and not self._images[candidate.family]:
+            self._progress.say(attempt_notice(candidate.family, following))
+
     def _try(self, candidate: Combination, *, test: bool) -> Combination | Rejection:
         try:
             image = self._images[candidate.family] or node_image(
@@ -147,6 +158,7 @@ class Selection:
             )
         except (ActionFailed, HostLacks) as error:
             return Rejection(candidate.family, candidate.driver, IMAGE, error)
+        self._images[candidate.family] = image
         candidate = candidate.model_copy(update={"image": image.id})
         if not test or self._passed(candidate):
             return candidate
@@ -168,9 +180,11 @@ class Selection:
                 **values,
             )
         )
-        failure = AcceptanceTest(candidate, self._request, self._progress.say).run()
+        test = AcceptanceTest(candidate, self._request, self._progress.say)
+        failure = test.run()
         if failure is None:
-            verdicts.save(Verdict(combination=candidate, passed=True))
+            tolerated = tuple(sorted(test.tolerated_units))
+            verdicts.save(Verdict(combination=candidate, passed=True, tolerated_units=tolerated))
             return candidate
         check, error = failure.check, failure.error
         rejection = Rejection(candidate.family, candidate.driver, check, error, str(candidate.logs))
@@ -194,6 +208,18 @@ class Selection:
                 command=f"labctl doctor --accept --family {family}",
             )
             for family in families
+        )
+        preferred = takewhile(lambda family: family != chosen.family, self._images)
+        self._progress.notes.extend(
+            Text(
+                "Skipped the distribution {family}, whose node image failed to build earlier. To try it"
+                " again, create a lab with {option}.",
+                family=family,
+                option=f"--family {family}",
+            )
+            for family in preferred
+            if any(other.family == family and not other.image for other in untried)
+            and has_failed_build(family, self._store)
         )
 
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import cast
 
+from labctl.acceptance import units
 from labctl.acceptance.temporary_lab import NAME
 from labctl.acceptance.verdicts import Combination
 from labctl.bubble import start as bubble
@@ -28,11 +29,13 @@ from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
 from labctl.lab.validate import validate_lab
 from labctl.paths import lab_paths
+from labctl.probe.facts import NodeFacts
+from labctl.probe.gather import gather
 from labctl.storage.base import NONE
 from labctl.storage.saveconfig import stable_path
 from labctl.text import Joined, ProgressCallback, Text
 
-CONTENTS = "image.contents"
+CONTENTS, UNITS = "image.contents", "node.units"
 # These describe the host at the moment, and no other image or driver would change them.
 IGNORED_CHECKS = frozenset({"disk.room", "network.outside", "time.agree", "time.source"})
 COMMAND_SECONDS = 60.0
@@ -51,7 +54,10 @@ class Failure:
 
 
 class AcceptanceTest:
-    """The caller must have reserved the temporary lab. request: the user's, for its VM options."""
+    """The caller must have reserved the temporary lab. request: the user's, for its VM options.
+
+    tolerated_units: after run(), the failed units that the lab does not need.
+    """
 
     def __init__(self, combination: Combination, request: Request, say: ProgressCallback) -> None:
         self._combination = combination
@@ -60,6 +66,7 @@ class AcceptanceTest:
         self._paths = lab_paths(NAME)
         self._pattern = secrets.token_hex(16)
         self._has_disk = combination.driver != NONE
+        self.tolerated_units: set[str] = set()
 
     def run(self) -> Failure | None:
         """The first failure, None if every step passes."""
@@ -114,16 +121,31 @@ class AcceptanceTest:
         running = bubble.find(self._paths)
         if running is None:
             raise ActionFailed(Text("Lab {lab} is not running.", lab=NAME))
+        results = validate_lab(self._paths, running)
+        self._tolerate(failed := self._failed_units())
+        if needed := ", ".join(sorted(failed - self.tolerated_units)):
+            message = Text("The lab needs these systemd units, which have failed: {units}.", units=needed)
+            return Failure(UNITS, ActionFailed(message))
         wrong = [
             result
-            for result in validate_lab(self._paths, running)
-            if (result.failed and result.id not in IGNORED_CHECKS)
+            for result in results
+            if (result.failed and result.id not in {*IGNORED_CHECKS, UNITS})
             or (result.id in LOGINS and result.status is Status.SKIPPED)
         ]
         if not wrong:
             return None
         lines = [Joined(" ", filter(None, [one.id, one.node, one.message])) for one in wrong]
         return Failure(wrong[0].id, ActionFailed(wrong[0].message, details=Joined("\n", lines)))
+
+    def _failed_units(self) -> set[str]:
+        lab = resolved.known(self._paths).lab
+        with closing(engine_of(self._paths)) as engine:
+            facts = gather(engine, lab, timeout=COMMAND_SECONDS)
+        return {unit for own in facts.values() if isinstance(own, NodeFacts) for unit in own.failed_units}
+
+    def _tolerate(self, failed: set[str]) -> None:
+        family = load_family(self._combination.family)
+        self.tolerated_units |= {unit for unit in failed if not units.is_needed(unit, family)}
 
     def _share_disk(self) -> None:
         self._write(self._pattern)
@@ -149,6 +171,7 @@ class AcceptanceTest:
         marker = self._run(FIRST, "find", "/root", "-path", MARKER)
         if marker or (self._has_disk and self._read() != self._pattern):
             raise ActionFailed(Text("The restored lab differs from its snapshot."))
+        self._tolerate(self._failed_units())  # some units fail only at a later boot
 
     def _progress(self) -> Progress:
         """Steps in containers take seconds. Virtual machines take minutes, and report their details."""

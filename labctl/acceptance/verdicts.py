@@ -45,13 +45,17 @@ class Combination(Frozen):
 
 
 class Verdict(Frozen):
-    """check, reason: the id and the message of the first failed check."""
+    """check, reason: the id and the message of the first failed check.
+
+    tolerated_units: systemd units that failed in a test that passed, because the lab does not need them.
+    """
 
     format: Literal[1] = 1
     combination: Combination
     passed: bool
     check: str = ""
     reason: str = ""
+    tolerated_units: tuple[str, ...] = ()
 
 
 def load(combination: Combination) -> Verdict | None:
@@ -61,6 +65,19 @@ def load(combination: Combination) -> Verdict | None:
 
 def load_all() -> list[Verdict]:
     return [verdict for path in sorted(directory().glob("*.json")) if (verdict := _read(path))]
+
+
+def latest_passed() -> list[Verdict]:
+    """For each family and mode, the verdict of the last test that passed."""
+    oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
+    passed = [verdict for path in oldest_first if (verdict := _read(path)) and verdict.passed]
+    return list({(each.combination.family, each.combination.mode): each for each in passed}.values())
+
+
+def tolerated_units(image: str) -> frozenset[str]:
+    """The units that may fail in nodes of this image. A lab outlives the kernel and labctl that tested it."""
+    tests = [verdict for verdict in load_all() if verdict.combination.image == image]
+    return frozenset(unit for verdict in tests for unit in verdict.tolerated_units)
 
 
 def save(verdict: Verdict) -> None:

@@ -81,6 +81,7 @@ def check_host(
             findings = _findings()
         if accept and not any(finding.blocks for finding in findings):
             findings += _acceptance(context, family, storage, mode)
+        findings += _tolerated_units()
         if report:
             _write_report(Path(report), findings)
     return HostReport(
@@ -131,6 +132,16 @@ def _acceptance(
     except (ActionFailed, HostLacks) as error:
         result = Finding("acceptance", False, error.message, error.fix)
     return [*(Finding("fallback", None, note, required=False) for note in progress.notes), result]
+
+
+def _tolerated_units() -> list[Finding]:
+    from labctl.acceptance import units, verdicts
+
+    return [
+        Finding("failed-units", None, units.warning(verdict), required=False)
+        for verdict in verdicts.latest_passed()
+        if verdict.tolerated_units
+    ]
 
 
 def _write_report(path: Path, findings: list[Finding]) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Literal
@@ -54,6 +54,7 @@ def validate(
     no_outside: str = Text("external connectivity was not tested"),
     storage: StorageFacts | None = None,
     faults: Sequence[causes.Injected] = (),
+    tolerated_units: Collection[str] = (),
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
@@ -61,9 +62,10 @@ def validate(
     stage: how far the lab was brought up; what comes later is skipped, except a cluster that a user built.
     storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
     no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
+    tolerated_units: see labctl.checks.nodes.units.
     """
     results = [
-        *_every(lab, facts, no_outside, set_up=stage != "nodes"),
+        *_every(lab, facts, no_outside, tolerated_units, set_up=stage != "nodes"),
         *_storage(lab, facts, stage, storage),
     ]
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
@@ -77,12 +79,22 @@ def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
     return replace(result, hint=for_lab(lab.name, result.hint), look=for_lab(lab.name, look))
 
 
-def _every(lab: Lab, facts: Facts, no_outside: str, *, set_up: bool) -> list[CheckResult]:
+def _every(
+    lab: Lab, facts: Facts, no_outside: str, tolerated_units: Collection[str], *, set_up: bool
+) -> list[CheckResult]:
     """set_up: the lab was brought up beyond bare nodes."""
     clusters = [one for one in rosters(lab, facts) if one.found or set_up]
     results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
     checks = {
-        node.name: _of_machine(lab, facts, node, roster_of(clusters, node.name), no_outside, set_up=set_up)
+        node.name: _of_machine(
+            lab,
+            facts,
+            node,
+            roster_of(clusters, node.name),
+            no_outside,
+            tolerated_units=tolerated_units,
+            set_up=set_up,
+        )
         | _of_cluster_node(lab, facts, node, clusters, set_up=set_up)
         for node in lab.nodes
     }
@@ -156,11 +168,20 @@ def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None)
 
 
 def _of_machine(
-    lab: Lab, facts: Facts, node: NodeSpec, roster: Roster | None, no_outside: str, *, set_up: bool
+    lab: Lab,
+    facts: Facts,
+    node: NodeSpec,
+    roster: Roster | None,
+    no_outside: str,
+    *,
+    tolerated_units: Collection[str],
+    set_up: bool,
 ) -> dict[str, OfNode]:
     """Check id → the check of a machine that answered its probe. roster: the machine's cluster."""
     return {
-        "node.units": lambda own: nodes.units(node, own, resources.started_by(roster) if roster else ()),
+        "node.units": lambda own: nodes.units(
+            node, own, resources.started_by(roster) if roster else (), tolerated_units
+        ),
         "daemons": lambda own: daemons(node, facts, own, roster, set_up=set_up),
         "names.hostname": lambda own: nodes.hostname(
             node, own, roster.name_of(node.name) if roster else None

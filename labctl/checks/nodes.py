@@ -37,20 +37,33 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
     return failed("node.running", node.name, Problem(found, everything), hint)
 
 
-def units(node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = ()) -> CheckResult:
+def units(
+    node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = (), tolerated: Collection[str] = ()
+) -> CheckResult:
     """node.units: no systemd unit has failed.
 
     of_cluster: what the cluster starts, where it wants it: it may be running on another node.
+    tolerated: units that fail in every node on this host; they count only if the cluster starts them.
     """
-    broken = [
-        Problem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit))
+    counted = [
+        unit
         for unit in facts.failed_units
+        if unit not in tolerated or unit.removesuffix(".service") in of_cluster
+    ]
+    if facts.failed_units and not counted:
+        message = Text(
+            "Only systemd units that the lab does not need have failed: {units}.",
+            units=", ".join(facts.failed_units),
+        )
+        return passed("node.units", node.name, message)
+    broken = [
+        Problem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
     ]
     # systemd starts it again and again while `pcs quorum device remove` takes the device away.
     left = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
     unwanted = left.union(of_cluster)
-    own = [unit for unit in facts.failed_units if unit.removesuffix(".service") not in unwanted]
-    again = ("restart", *own) if own else ("reset-failed", *facts.failed_units)
+    own = [unit for unit in counted if unit.removesuffix(".service") not in unwanted]
+    again = ("restart", *own) if own else ("reset-failed", *counted)
     fix = Fix(node.name, ("systemctl", *again))
     return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
 

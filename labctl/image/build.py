@@ -7,6 +7,7 @@ and the CIB's feature set are read from the finished image and put on it as labe
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import shutil
@@ -89,6 +90,7 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
         if not force and (found := find_image(family, store=store)):
             return found
         for candidate, following in itertools.pairwise(candidates):
+            on_line(attempt_notice(candidate.name, following.name))
             try:
                 return _build(candidate, store, on_line, force=force)
             except (ActionFailed, HostLacks) as error:
@@ -103,11 +105,41 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
         return _build(candidates[-1], store, on_line, force=force)
 
 
+def attempt_notice(family: str, following: str) -> Text:
+    """What `auto` says before it builds a family that is not its last."""
+    return Text(
+        "Trying {title} first, which takes several minutes. To skip this attempt, use {option}.",
+        title=load_family(family).title,
+        option=f"--family {following}",
+    )
+
+
+def has_failed_build(family: str, store: ImageStore) -> bool:
+    """Whether the family's last build failed."""
+    return _failure_marker(family, store).exists()
+
+
+def _failure_marker(family: str, store: ImageStore) -> Path:
+    return store.root / f"{family}.failed"
+
+
 def _candidates(family: str) -> list[str]:
     return auto_families() if family == AUTO else [family]
 
 
 def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
+    marker = _failure_marker(family.name, store)
+    try:
+        image = _run_steps(family, store, on_line, force=force)
+    except (ActionFailed, HostLacks):
+        with contextlib.suppress(OSError):  # a full disk
+            marker.touch()
+        raise
+    marker.unlink(missing_ok=True)
+    return image
+
+
+def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
     start = time.monotonic()
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from concurrent.futures import wait
 from dataclasses import dataclass
 
+from labctl.acceptance import verdicts
 from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
@@ -93,8 +94,16 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
             facts = probe(outside=True)
         seen = disks.result()
     faults = [Injected(one.id, one.fault.kind, one.fault.nodes) for one in record.active(lab_paths(lab.name))]
+    any_failed = any(own.failed_units for own in facts.values() if isinstance(own, NodeFacts))
+    tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
     results = lab_checks.validate(
-        lab, facts, stage=until.value, no_outside=no_outside, storage=seen, faults=faults
+        lab,
+        facts,
+        stage=until.value,
+        no_outside=no_outside,
+        storage=seen,
+        faults=faults,
+        tolerated_units=tolerated,
     )
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
 

@@ -31,6 +31,10 @@ cd /usr/sbin; mv fence_ipmilan real_ipmilan
 printf '#!/bin/sh\\nsed s/^action=off/action=monitor/ | /usr/sbin/real_ipmilan "$@"\\n' >fence_ipmilan
 chmod 755 /usr/sbin/fence_ipmilan
 """
+FAILING_UNIT = """
+printf '[Service]\\nType=oneshot\\nExecStart=/bin/false\\n' >/etc/systemd/system/{0}.service
+ln -s ../{0}.service /etc/systemd/system/multi-user.target.wants/
+"""
 
 
 @pytest.fixture
@@ -97,13 +101,21 @@ def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
     assert any(report["build_logs"].values())
 
     lab.down()
-    assert "acceptance" not in stages(up("t-second"))
+    second = up("t-second")
+    assert "acceptance" not in stages(second)
+    for name in ("no-pull", "no-build", "no-agent"):
+        assert any(f"--family {name}" in note for note in second["notes"])
     assert Driver("t-second").json("status")["family"] == "works"
 
 
 @pytest.mark.parametrize(
     ("check", "fault"),
-    [("boot", NO_BOOT), ("login.key", NO_LOGIN), ("fencing.real", NO_FENCING)],
+    [
+        ("boot", NO_BOOT),
+        ("login.key", NO_LOGIN),
+        ("fencing.real", NO_FENCING),
+        ("node.units", FAILING_UNIT.format("multipathd")),
+    ],
     ids=lambda v: v[:12],
 )
 def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
@@ -116,6 +128,29 @@ def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
     assert labs() == []
     assert not any(of_the_lab(NAME).values())
     assert not any(one.passed for one in verdicts.load_all())
+
+
+def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
+    family("noisy", FAILING_UNIT.format("unrelated"))
+    family("works")
+    (note,) = up("t-noisy")["notes"]
+    assert "unrelated.service" in note
+    assert [(each.passed, each.tolerated_units) for each in verdicts.load_all()] == [
+        (True, ("unrelated.service",))
+    ]
+    lab = Driver("t-noisy")
+    status = lab.json("status")
+    assert (status["family"], status["state"]) == ("noisy", "up")
+    assert lab.json("validate")["failed"] == 0
+    assert not up("t-noisy")["changed"]
+    findings = json.loads(labctl("doctor", "--json").stdout)["findings"]
+    assert [each["status"] for each in findings if each["id"] == "failed-units"] == ["warning"]
+
+    lab("exec", "node1", "--", "systemd-run", "--wait", "--unit=mine", "false", check=False)
+    checks = json.loads(lab("validate", "--json", check=False).stdout)["checks"]
+    assert [(each["id"], each["node"]) for each in checks if each["status"] == "failed"] == [
+        ("node.units", "node1")
+    ]
 
 
 def test_an_existing_lab_is_neither_tested_nor_replaced(family):

@@ -1,0 +1,33 @@
+"""Tells the failed systemd units that a lab needs from those that it can do without."""
+
+from __future__ import annotations
+
+from labctl.acceptance.verdicts import Verdict
+from labctl.image.family import Family
+from labctl.text import Text
+
+# Needed besides those that family.yaml names, and labctl's own.
+ALWAYS_NEEDED = frozenset({
+    "dbus", "pcsd-ruby", "qemu-guest-agent", "systemd-journald", "systemd-tmpfiles-setup", "systemd-udevd",
+    "systemd-user-sessions",
+})  # fmt: skip
+
+
+def is_needed(unit: str, family: Family) -> bool:
+    """Whether the lab or an exercise uses the unit. A service's socket and its instances count with it."""
+    name = _name(unit)
+    return name.startswith("labctl-") or name in ALWAYS_NEEDED or name in map(_name, family.units.values())
+
+
+def warning(verdict: Verdict) -> Text:
+    """For a verdict with tolerated units."""
+    return Text(
+        "These systemd units fail in {family} nodes on this host: {units}. The lab does not need them, so"
+        " labctl ignores them.",
+        family=verdict.combination.family,
+        units=", ".join(verdict.tolerated_units),
+    )
+
+
+def _name(unit: str) -> str:
+    return unit.rpartition(".")[0].partition("@")[0]

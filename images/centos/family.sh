@@ -1,5 +1,6 @@
 # CentOS Stream 9's side of images/common/install.
 archives=/var/cache/labctl # the host's, for the time of the build: what was fetched before a failure is there again
+epel=/etc/yum.repos.d/epel.repo
 repositories="baseos appstream crb highavailability"
 # DLM and GFS2 need virtual machines, which need x86_64. On arm64 the repository may not exist.
 [ "$(uname -m)" != x86_64 ] || repositories="$repositories resilientstorage"
@@ -19,7 +20,14 @@ install_packages() {
     if grep -q " $archives " /proc/self/mountinfo; then
         set -- "--setopt=cachedir=$archives" "$@"
     fi
-    dnf install -y --setopt=install_weak_deps=False "$@"
+    set -- install -y --setopt=install_weak_deps=False "$@"
+    [ -e "$epel" ] || {
+        dnf "$@"
+        return
+    }
+    # dnf fails if an enabled repository is unreachable (dnf.conf(5), skip_if_unavailable), and only a user's own
+    # packages may need EPEL.
+    dnf --disablerepo='epel*' "$@" || dnf "$@"
 }
 
 tidy() {

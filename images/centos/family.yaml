@@ -42,7 +42,7 @@ units:
 paths:
   corosync_log: /var/log/cluster/corosync.log
   chrony_conf: /etc/chrony.conf
-  chrony_dropins: /etc/chrony.d
+  chrony_dropins: /etc/chrony/conf.d
   chrony_options: /etc/sysconfig/chronyd
   sysconfig: /etc/sysconfig
   initiatorname: /etc/iscsi/initiatorname.iscsi

@@ -6,9 +6,10 @@ for unit in /etc/systemd/system/*; do
     [ "$(readlink "$unit")" != /dev/null ] || rm -f "$unit"
 done
 
-# labctl drops its time sources into a folder; Debian's chrony has one from the start.
-mkdir -p /etc/chrony.d
-grep -qx 'confdir /etc/chrony.d' /etc/chrony.conf || echo 'confdir /etc/chrony.d' >> /etc/chrony.conf
+# A directory for further time sources, where Debian has it: the host's AppArmor profile for chronyd also applies
+# in a container, and allows no other.
+mkdir -p /etc/chrony/conf.d
+grep -qx 'confdir /etc/chrony/conf.d' /etc/chrony.conf || echo 'confdir /etc/chrony/conf.d' >> /etc/chrony.conf
 
 # labctl-hostkeys.service makes the host keys, without the RSA key that sshd-keygen@rsa takes its time for.
 ln -sf /dev/null /etc/systemd/system/sshd-keygen@.service

@@ -150,3 +150,43 @@ def test_install_names_the_optional_package_that_is_not_there(tmp_path: Path) ->
     assert run(["sh", tmp_path / "install"], timeout=10).stdout == "", "a base that has them installs nothing"
     (tmp_path / "packages" / "one.txt").write_text("rare\n")
     assert run(["sh", tmp_path / "install"], timeout=10, check=False).rc == 1
+
+
+each_enterprise_family = pytest.mark.parametrize("family", ["centos", "centos10", "alma9", "rocky9"])
+
+
+@each_enterprise_family
+def test_commands_of_the_guest_agent_create_readable_files(merged: Path) -> None:
+    assert "UMask=0022" in words(merged / "vm/root/etc/systemd/system/qemu-guest-agent.service.d/labctl.conf")
+
+
+@each_enterprise_family
+def test_chronyd_needs_nothing_that_the_hosts_apparmor_profile_denies(family: str, merged: Path) -> None:
+    """Debian's and Ubuntu's profile allows /etc/chrony/**, but not /run/systemd/notify."""
+    directory = load_family(family).paths["chrony_dropins"]
+    assert Path(directory).is_relative_to("/etc/chrony")
+    assert directory in words(merged / "finish.sh")
+    drop_in = words(merged / "root/etc/systemd/system/chronyd.service.d/labctl.conf")
+    assert drop_in[-4:] == ["Type=forking", "ExecStart=", "ExecStart=/usr/sbin/chronyd", "$OPTIONS"]
+
+
+@each_enterprise_family
+@pytest.mark.parametrize(
+    ("epel", "package", "installed"),
+    [
+        ("down", "dlm", True),
+        ("down", "htop", False),
+        ("up", "htop", True),
+        ("", "dlm", True),
+        ("", "htop", False),
+    ],
+)
+def test_only_its_own_packages_need_epel(merged: Path, epel: str, package: str, installed: bool) -> None:
+    script = """set -eu; . ./family.sh; state=$1; epel=epel.repo; [ -z "$state" ] || : >$epel
+        dnf() {
+            case $* in *--disablerepo=epel\\**) used= ;; *) used=$state ;; esac
+            case $used:$* in down:*) return 1 ;; up:* | *dlm) ;; *) return 1 ;; esac
+        }
+        install_packages "$2"
+    """
+    assert run(["sh", "-c", script, "sh", epel, package], cwd=merged, timeout=60, check=False).ok == installed

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,9 +22,11 @@ from labctl.text import Text
 FAMILY_KEY, SOURCE_KEY = "user.labctl.family", "user.labctl.source"
 UNPACK = "mkdir -p /opt/labctl && tar -x -C /opt/labctl"
 INSTALL = "/opt/labctl/src/labctl/classroom/incus/install.sh"
-LOAD = "cat >/var/tmp/node && labctl image load /var/tmp/node; rm /var/tmp/node"
+LOAD = """f=/var/tmp/node; trap 'rm -f $f' EXIT; cat >$f && labctl image load $f"""
 # Each instance needs its own machine id, from which its DHCP identity is derived.
 CLEAN = "rm -rf /var/lib/labctl/class /var/lib/labctl/students /var/lib/dbus/machine-id; : >/etc/machine-id"
+# A VM's image is its disk, including the blocks of deleted files. Not every pool can discard them.
+TRIM = "sync; fstrim --all || :"
 
 
 @dataclass(frozen=True)
@@ -83,12 +84,7 @@ def _build(instances: Instances, record: ClassRecord) -> None:
         source.write(archive := Path(scratch, "archive"))
         incus("exec", name, "--", "sh", "-c", UNPACK, stdin=archive)
         _install(instances, name)
-        with contextlib.suppress(
-            HostLacks, UsageError
-        ):  # this host has no node image, so the instance builds one
-            images.save(context, archive, spec.settings.family or "auto")
-            context.say(Text("copying the node image"))
-            incus("exec", name, "--", "sh", "-c", LOAD, stdin=archive)
+        _copy_node_image(instances, name, spec.settings.family or "auto", archive)
     trial = instances.target(name, f"{instances.owner}-trial", spec)
     try:
         family = run_task(trial, Start(), context.say)
@@ -96,11 +92,32 @@ def _build(instances: Instances, record: ClassRecord) -> None:
     finally:
         students.delete(context, trial.lab)
     incus("exec", name, "--", "sh", "-c", CLEAN)
+    if not instances.settings.trusted:
+        incus("exec", name, "--", "sh", "-c", TRIM)
     instances.stop(name)
     context.say(Text("publishing the image"))
     properties = {OWNER_KEY: instances.owner, FAMILY_KEY: family, SOURCE_KEY: source.digest()}
     properties["description"] = f"labctl, class {record.name}"
     incus("publish", name, "--compression", "zstd", *(f"{key}={value}" for key, value in properties.items()))
+
+
+def _copy_node_image(instances: Instances, name: str, family: str, archive: Path) -> None:
+    """If this host has no node image, or one that the instance cannot use, the instance builds its own."""
+    context = current()
+    try:
+        images.save(context, archive, family)
+    except (HostLacks, UsageError):
+        return
+    context.say(Text("copying the node image"))
+    try:
+        instances.incus("exec", name, "--", "sh", "-c", LOAD, stdin=archive)
+    except ActionFailed as error:
+        context.warn(
+            Text(
+                "The instance could not load this host's node image, and builds its own. {reason}",
+                reason=error.details,
+            )
+        )
 
 
 def _install(instances: Instances, name: str) -> None:

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
 from collections.abc import Mapping
 
+from labctl import run
 from labctl.classroom import capacity
-from labctl.classroom.incus.client import OWNER_KEY, Found, Incus
+from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Found, Incus
 from labctl.classroom.incus.connection import AGENT, Target
 from labctl.classroom.record import ClassRecord, Student
 from labctl.classroom.tasks import LabSpec
-from labctl.errors import ActionFailed
+from labctl.errors import ActionFailed, TimedOut, UsageError
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -59,6 +61,33 @@ class Instances:
     def memory_gib(self, record: ClassRecord) -> int:
         return self.settings.memory_gib or max(3, math.ceil(1 + capacity.nodes(record) / 2))
 
+    def pool(self) -> str:
+        """The storage pool of the instances' root disks. Raises UsageError, ActionFailed."""
+        devices: dict[str, dict[str, str]] = {}
+        for profile in self.settings.profiles:
+            devices |= self.incus.get(f"profiles/{profile}")["devices"]
+        for device in devices.values():
+            if device.get("path") == "/" and "pool" in device:
+                return str(device["pool"])
+        raise UsageError(
+            Text("No Incus profile of the class has a root disk."),
+            fix=Text("set up Incus as docs/class-incus.md shows, or name other profiles in the class file"),
+            code="incus.no_root_disk",
+        )
+
+    def _root_disk(self) -> list[str]:
+        """The options for a VM's root disk.
+
+        On btrfs, rewritten blocks count twice against the quota, which is size plus size.state (Incus,
+        doc/reference/storage_btrfs.md, "Quotas").
+        """
+        size = self.settings.disk_gib
+        options = ["--device", f"root,size={size}GiB"]
+        with contextlib.suppress(ActionFailed):  # a restricted certificate may not ask
+            if self.incus.get(f"storage-pools/{self.pool()}")["driver"] == "btrfs":
+                options += ["--device", f"root,size.state={2 * size}GiB"]
+        return options
+
     def create(self, record: ClassRecord, name: str, image: str) -> None:
         """Incus chooses the member."""
         config = {
@@ -69,9 +98,7 @@ class Instances:
             **(CONTAINER if self.settings.trusted else {}),
         }
         devices = {"loop-control": LOOP_CONTROL} if self.settings.trusted else {}
-        machine = (
-            [] if self.settings.trusted else ["--vm", "--device", f"root,size={self.settings.disk_gib}GiB"]
-        )
+        machine = [] if self.settings.trusted else ["--vm", *self._root_disk()]
         profiles = [word for one in self.settings.profiles for word in ("--profile", one)]
         self.incus(
             "create",
@@ -89,7 +116,15 @@ class Instances:
             self.incus.change("PUT", path, action="start")
         if not self.settings.trusted:
             what = Text("the instance {instance} to start", instance=name)
-            wait_until(what, lambda: self.incus.get(path)["processes"] > 0, timeout=BOOT_SECONDS, every=1)
+            wait_until(what, lambda: self._runs_commands(name), timeout=BOOT_SECONDS, every=1)
+
+    def _runs_commands(self, name: str) -> bool:
+        """The state's process count does not tell: it stays unknown with security.agent.metrics=false."""
+        argv, env = self.incus.command("exec", name, "--", "true")
+        try:
+            return run.run(argv, timeout=ANSWER_SECONDS, check=False, env=env).ok
+        except TimedOut:
+            return False
 
     def stop(self, name: str) -> None:
         try:

@@ -8,11 +8,12 @@ from labctl.classroom import capacity
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import ClassRecord
 from labctl.context import current
-from labctl.errors import ActionFailed, HostLacks, UsageError
+from labctl.errors import ActionFailed, HostLacks
 from labctl.text import Text
 
 # Beside the lab (docs/class-incus.md, "Sizing"). A copy shares no blocks with the image.
 INSTANCE_MEMORY, IMAGE_DISK = 0.2 * capacity.GIB, 2 * capacity.GIB
+VM_IMAGE_DISK = 4 * capacity.GIB  # an estimate: it also has a kernel, a boot partition and a file system
 SHARING_DRIVERS = frozenset({"btrfs", "zfs", "lvm", "ceph"})
 
 
@@ -27,26 +28,11 @@ def require_machines(instances: Instances) -> None:
         )
 
 
-def pool_of(instances: Instances) -> str:
-    """The storage pool of the instances' root disks. Raises UsageError, ActionFailed."""
-    devices: dict[str, dict[str, str]] = {}
-    for profile in instances.settings.profiles:
-        devices |= instances.incus.get(f"profiles/{profile}")["devices"]
-    for device in devices.values():
-        if device.get("path") == "/" and "pool" in device:
-            return str(device["pool"])
-    raise UsageError(
-        Text("No Incus profile of the class has a root disk."),
-        fix=Text("set up Incus as docs/class-incus.md shows, or name other profiles in the class file"),
-        code="incus.no_root_disk",
-    )
-
-
 def require_capacity(
     instances: Instances, record: ClassRecord, members: Sequence[str], *, starting: int, new: int
 ) -> None:
     """members: those that are online. Raises HostLacks."""
-    incus, pool, nodes = instances.incus, pool_of(instances), capacity.nodes(record)
+    incus, pool, nodes = instances.incus, instances.pool(), capacity.nodes(record)
     try:
         memory = [incus.get("resources", target=one)["memory"] for one in members]
         disk = [incus.get(f"storage-pools/{pool}/resources", target=one)["space"] for one in members]
@@ -59,7 +45,8 @@ def require_capacity(
     each = min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY) if instances.settings.trusted else limit
     capacity.require_memory(starting, each, [one["total"] - one["used"] for one in memory])
     work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
-    each = work + (0 if shares else IMAGE_DISK) + (work + IMAGE_DISK if has_copy else 0)
+    image = IMAGE_DISK if instances.settings.trusted else VM_IMAGE_DISK
+    each = work + (0 if shares else image) + (work + image if has_copy else 0)
     capacity.require_disk(new, each, [one["total"] - one["used"] for one in disk])
 
 

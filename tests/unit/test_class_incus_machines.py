@@ -1,0 +1,72 @@
+"""What labctl asks of Incus for virtual machines, recorded by a script in place of its client."""
+
+import contextlib
+from types import SimpleNamespace
+
+import pytest
+
+from labctl.classroom.incus import image
+from labctl.classroom.incus.client import Incus
+from labctl.classroom.incus.instances import Instances
+from labctl.classroom.record import IncusSettings
+from labctl.context import Context
+from labctl.errors import HostLacks
+from labctl.run import run
+from tests.rig.errors import raises_code
+
+# The agent answers the second command, and reports no process count.
+CLIENT = """#!/bin/sh
+echo "$*" >>"$0.calls"
+case $* in
+    *:/1.0) echo '{"auth": "trusted"}' ;;
+    */profiles/*) echo '{"devices": {"root": {"path": "/", "pool": "tank"}}}' ;;
+    */storage-pools/tank*) [ -n "$DRIVER" ] && echo "{\\"driver\\": \\"$DRIVER\\"}" ;;
+    */state*) echo '{"status": "Running", "processes": -1}' ;;
+    *"-- true") [ -e "$0.agent" ] || { : >"$0.agent"; exit 1; } ;;
+    *"image load"*) echo "$FAILURE" >&2; exit 1 ;;
+esac
+"""
+RECORD = SimpleNamespace(name="a", key="k")
+
+
+@pytest.fixture
+def instances(tmp_path, monkeypatch):
+    (tmp_path / "incus").write_text(CLIENT)
+    (tmp_path / "incus").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    return Instances(Incus(IncusSettings(remote=("school",), memory_gib=3)), RECORD)
+
+
+@pytest.mark.parametrize(("driver", "reserved"), [("btrfs", True), ("zfs", False), ("", False)])
+def test_a_root_disk_on_btrfs_gets_twice_its_size_for_rewritten_blocks(
+    instances, tmp_path, monkeypatch, driver, reserved
+):
+    monkeypatch.setenv("DRIVER", driver)
+    instances.create(RECORD, "one", "base")
+    created = (tmp_path / "incus.calls").read_text().splitlines()[-1].split()
+    assert "root,size=20GiB" in created
+    assert ("root,size.state=40GiB" in created) == reserved
+
+
+def test_a_machine_has_started_when_it_runs_a_command(instances, tmp_path):
+    instances.start("one")
+    assert (tmp_path / "incus.calls").read_text().count("exec one -- true") == 2
+
+
+@pytest.mark.parametrize("code", [0, 65])
+def test_loading_the_node_image_keeps_its_exit_code_and_removes_the_archive(tmp_path, code):
+    (directory := tmp_path / "var/tmp").mkdir(parents=True)
+    script = f"labctl() {{ return {code}; }}; {image.LOAD.replace('f=/', 'f=./')}"
+    assert run(["sh", "-c", script], cwd=tmp_path, timeout=60, check=False).rc == code
+    assert list(directory.iterdir()) == []
+
+
+@pytest.mark.parametrize("failure", ["wrong architecture", "no space left on device"])
+def test_a_failed_load_is_a_warning_unless_the_pool_is_full(instances, tmp_path, monkeypatch, failure):
+    monkeypatch.setenv("FAILURE", failure)
+    monkeypatch.setattr(image.images, "save", lambda _, path, __: path.touch())
+    events, full = [], "space" in failure
+    expected = raises_code("incus.full", HostLacks) if full else contextlib.nullcontext()
+    with Context(on_event=events.append).active(), expected:
+        image._copy_node_image(instances, "one", "debian", tmp_path / "archive")
+    assert (failure in str(events)) != full

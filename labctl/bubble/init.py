@@ -31,6 +31,7 @@ from labctl.bubble.network import enable_nat, make_bridge, name_network, own_net
 from labctl.bubble.outside import NETNS
 from labctl.bubble.settings import Forward, Settings, made_for_libvirt
 from labctl.errors import LabError
+from labctl.host import filesystems
 from labctl.host.callers import CONNECTIONS
 from labctl.host.cgroups import REMOUNTED
 from labctl.paths import LabPaths
@@ -58,6 +59,7 @@ def main() -> int:
         enter_cgroup(paths.cgroup)
         policy_namespace = apparmor.create_namespace(paths)
         load_configfs()
+        filesystems.load()
         private_run(settings)
         private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)
         if settings.libvirtd:

@@ -18,7 +18,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from labctl.errors import HostLacks, LabError
-from labctl.host import needs, packages, processes
+from labctl.host import filesystems, needs, packages, processes
 from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
@@ -53,6 +53,7 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
         findings += _kernel(state)
     findings += _resources(state, nodes)
     findings += _surroundings()
+    findings.append(filesystems.finding())
     findings += [
         Finding(name, True, Text("this check is no longer needed"), required=False) for name in RETIRED
     ]

@@ -183,6 +183,11 @@ def test_pure_v2_is_told_from_the_rest(mounts: str, pure: bool) -> None:
     assert is_pure_v2(mounts) is pure
 
 
+def test_the_launcher_installs_the_programs_that_start_a_build(tmp_path: Path) -> None:
+    installed = {program for need in packages.table() if need.group == "up" for program in need.programs}
+    assert ImageStore(tmp_path).isolated("podman")[0] in installed
+
+
 def test_pull_reason_is_the_last_cause() -> None:
     output = (
         "Trying to pull quay.io/x:y...\n"

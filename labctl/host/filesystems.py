@@ -1,0 +1,51 @@
+"""The file systems that container nodes get from the host's kernel. They cannot load a module themselves."""
+
+from __future__ import annotations
+
+import contextlib
+from pathlib import Path
+
+from labctl.errors import LabError
+from labctl.host.needs import Finding
+from labctl.run import run
+from labctl.text import Text
+
+REGISTERED = Path("/proc/filesystems")
+# Those of the course, and of most clusters.
+NAMES = ("xfs", "ext4")
+
+
+def load() -> None:
+    """Load the modules that the host has.
+
+    A mount would load them, but ocf:heartbeat:Filesystem first looks in /proc/filesystems, and reports
+    "not installed" (resource-agents, heartbeat/Filesystem, fstype_supported).
+    """
+    for name in NAMES:
+        if not _is_registered(name):
+            _modprobe(name)
+
+
+def finding() -> Finding:
+    """For `doctor`. Loads nothing."""
+    missing = [name for name in NAMES if not _is_registered(name) and not _modprobe("--dry-run", name)]
+    if not missing:
+        message = Text("container nodes can mount these file systems: {names}", names=", ".join(NAMES))
+        return Finding("filesystems", True, message, required=False)
+    return Finding(
+        "filesystems",
+        None,
+        Text("container nodes cannot mount these file systems: {names}", names=", ".join(missing)),
+        Text("install the kernel's modules, then run {command}", command=f"modprobe -a {' '.join(missing)}"),
+        required=False,
+    )
+
+
+def _is_registered(name: str) -> bool:
+    return name in REGISTERED.read_text().split()
+
+
+def _modprobe(*arguments: str) -> bool:
+    with contextlib.suppress(LabError):  # no modprobe, as in a container
+        return run(["modprobe", *arguments], timeout=20, check=False).ok
+    return False

@@ -332,6 +332,19 @@ def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: Lab) -> None:
     assert fixes("mariadb.service", "cron.service") == [("systemctl", "restart", "cron.service")]
 
 
+def test_a_tolerated_unit_is_no_failure_unless_the_cluster_starts_it(lab: Lab) -> None:
+    def fixes(*units: str) -> list[tuple[str, ...]]:
+        served = added(primitive("db", N3, agent="systemd:db"))
+        table = edited(served)
+        table["node2"] = edited(lambda own: replace(served(own), failed_units=units), "node2")["node2"]
+        results = validate(lab, table, no_outside=NO_WAY, tolerated_units={"odd.service", "db.service"})
+        return [result.fix.argv for result in results if result.failed]
+
+    assert fixes("odd.service") == []
+    assert fixes("odd.service", "cron.service") == [("systemctl", "restart", "cron.service")]
+    assert fixes("odd.service", "db.service") == [("systemctl", "reset-failed", "db.service")]
+
+
 def test_a_cluster_that_names_no_node_yet_keeps_no_device_away(lab: Lab) -> None:
     assert ("fencing.running", None) not in failing(validate(lab, edited(view(nodes=())), no_outside=NO_WAY))
 

@@ -15,7 +15,7 @@ import shlex
 import signal
 import subprocess
 import threading
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
@@ -111,6 +111,7 @@ def stream(
     on_error: ProgressCallback | None = None,
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
+    on_start: Callable[[Process], object] = lambda _: None,
 ) -> Result:
     """Like run(), but hands every line of output (both streams) to on_line as it comes.
 
@@ -134,6 +135,7 @@ def stream(
     deadline.daemon = True
     deadline.start()
     try:
+        on_start(process)
         assert process.stdout is not None
         with process.stdout, cancellation().on_cancel(lambda: kill_group(process)):
             for line in process.stdout:

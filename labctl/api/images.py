@@ -24,6 +24,7 @@ from labctl.image.inventory import OURS, Kind, StoredImage, stored_images
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import images
+from labctl.lab.options import Mode
 from labctl.paths import image_store
 from labctl.text import Text
 
@@ -55,6 +56,7 @@ class ImageBuilt(NodeImage):
     base: str
     rebuilt: bool
     packages: dict[str, str] = Field(description="The version of each package.")
+    vm_disk: str | None = Field(default=None, description="The base disk for virtual machines, with mode vm.")
 
 
 class ImageLoaded(NodeImage):
@@ -116,13 +118,24 @@ class ImagesPruned(Result):
 
 
 @operation
-def build(context: Context, family: str = AUTO, *, force: bool = False) -> ImageBuilt:
-    """Build a family's node image if its inputs have changed, or if `force` is set."""
+def build(
+    context: Context, family: str = AUTO, *, force: bool = False, mode: Mode | None = None
+) -> ImageBuilt:
+    """Build a family's node image if its inputs have changed, or if `force` is set.
+
+    mode: with "vm", also build the base disk for virtual machines, unless this image has one.
+    """
+    from labctl.host import vm_needs
+    from labctl.image.vm import build_vm_image
+
+    if mode == "vm":
+        vm_needs.require()
     store = ImageStore(image_store())
     with staged(store, context.say) as say:
         image = builder.build(_preferred(family), store=store, on_line=say, force=force)
+        disk = str(build_vm_image(image, store=store, on_line=say).disk) if mode == "vm" else None
     return ImageBuilt.of(
-        image, image.seconds, base=image.base, rebuilt=image.rebuilt, packages=image.packages
+        image, image.seconds, base=image.base, rebuilt=image.rebuilt, packages=image.packages, vm_disk=disk
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 import typer
 
@@ -22,6 +22,10 @@ def register(app: typer.Typer) -> None:
 def build(
     family: FamilyOption = "auto",
     force: Annotated[bool, typer.Option("--force", help="Rebuild even if the image is up to date.")] = False,
+    mode: Annotated[
+        Literal["container", "vm"] | None,
+        typer.Option(envvar="LABCTL_MODE", help="With vm, also build the base disk for virtual machines."),
+    ] = None,
     as_json: JsonOption = False,
 ) -> int:
     """Build the node image if it is missing or outdated.
@@ -31,7 +35,7 @@ def build(
     from labctl.api import images
 
     with showing_progress("labctl build") as context:
-        result = images.build(context, family or "auto", force=force)
+        result = images.build(context, family or "auto", force=force, mode=mode)
     if as_json:
         console.document(result.document())
         return OK
@@ -49,4 +53,6 @@ def build(
     for package in SHOWN_PACKAGES:
         if package in result.packages:
             console.line(f"  {package} {result.packages[package]}")
+    if result.vm_disk:
+        console.line(Text("Base disk for virtual machines: {path}", path=result.vm_disk))
     return OK

@@ -18,6 +18,7 @@ from labctl import run
 from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.host import packages
 from labctl.host.capacity import available_memory
+from labctl.image import watchdog
 from labctl.image.build_log import BuildLog
 from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import input_files, packages_hash, stage
@@ -27,7 +28,7 @@ from labctl.text import Joined, ProgressCallback, Text
 
 BASES = "localhost/labctl/base"  # of those that were made from packages
 ANSWER_SECONDS = 20.0
-PULL_SECONDS = 600.0
+PULL_SECONDS = 3600.0
 MMDEBSTRAP_SECONDS = 1800.0
 # dpkg syncs its records with every package: in memory that costs nothing. The tree takes 1.9 GiB.
 TREE = 3 * 1024**3
@@ -109,6 +110,8 @@ def pull(store: ImageStore, family: Family, on_line: ProgressCallback) -> tuple[
         store.podman("manifest", "inspect", family.base, timeout=seconds, check=False)
         seconds = PULL_SECONDS
         result = store.podman_stream("pull", family.base, timeout=seconds, on_line=on_line)
+    except watchdog.BuildStalled:
+        return None, Text("no response within {seconds:.0f} s", seconds=watchdog.IDLE_SECONDS)
     except TimedOut:
         return None, Text("no response within {seconds:.0f} s", seconds=seconds)
     if result.ok:
@@ -185,7 +188,7 @@ def from_packages(
         _make(store, family, suite, archive, on_line, bare=bare)
         on_line(Text("Importing the base image into the image store."))
         write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
-        pulled = store.podman("pull", "--quiet", f"dir:{folder}/image", timeout=600).stdout.split()[-1]
+        pulled = store.copy_in(f"dir:{folder}/image", timeout=PULL_SECONDS)
         former = [name for name in store.names(f"{BASES}:*") if name != tag and _stem(name) == _stem(tag)]
         store.podman("tag", pulled, tag, timeout=60)
     if former:  # podman keeps what other images are based on, without the name
@@ -218,7 +221,9 @@ def _make(
         "LABCTL_CONTEXT": str(context),
         "LABCTL_ARCHIVES": str(store.archives()),
     }
-    made = run.stream(store.isolated(*argv), timeout=MMDEBSTRAP_SECONDS, on_line=log.line, env=environment)
+    made = watchdog.stream(
+        store.isolated(*argv), timeout=MMDEBSTRAP_SECONDS, on_line=log.line, env=environment
+    )
     if made.ok:
         return
     if log.tells_why:

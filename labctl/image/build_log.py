@@ -74,8 +74,11 @@ class BuildLog:
         """Whether error() can name the reason."""
         return self.disk_full or bool(self.packages or self.unfetched)
 
-    def error(self, family: str, root: Path, details: str) -> LabError:
-        """The error for a build that failed after these lines. root: the store's directory."""
+    def error(self, family: str, root: Path, details: str, *, fix: str = "") -> LabError:
+        """The error for a build that failed after these lines. root: the store's directory.
+
+        fix: for a build that is not the node image's.
+        """
         if self.disk_full:
             return disk_full_error(root, BUILD_NEEDS, BUILD, details)
         group = next((self._groups[name] for name in self.packages if name in self._groups), "")
@@ -86,7 +89,7 @@ class BuildLog:
             which = Text(": the packages {packages} cannot be installed", packages=names)
         elif self.unfetched:
             which = Text(": {file} could not be downloaded from any mirror", file=self.unfetched)
-        fix = Text("labctl build --family {family} (downloaded packages are reused)", family=family)
+        fix = fix or Text("labctl build --family {family} (downloaded packages are reused)", family=family)
         if group:
             file = f"images/{family}/packages/{group}.txt"
             fix = Text(

@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from labctl.errors import ActionFailed, BadFile
+from labctl.errors import ActionFailed, BadFile, CommandFailed
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.build import BuiltImage
+from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.text import ProgressCallback, Text
 
@@ -99,15 +100,15 @@ def _built(
     if known is None and make:
         say(Text("building the custom node image"))
         options = ("--pull=never", *ulimit_options(container_limits()), "--label", f"{BASE}={base.id}")
-        with store.locked(say):
-            result = store.build(tag, text, *options, timeout=SECONDS, on_line=say, context=folder)
-        if not result.ok:
-            raise ActionFailed(
-                Text("Building the custom node image failed."),
-                details=result.describe(),
-                fix=Text("correct the Containerfile or the package names, then run labctl up"),
-                code="image.build_failed",
-            )
+        with store.locked(say), staged(store, say) as on_line:
+            result = store.build(tag, text, *options, timeout=SECONDS, on_line=on_line, context=folder)
+            if not result.ok:
+                raise ActionFailed(
+                    Text("Building the custom node image failed."),
+                    details=result.describe(),
+                    fix=Text("correct the Containerfile or the package names, then run labctl up"),
+                    code="image.build_failed",
+                )
         known = store.inspect(tag)
     return str(known["Id"]) if known else ""
 
@@ -120,13 +121,14 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
     if not make or not _holds(HOST, name):
         return ""
     source = f"containers-storage:[overlay@{HOST}+/run/containers/storage]{name}"
-    copied = store.podman("pull", "--quiet", source, timeout=SECONDS, check=False)
-    if not copied.ok:
+    try:
+        copied = store.copy_in(source, timeout=SECONDS)
+    except CommandFailed:
         return ""
-    known = store.inspect(copied.stdout.split()[-1])
+    known = store.inspect(copied)
     if known and FAMILY in (known.get("Labels") or {}):
         return str(known["Id"])
-    store.podman("rmi", copied.stdout.split()[-1], timeout=60, check=False)
+    store.podman("rmi", copied, timeout=60, check=False)
     return ""
 
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl import run
 from labctl.errors import ActionFailed
+from labctl.image import watchdog
 from labctl.image.store import ImageStore
 from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 1800.0
-PACK_SECONDS = 600.0
+PACK_SECONDS = 1800.0
 
 # $1 the image, $2 a directory of additions, $3 the output directory, $4 the size in MiB, the rest: podman
 # image. The additions are a read-only overlay on the image, which ends with this mount namespace.
@@ -71,4 +71,4 @@ def pack(store: ImageStore, reference: str, folder: Path, *, size_mib: int, extr
     """
     arguments = ("sh", "-c", _PACK, "sh", reference, str(extra), str(folder), str(size_mib))
     argv = store.isolated(*arguments, *store.podman_argv("image"))
-    run.run(argv, timeout=PACK_SECONDS, env=store.environment)
+    watchdog.capture(argv, timeout=PACK_SECONDS, env=store.environment).required()

@@ -15,6 +15,7 @@ from pathlib import Path
 from labctl.errors import ActionFailed, BadFile, CommandFailed, HostLacks, TimedOut
 from labctl.host.acceleration import cache_file, remembered, unusable
 from labctl.host.trial_guest import KILL_SECONDS, Kind, emulator
+from labctl.image.watchdog import BuildStalled, watching
 from labctl.run import kill_group, spawn
 from labctl.text import ProgressCallback, Text, without_colours
 from labctl.wait import wait_until
@@ -146,12 +147,16 @@ def boot(
     began = time.monotonic()
     process = spawn(words, log_file=said)
     try:
-        with serial.open(errors="replace", newline="") as file:
+        with serial.open(errors="replace", newline="") as file, watching() as watchdog:
 
             def look() -> bool:
+                was_preparing = bool(console.steps)
                 lines = console.feed(file.read())
                 if console.steps:
+                    if not was_preparing:  # the boot has its own limits
+                        watchdog.watch(process)
                     for line in lines:
+                        watchdog.line(line)
                         say(line)
                 if process.poll() is not None:
                     console.feed(file.read() + "\n")
@@ -161,6 +166,8 @@ def boot(
             wait_until(Text("the cloud image to be prepared"), look, timeout=limit.end, every=0.5)
         with contextlib.suppress(TimedOut):  # all is on the disk: the guest has synced
             wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=limit.begin)
+    except BuildStalled:
+        raise
     except TimedOut:
         raise TimedOut(
             Text(

@@ -15,6 +15,7 @@ from labctl.image.cloud import Work
 from labctl.image.cloud_file import CloudFile, inspect
 from labctl.image.cloud_seed import payload, seed, word
 from labctl.image.family import sources
+from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
 from labctl.text import Joined, ProgressCallback, Text
@@ -41,7 +42,8 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
                         "preparing {file}: booting it once to install the lab's packages", file=file.path.name
                     )
                 )
-                work = _booted(name, file, archive, family, store=store, say=say)
+                with staged(store, say) as on_line:
+                    work = _booted(name, file, archive, family, store=store, say=on_line)
                 try:
                     found = cloud.finish(work, name, file.path)
                 except BaseException:

@@ -15,6 +15,7 @@ from labctl.errors import HostLacks, NotPermitted
 from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
 from labctl.host.namespaces import PRIVATE, unshare
+from labctl.image import watchdog
 from labctl.text import ProgressCallback, Text
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
@@ -83,10 +84,16 @@ class ImageStore:
         return run.run(argv, timeout=timeout, check=check, env=self.environment)
 
     def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.Result:
-        """Run podman for this store, its lines handed on as they come. Raises as labctl.run.stream."""
+        """Run podman for this store, its lines handed on as they come. Raises as watchdog.stream."""
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
-        return run.stream(argv, timeout=timeout, on_line=on_line, env=self.environment)
+        return watchdog.stream(argv, timeout=timeout, on_line=on_line, env=self.environment)
+
+    def copy_in(self, source: str, *, timeout: float) -> str:
+        """Copy an image from elsewhere on this host; its id. Raises CommandFailed, TimedOut."""
+        self.prepare()
+        argv = self.isolated(*self.podman_argv("pull", "--quiet", source))
+        return watchdog.capture(argv, timeout=timeout, env=self.environment).required().stdout.split()[-1]
 
     def build(
         self,

@@ -15,9 +15,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl import paths
-from labctl.errors import ActionFailed, CommandFailed, HostLacks
+from labctl.errors import ActionFailed, CommandFailed, HostLacks, TimedOut
 from labctl.image import store as images
 from labctl.image.build import BuiltImage
+from labctl.image.build_log import BuildLog
 from labctl.image.disk import add_layer, pack
 from labctl.image.family import load_family, sources
 from labctl.image.inputs import below, family_files, hashed, read_files, stage
@@ -144,7 +145,13 @@ def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: Pro
     store.prepare()
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
         stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), Path(folder))
-        add_layer(store, image.id, vm_tag(image.family), steps, on_line=on_line, context=Path(folder))
+        log = BuildLog(on_line)
+        try:
+            add_layer(store, image.id, vm_tag(image.family), steps, on_line=log.line, context=Path(folder))
+        except ActionFailed as error:
+            if isinstance(error, TimedOut) or not log.tells_why:
+                raise
+            raise log.error(image.family, store.root, error.details, fix=error.fix) from None
 
 
 def masked(source: Path) -> list[str]:

@@ -76,12 +76,14 @@ def choose(
     memory or disk.
     """
     from labctl.host import capacity
+    from labctl.image.stages import staged
     from labctl.image.vm import build_vm_image, find_vm_image
 
     base = base or find_vm_image(image, store=store)
     if base is None:
         say(Text("building the base disk for virtual machines (needed only once)"))
-        base = build_vm_image(image, store=store, on_line=say)
+        with staged(store, say) as on_line:
+            base = build_vm_image(image, store=store, on_line=on_line)
     fast = hypervisor.detect_acceleration(base, say)
     if fast.kind != "kvm":
         say(fast.reason)

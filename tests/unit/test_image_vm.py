@@ -18,8 +18,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.api import handle, images
+from labctl.cli import main
 from labctl.engine.domain import FILES_SERIAL
 from labctl.errors import ActionFailed, CommandFailed
+from labctl.host import vm_needs
 from labctl.image import vm
 from labctl.image.build import BuiltImage
 from labctl.image.family import families, load_family, sources
@@ -35,7 +38,9 @@ from labctl.image.vm import (
     stage_additions,
 )
 from labctl.image.vm_kernel import startable
+from labctl.lab import machines
 from labctl.run import Result, run
+from labctl.text import Measured
 from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
@@ -235,6 +240,45 @@ def test_a_disk_that_could_not_be_packed_leaves_nothing(store: ImageStore, tmp_p
     with pytest.raises(CommandFailed):
         vm.build_vm_image(image(), store=store, on_line=lambda _: None)
     assert list((tmp_path / "vm/debian").iterdir()) == []
+
+
+APT = (
+    "0 upgraded, 2 newly installed",
+    "Get:1 http://mirror linux",
+    "E: Failed to fetch http://mirror/qemu.deb",
+)
+
+
+def test_up_shows_the_kernels_installation_as_stages_and_keeps_a_log(store, monkeypatch):
+    def add_layer(*_, on_line, **__):
+        for line in APT:
+            on_line(line)
+        raise ActionFailed("failed")
+
+    monkeypatch.setattr(vm, "add_layer", add_layer)
+    said = []
+    with raises_code("image.build_failed", ActionFailed, naming="qemu.deb") as caught:
+        machines.choose(None, None, image(), store=store, say=said.append)
+    (log,) = store.root.glob("logs/*.log")
+    assert set(APT).isdisjoint(said)
+    assert [(line.done, line.total) for line in said if isinstance(line, Measured)] == [(1, 2)]
+    assert set(APT) <= set(log.read_text().splitlines())
+    assert str(log) in caught.value.details
+
+
+@pytest.mark.parametrize("mode", ["vm", "container"])
+def test_build_makes_the_base_disk_for_mode_vm(store, tmp_path, monkeypatch, capsys, mode):
+    monkeypatch.setattr(handle, "require_root", lambda: None)
+    monkeypatch.setattr(vm_needs, "require", lambda: None)
+    monkeypatch.setattr(images.builder, "build", lambda *_, **__: image())
+    monkeypatch.setattr(
+        vm, "pack", lambda _, __, folder, **___: shutil.copytree(whole, folder, dirs_exist_ok=True)
+    )
+    whole = put_disk(tmp_path / "whole")
+    assert main.run(["build", "--family", "debian", "--mode", mode, "--json"]) == 0
+    disk = find_vm_image(image(), store=store)
+    assert bool(disk) == (mode == "vm")
+    assert json.loads(capsys.readouterr().out)["vm_disk"] == (disk and str(disk.disk))
 
 
 def test_a_disk_that_labs_lie_upon_is_not_made_anew(store: ImageStore, tmp_path: Path) -> None:

@@ -460,6 +460,7 @@ def lacking_machines(clone: Clone) -> None:
         (("--mode", "vm", "up"), ""),
         (("up", "--mode=vm"), ""),
         (("build", "--lab", "x", "--mode=vm"), ""),
+        (("doctor", "--accept", "--mode=vm"), ""),
         (("up", "--mode", "container", "--mode", "vm"), "container"),
         (("up",), "vm"),
     ],
@@ -484,6 +485,7 @@ def test_machines_programs_are_installed_when_asked_for(
         (("up", "--lab", "vm"), ""),
         (("exec", "node1", "--", "up", "--mode", "vm"), ""),
         (("down", "--mode", "vm"), "vm"),
+        (("image", "ls", "--mode", "vm"), ""),
     ],
 )
 def test_nobody_else_gets_them(only_apt: Clone, words: tuple[str, ...], mode: str) -> None:

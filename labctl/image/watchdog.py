@@ -1,0 +1,143 @@
+"""Ends a build step that has stalled, such as one that waits for a mirror that never answers.
+
+Silence alone is no sign of that: podman prints nothing while it downloads a layer or commits one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from labctl import run
+from labctl.errors import LabError, TimedOut
+from labctl.text import ProgressCallback, Text
+from labctl.threads import ThreadPool
+
+IDLE_SECONDS = 300.0
+SAMPLES = 60  # within IDLE_SECONDS
+# A waiting program uses a little of both within IDLE_SECONDS: Go's runtime and apt wake up on timers.
+IDLE_BYTES, IDLE_CPU_SHARE = 64 * 1024, 0.01
+
+
+class BuildStalled(TimedOut):
+    """A build step made no progress. The details hold its last lines."""
+
+    code = "image.build_stalled"
+
+
+@dataclass(frozen=True)
+class Usage:
+    """The totals of a process and its descendants, including those that have exited.
+
+    transferred: bytes read and written (rchar and wchar of proc_pid_io(5)).
+    in_io: a thread is waiting for a disk, as in a long fsync(2).
+    """
+
+    transferred: int = 0
+    cpu_seconds: float = 0.0
+    in_io: bool = False
+
+    def shows_progress(self, earlier: Usage) -> bool:
+        return (
+            self.in_io
+            or abs(self.transferred - earlier.transferred) > IDLE_BYTES
+            or abs(self.cpu_seconds - earlier.cpu_seconds) > IDLE_CPU_SHARE * IDLE_SECONDS
+        )
+
+
+def usage(pid: int) -> Usage:
+    import psutil
+
+    transferred, cpu_seconds, in_io = 0, 0.0, False
+    with contextlib.suppress(psutil.Error):
+        top = psutil.Process(pid)
+        for process in (top, *top.children(recursive=True)):
+            with contextlib.suppress(psutil.Error):  # it has exited, and counts for its parent
+                cpu_seconds += sum(process.cpu_times()[:4])
+                states = [psutil.Process(thread.id).status() for thread in process.threads()]
+                in_io |= psutil.STATUS_DISK_SLEEP in states
+            with contextlib.suppress(psutil.Error, AttributeError):  # a kernel without I/O accounting
+                counters = process.io_counters()
+                transferred += counters.read_chars + counters.write_chars
+    return Usage(transferred, cpu_seconds, in_io)
+
+
+class Watchdog:
+    """Kills a process that neither prints nor shows any other progress for IDLE_SECONDS."""
+
+    def __init__(self, pool: ThreadPool) -> None:
+        self.fired = False
+        self.finished = threading.Event()
+        self.tail: list[str] = []
+        self._lines = 0
+        self._pool = pool
+
+    def watch(self, process: run.Process) -> None:
+        self._pool.submit(self._watch, process)
+
+    def line(self, text: str) -> None:
+        self.tail = [*self.tail[-19:], text]
+        self._lines += 1
+
+    def _watch(self, process: run.Process) -> None:
+        # Samples are counted instead of seconds, so that the time in which labctl is stopped does not count.
+        earlier, lines, idle_samples = Usage(), 0, 0
+        while not self.finished.wait(IDLE_SECONDS / SAMPLES):
+            latest = usage(process.pid)
+            idle_samples += 1
+            if self._lines != lines or latest.shows_progress(earlier):
+                earlier, lines, idle_samples = latest, self._lines, 0
+            elif idle_samples >= SAMPLES:
+                self.fired = True
+                run.kill_group(process)
+                return
+
+
+@contextlib.contextmanager
+def watching() -> Iterator[Watchdog]:
+    """Raises BuildStalled if the watchdog has fired, in place of the killed process's own error."""
+    with ThreadPool(1) as pool:
+        watchdog = Watchdog(pool)
+        try:
+            yield watchdog
+        except LabError:
+            if not watchdog.fired:
+                raise
+        finally:
+            watchdog.finished.set()
+    if watchdog.fired:
+        raise BuildStalled(
+            Text(
+                "The build was stopped after {minutes:g} minutes without any output or progress.",
+                minutes=IDLE_SECONDS / 60,
+            ),
+            details="\n".join(watchdog.tail),
+            fix=Text(
+                "check the network, the proxy settings and the package mirror, then run the command again"
+            ),
+        )
+
+
+def stream(
+    argv: Sequence[str], *, timeout: float, on_line: ProgressCallback, env: Mapping[str, str]
+) -> run.Result:
+    """labctl.run.stream with a watchdog. Raises BuildStalled, too."""
+    with watching() as watchdog:
+
+        def line(text: str) -> None:
+            watchdog.line(text)
+            on_line(text)
+
+        return run.stream(argv, timeout=timeout, on_line=line, env=env, on_start=watchdog.watch)
+
+
+def capture(argv: Sequence[str], *, timeout: float, env: Mapping[str, str]) -> run.Result:
+    """The same for a step whose output is not shown. The result has its standard error apart."""
+    with watching() as watchdog:
+        result = run.stream(
+            argv, timeout=timeout, on_line=lambda _: None, on_error=watchdog.line, env=env,
+            on_start=watchdog.watch,
+        )  # fmt: skip
+    return replace(result, stderr="\n".join(watchdog.tail))

@@ -69,7 +69,10 @@ def load_all() -> list[Verdict]:
 
 def latest_passed() -> list[Verdict]:
     """For each family and mode, the verdict of the last test that passed."""
-    oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
+    try:
+        oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
+    except OSError:  # `doctor` also runs without root
+        return []
     passed = [verdict for path in oldest_first if (verdict := _read(path)) and verdict.passed]
     return list({(each.combination.family, each.combination.mode): each for each in passed}.values())
 

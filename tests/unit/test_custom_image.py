@@ -19,7 +19,7 @@ class Store:
     """Images by their tags; a build makes one with the labels of its base."""
 
     def __init__(self, folder, family="debian"):
-        self.graph_root = self.run_root = folder
+        self.root = self.graph_root = self.run_root = folder
         self.images, self.built, self.family, self.ok = {}, [], family, True
 
     def inspect(self, reference):

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 from labctl.context import Context
-from labctl.errors import UsageError
+from labctl.errors import CommandFailed, HostLacks, UsageError
 from labctl.image.family import AUTO, families, load_family
 from labctl.image.sandbox import Sandbox, stored_sandbox, version
 from labctl.image.store import ImageStore
@@ -24,6 +27,20 @@ def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "
         return _obtained(context, family, store)
     stored.sort(key=lambda one: one.feature_set)
     return next((one for one in stored if one.feature_set >= version(feature_set)), stored[-1])
+
+
+@contextmanager
+def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
+    """Report a failed command as a fault of the image. The tools' verdicts on a CIB are no failures."""
+    try:
+        yield
+    except CommandFailed as error:
+        raise HostLacks(
+            Text("A program of the {family} node image is missing or has failed.", family=sandbox.family),
+            details=error.details,
+            fix=f"labctl build --family {sandbox.family} --force",
+            code="host.sandbox_failed",
+        ) from None
 
 
 def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:

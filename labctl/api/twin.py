@@ -12,7 +12,7 @@ from labctl import cibfile
 from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.api.result import Message, Result
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.cibfile import schema
 from labctl.context import Context
 from labctl.host.callers import caller_account
@@ -77,7 +77,8 @@ def import_cluster(
     conf = source.corosync_conf if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
     sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
     report = Report()
-    cib = checked(source.root, sandbox, str(file), report)
+    with blaming_the_image(sandbox):
+        cib = checked(source.root, sandbox, str(file), report)
     if schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
         family = sandbox.family
     twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)

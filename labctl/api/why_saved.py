@@ -6,7 +6,7 @@ from pathlib import Path
 
 from labctl import cibfile
 from labctl.api.handle import operation
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
 from labctl.context import Context
 from labctl.errors import unknown
@@ -42,4 +42,5 @@ def open_saved(context: Context, file: Path, family: str) -> tuple[SavedCluster,
     """The cluster in a file, and the family whose scheduler reads it."""
     cib = cibfile.read(file).root
     sandbox = pacemaker_sandbox(context, family, cib.get("crm_feature_set", ""))
-    return SavedCluster(cib, str(file), sandbox, sandbox.feature_set), sandbox.family
+    with blaming_the_image(sandbox):
+        return SavedCluster(cib, str(file), sandbox, sandbox.feature_set), sandbox.family

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Sequence
 from typing import Protocol
@@ -14,10 +15,26 @@ from labctl.text import Text
 SCHEMAS = "/usr/share/pacemaker"
 SECONDS = 300.0
 SHOWN_ERRORS = 5
-UPGRADE = (
-    'file=$(mktemp) && cat >"$file" && CIB_file=$file cibadmin --upgrade --force >&2 && cat "$file";'
-    ' code=$?; rm -f "$file"; exit $code'
-)
+# Follows a Pacemaker tool in a shell script, and ends the script if the failure says nothing about the input:
+# no memory or space (CRM_EX_OSERR, CANTCREAT and IOERR in crm/common/results.h), no such program, a signal.
+EXIT_IF_BROKEN = "code=$?; case $code in 7[134] | 12[6-9] | 1[3-5]?) exit $code ;; esac"
+# Prints nothing if Pacemaker refuses the CIB.
+UPGRADE = f"""
+file=$(mktemp) && trap 'rm -f "$file"' EXIT && cat >"$file" || exit
+CIB_file=$file cibadmin --upgrade --force >&2; {EXIT_IF_BROKEN}
+[ $code != 0 ] || cat "$file"
+"""
+# Prints the errors as JSON, or null for a valid CIB. Every node image has lxml, but not xmllint.
+VALIDATE = """
+import json, sys
+from lxml import etree
+schema, cib = etree.RelaxNG(file=sys.argv[1]), etree.parse(sys.stdin.buffer)
+def describe(error):
+    names = [f'element {e.tag} id="{e.get("id")}"' if e.get("id") else f"element {e.tag}"
+             for e in cib.xpath(error.path or "/*[0]") if etree.iselement(e)]
+    return ": ".join([*names, error.message])
+print(json.dumps(None if schema.validate(cib) else [describe(e) for e in list(schema.error_log)[:100]]))
+"""
 
 
 class Runner(Protocol):
@@ -45,21 +62,21 @@ def accepted(runner: Runner, configuration: ET.Element, declared: str, name: str
     """The schema that the configuration follows: the declared one, else the newest of a major version.
 
     A CIB of a newer Pacemaker passes as long as it uses no newer syntax. name: of the file, for the error.
-    Raises BadFile.
+    Raises BadFile for the configuration, and the runner's error if the validation cannot run.
     """
-    listing = runner.run(["ls", SCHEMAS], timeout=SECONDS).stdout.split()
+    listing = runner.run(["sh", "-c", f"cd {SCHEMAS} && ls pacemaker-*.rng"], timeout=SECONDS).stdout.split()
     known = sorted(filter(version, (file.removesuffix(".rng") for file in listing)), key=version)
     newest = {version(schema)[0]: schema for schema in known}
     candidates = dict.fromkeys([*([declared] if declared in known else []), *reversed(newest.values())])
     ET.indent(configuration, level=1)
-    errors = ""
+    details = ""
     for schema in candidates:
         text = ET.tostring(document(configuration, schema), encoding="unicode")
-        argv = ["xmllint", "--noout", "--nonet", "--relaxng", f"{SCHEMAS}/{schema}.rng", "-"]
-        result = runner.run(argv, stdin=text, timeout=SECONDS, check=False)
-        if result.ok:
+        argv = ["python3", "-I", "-c", VALIDATE, f"{SCHEMAS}/{schema}.rng"]
+        errors = json.loads(runner.run(argv, stdin=text, timeout=SECONDS).stdout)
+        if errors is None:
             return schema
-        errors = errors or _explained(result.stderr, text)
+        details = details or "\n".join(list(dict.fromkeys(errors))[:SHOWN_ERRORS])
     if version(declared) > version(known[-1]):
         raise BadFile(
             Text(
@@ -68,33 +85,23 @@ def accepted(runner: Runner, configuration: ET.Element, declared: str, name: str
                 schema=declared,
                 newest=known[-1],
             ),
-            details=errors,
+            details=details,
             fix=Text("Use a family with a newer Pacemaker, e.g. --family debian13."),
             code="cib.newer_schema",
         )
     raise BadFile(
         Text("{path} does not follow the schema {schema}.", path=name, schema=next(iter(candidates))),
-        details=errors,
+        details=details,
         fix=Text("Correct these elements."),
         code="cib.invalid",
     )
 
 
-def _explained(stderr: str, text: str) -> str:
-    """xmllint's errors with the id of each element in place of its line, which is not the file's."""
-    lines = text.split("\n")
-    errors = []
-    for number, message in re.findall(r"^-:([0-9]+): (.*)$", stderr, re.MULTILINE):
-        named = re.search(r' id="[^"]*"', "".join(lines[int(number) - 1 : int(number)]))
-        errors.append(message.replace(": Relax-NG validity error ", named[0] if named else "", 1))
-    return "\n".join(list(dict.fromkeys(errors))[:SHOWN_ERRORS]) or stderr.strip()[:500]
-
-
 def upgraded(runner: Runner, configuration: ET.Element, schema: str, name: str) -> tuple[ET.Element, str]:
     """The configuration in the runner's newest schema, and that schema's name. Raises BadFile."""
     text = ET.tostring(document(configuration, schema), encoding="unicode")
-    result = runner.run(["sh", "-c", UPGRADE], stdin=text, timeout=SECONDS, check=False)
-    if not result.ok:
+    result = runner.run(["sh", "-c", UPGRADE], stdin=text, timeout=SECONDS)
+    if not result.stdout:
         raise BadFile(
             Text("Pacemaker cannot upgrade {path} from the schema {schema}.", path=name, schema=schema),
             details=result.stderr.strip()[-2000:],

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.schema import Runner
+from labctl.cibfile.schema import EXIT_IF_BROKEN, Runner
 from labctl.errors import ActionFailed
 from labctl.probe.facts import ClusterView, Scores, parse_crm_mon
 from labctl.probe.facts.clones import primitive_of
@@ -26,7 +26,8 @@ cd "$directory" && export CIB_shadow_dir="$directory" || exit
 _RUN = "crm_simulate --run --output-as=xml"
 # Without --simulate, the output is the upgraded input. --save-input would add the implicit resources.
 ONE = rf"""{_ENTER}
-cat >cib; {_RUN} --xml-file cib --show-scores --save-graph graph --save-output input
+cat >cib || exit
+{_RUN} --xml-file cib --show-scores --save-graph graph --save-output input; {EXIT_IF_BROKEN}
 for part in graph input; do printf '\036'; cat $part 2>/dev/null; done; true
 """
 # Each line of the input is a CIB.

@@ -2,14 +2,18 @@
 
 import os
 import socket
+import stat
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from labctl.api import twin, why_saved
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.context import Context
 from labctl.errors import CommandFailed, HostLacks, TimedOut
+from tests.rig.cibs import cib, primitive
+from tests.rig.errors import raises_code
 
 
 @pytest.fixture
@@ -64,6 +68,59 @@ def test_a_missing_layer_is_an_error_of_the_host(sandbox):
     with pytest.raises(HostLacks) as raised:
         replace(sandbox, layers=("l/none", *sandbox.layers)).run(["true"], timeout=60, check=False)
     assert raised.value.code == "host.sandbox_failed"
+
+
+@pytest.fixture
+def replace_program(sandbox, tmp_path, monkeypatch):
+    """Give `import` and `why --cib` an image in which a program is a script, or missing for None."""
+
+    def replace_(name, script):
+        real = shell(sandbox, 'cd -P "$(dirname "$(command -v "$1")")" && pwd', name).stdout.strip()
+        path = tmp_path / "layer" / real.lstrip("/") / name
+        path.parent.mkdir(parents=True)
+        if script is None:
+            os.mknod(path, stat.S_IFCHR, 0)  # a whiteout of overlayfs
+        else:
+            path.write_text(f"#!/bin/sh\n{script}\n")
+            path.chmod(0o755)
+        changed = replace(sandbox, layers=(str(tmp_path / "layer"), *sandbox.layers))
+        for module in (twin, why_saved):
+            monkeypatch.setattr(module, "pacemaker_sandbox", lambda *_: changed)
+
+    return replace_
+
+
+def read_cib(command, schema, directory):
+    (directory / "cib.xml").write_text(cib(primitive("app"), schema=schema))
+    if command == "import":
+        return twin.import_cluster(Context(), directory / "cib.xml", directory / "twin")
+    return why_saved.why_saved(Context(), directory / "cib.xml", "app")
+
+
+@pytest.mark.parametrize("script", [None, "kill -9 $$", "exit 71"], ids=["missing", "killed", "no memory"])
+@pytest.mark.parametrize(
+    "case",
+    [
+        ("import", "3.9", "python3"),
+        ("import", "1.2", "cibadmin"),
+        ("why", "3.9", "crm_simulate"),
+        ("why", "9.1", "python3"),
+    ],
+    ids="-".join,
+)
+def test_a_broken_program_is_no_fault_of_the_cib(replace_program, tmp_path, case, script):
+    command, schema, program = case
+    replace_program(program, script)
+    with pytest.raises(HostLacks) as raised:
+        read_cib(command, schema, tmp_path)
+    assert raised.value.code == "host.sandbox_failed"
+    assert raised.value.fix.startswith("labctl build --family ")
+
+
+def test_a_refusal_by_pacemaker_is_a_fault_of_the_cib(replace_program, tmp_path):
+    replace_program("cibadmin", "exit 78")
+    with raises_code("cib.upgrade_failed"):
+        read_cib("import", "1.2", tmp_path)
 
 
 def _text(path):

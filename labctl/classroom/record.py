@@ -12,7 +12,7 @@ from typing import Annotated, Final, Literal
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
 
 from labctl import files
-from labctl.classroom.roster import MAX_STUDENTS, Entry
+from labctl.classroom.roster import MAX_STUDENTS, Entry, plain_number
 from labctl.classroom.spreadsheet import clean
 from labctl.errors import BadFile, UsageError, unknown
 from labctl.language import Code
@@ -163,7 +163,9 @@ class ClassRecord(Model):
     def _find(self, word: str) -> Student:
         wanted = clean(word).casefold()
         found = [one for one in self.students if one.id == wanted.zfill(2)] or [
-            one for one in self.students if wanted and wanted in (one.number.casefold(), one.name.casefold())
+            one
+            for one in self.students
+            if wanted and (wanted == one.name.casefold() or _key(wanted) == _key(one.number))
         ]
         if not found:
             names = [one.name for one in self.students]
@@ -190,8 +192,8 @@ class ClassRecord(Model):
         Students are recognized by their number, else by their name; namesakes by their order.
         """
         unmatched = {one.id: one for one in self.students}
-        by_number = {one.number.casefold(): one for one in self.students if one.number}
-        known = [by_number.get(entry.number.casefold()) for entry in entries]
+        by_number = {_key(one.number): one for one in reversed(self.students) if one.number}
+        known = [by_number.get(_key(entry.number)) for entry in entries]
         for student in filter(None, known):
             del unmatched[student.id]
         by_name: dict[str, list[Student]] = {}
@@ -213,6 +215,11 @@ class ClassRecord(Model):
             students[found.id] = found.model_copy(update={**values, "token": found.token or new_token()})
         absent = [one for one in unmatched.values() if one.token]
         return self.model_copy(update={"students": tuple(students.values())}), absent
+
+
+def _key(number: str) -> str:
+    """For comparing student numbers. A class of labctl 0.1.0 may have stored one as 2701.0."""
+    return plain_number(number).casefold()
 
 
 class Store:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.classroom.spreadsheet import Table, readings
+from labctl.classroom.spreadsheet import MAX_ROWS, Table, readings
 from labctl.errors import BadFile
 from labctl.text import Text
 
@@ -32,6 +32,8 @@ FIRST, LAST = ("firstname", "givenname"), ("lastname", "surname", "familyname")
 # Not "no." or "번호": a row number changes when a student is inserted.
 NUMBER = ("studentid", "studentnumber", "studentno", "idnumber", "학번", "사번", "수강번호", "id", "아이디",
           "email", "emailaddress", "이메일", "메일")  # fmt: skip
+# Not three zeros: 2.000 is two thousand in many countries.
+ZERO_FRACTION = re.compile(r"([0-9]+)[.,]0{1,2}")
 DECORATION = re.compile(r"[-=_~`*. ]+")  # a rule, a placeholder, or the fence of a pasted code block
 
 
@@ -52,14 +54,20 @@ class _Columns:
 
 def read(path: Path) -> list[Entry]:
     """The students in the order of their rows. Raises BadFile."""
-    candidates = [found for table in readings(path) if (found := _find_headings(table))]
-    if not candidates:
+    headed = next(filter(None, map(_find_headings, readings(path))), None)
+    if headed is None:
         raise BadFile(
             Text("The roster {path} has no column of names.", path=path),
             fix=Text("write `name` or `이름` above the students' names"),
             code="roster.no_name_column",
         )
-    table, top, columns = candidates[0]
+    table, top, columns = headed
+    if len(table) > MAX_ROWS:
+        raise BadFile(
+            Text("The roster {path} has more than {most} rows.", path=path, most=MAX_ROWS),
+            fix=Text("keep only the students of this class"),
+            code="roster.size",
+        )
     entries: list[Entry] = []
     rows_by_number: dict[str, int] = {}
     for row_number, row in enumerate(table[top + 1 :], top + 2):
@@ -91,6 +99,12 @@ def read(path: Path) -> list[Entry]:
             code="roster.size",
         )
     return entries
+
+
+def plain_number(number: str) -> str:
+    """A student number without the zero fraction that a spreadsheet or pandas adds: 2701.0 is 2701."""
+    match = ZERO_FRACTION.fullmatch(number)
+    return match[1] if match else number
 
 
 def _find_headings(table: Table) -> tuple[Table, int, _Columns] | None:
@@ -134,7 +148,9 @@ def _entry(row: Sequence[str], columns: _Columns) -> Entry:
     def cell(index: int | None) -> str:
         return row[index] if index is not None and index < len(row) else ""
 
-    return Entry(columns.between.join(filter(None, map(cell, columns.names))), cell(columns.number))
+    return Entry(
+        columns.between.join(filter(None, map(cell, columns.names))), plain_number(cell(columns.number))
+    )
 
 
 def _bad_row(path: Path, row: int, reason: str) -> BadFile:

@@ -12,7 +12,7 @@ import stat
 import unicodedata
 import warnings
 import zipfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from labctl.errors import BadFile
@@ -20,7 +20,8 @@ from labctl.text import Text
 
 MAX_BYTES = 5 * 1024 * 1024
 MAX_UNPACKED_BYTES = 50 * 1024 * 1024
-MAX_ROWS = 5000  # formatted but empty rows of a sheet are ignored beyond this
+MAX_ROWS = 5000  # only empty rows may follow
+MAX_EMPTY_ROWS = 1000  # after these, the rest of a long sheet is taken to be formatting
 MAX_COLUMNS = 200
 DELIMITERS = ",;\t"
 ZIP, OLE = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
@@ -31,7 +32,10 @@ Table = list[list[str]]
 
 
 def readings(path: Path) -> Iterator[Table]:
-    """The tables that a file may contain: one per sheet, or one per possible delimiter. Raises BadFile."""
+    """The tables that a file may contain: one per sheet, or one per possible delimiter.
+
+    A table of more than MAX_ROWS rows is incomplete. Raises BadFile.
+    """
     data = _content(path)
     if data.startswith(OLE):
         raise unreadable(path, Text("it is an .xls file or is protected by a password"))
@@ -45,7 +49,7 @@ def readings(path: Path) -> Iterator[Table]:
     for delimiter in declared[1] if declared else DELIMITERS:
         rows = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, skipinitialspace=True)
         try:
-            table = [[clean(cell) for cell in row[:MAX_COLUMNS]] for row in rows]
+            table = _table(row[:MAX_COLUMNS] for row in rows)
         except (csv.Error, ValueError) as error:
             raise unreadable(path, str(error)) from None
         yield table
@@ -138,8 +142,8 @@ def _sheets(path: Path, data: bytes) -> Iterator[Table]:
             tables = []
             for sheet in sorted(sheets, key=lambda sheet: sheet is not book.active):
                 sheet.reset_dimensions()  # some writers state a wrong size
-                rows = itertools.islice(sheet.iter_rows(max_col=MAX_COLUMNS, values_only=True), MAX_ROWS)
-                tables.append([[_cell(value) for value in row] for row in rows])
+                rows = sheet.iter_rows(max_col=MAX_COLUMNS, values_only=True)
+                tables.append(_table(itertools.islice(rows, MAX_ROWS + MAX_EMPTY_ROWS)))
     except BadFile:
         raise
     except Exception as error:  # noqa: BLE001 (openpyxl has no error class for a damaged file)
@@ -147,6 +151,13 @@ def _sheets(path: Path, data: bytes) -> Iterator[Table]:
             path, Text("the workbook is damaged ({error})", error=type(error).__name__)
         ) from None
     yield from tables
+
+
+def _table(rows: Iterator[Sequence[object]]) -> Table:
+    """The first MAX_ROWS rows, and one more if any later row has content."""
+    first = list(itertools.islice(rows, MAX_ROWS))
+    beyond = (row for row in rows if any(str(value).strip() for value in row if value))
+    return [[_cell(value) for value in row] for row in (*first, *itertools.islice(beyond, 1))]
 
 
 def _cell(value: object) -> str:

@@ -78,6 +78,43 @@ def test_names(read, text, names):
     assert [entry.name for entry in read(text)] == names
 
 
+@pytest.mark.parametrize(
+    ("saved", "number"),
+    [
+        ("2701.0", "2701"), ("2701,00", "2701"), ("02701.0", "02701"), ("007", "007"), (2701.0, "2701"),
+        ("2701.5", "2701.5"), ("2.000", "2.000"), ("A1.0", "A1.0"),
+        ("9007199254740993.0", "9007199254740993"),
+    ],
+)  # fmt: skip
+def test_a_student_number_loses_only_a_zero_fraction(read, saved, number):
+    assert read(f"name;id\nKim;{saved}\n") == [Entry("Kim", number)]
+    assert read(workbook([["name", "id"], ["Kim", saved]])) == [Entry("Kim", number)]
+
+
+@pytest.mark.parametrize("stored", ["2701", "2701.0"])
+def test_a_stored_number_matches_with_and_without_a_fraction(stored):
+    record, _ = ClassRecord(name="c").with_roster([Entry("Kim", stored)])
+    assert [one.id for one in record.select(["2701"]) + record.select(["2701.0"])] == ["01", "01"]
+    changed, absent = record.with_roster([Entry("Kim", "2701")])
+    assert ([(one.id, one.number) for one in changed.students], absent) == ([("01", "2701")], [])
+
+
+def test_a_long_file_is_refused_without_reading_all_rows(read, monkeypatch):
+    cleaned = []
+    monkeypatch.setattr(spreadsheet, "clean", lambda cell: cleaned.append(cell) or cell)
+    with raises_code("roster.size"):
+        read("name,id\n" + "".join(f"Kim,{number}\n" for number in range(300_000)))
+    assert len(cleaned) <= 2 * (spreadsheet.MAX_ROWS + 1)
+
+
+def test_empty_rows_do_not_count_and_hide_no_student(read):
+    rows = [["name", "id"], ["Kim", 1], *[["", " "]] * (spreadsheet.MAX_ROWS + 10)]
+    for saved in (spreadsheet.to_csv, workbook):
+        assert read(saved(rows)) == [Entry("Kim", "1")]
+        with raises_code("roster.size"):
+            read(saved([*rows, ["Lee", 2]]))
+
+
 def bomb():
     out = io.BytesIO()
     with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:

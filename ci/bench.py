@@ -17,7 +17,7 @@
 
 Needs root and, except for `image`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
-/var/tmp/labctl-bench and keeps it for the next run.
+/var/tmp/labctl-commits and keeps it for the next run.
 """
 
 from __future__ import annotations
@@ -169,7 +169,7 @@ def _labctl(nodes: int, family: str) -> dict[str, Any]:
     """up until pcsd answers, up again, validate, down: each a whole process, its own start included."""
     bench_plain.clear(UP)
     try:
-        start = bench_compare.Checkout(UP).start(nodes, family)
+        start = bench_compare.Subject(lab=UP).start(nodes, family)
         again, told = _timed("up", "--lab", UP, "--json")
         if told["changed"]:
             _note(f"up on the healthy lab had something to do: {told['actions']}")
@@ -208,7 +208,7 @@ def _brief(figures: dict[str, Any]) -> str:
 
 
 def _bench_compare(arguments: argparse.Namespace) -> dict[str, Any]:
-    this, nodes = bench_compare.Checkout(UP), arguments.nodes
+    this, nodes = bench_compare.Subject(lab=UP), arguments.nodes
     this.prepare(arguments.family)
     image = find_image(arguments.family, store=ImageStore(image_store()))
     family = image.family if image else arguments.family

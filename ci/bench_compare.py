@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import json
 import resource
-import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -19,14 +18,10 @@ from statistics import median
 from typing import Any
 
 import bench_table
+from checkouts import Checkout, check_out
 
 from labctl.bubble.start import cgroup2_mounts
-from labctl.run import Result, run
 
-ROOT = Path(__file__).resolve().parent.parent
-# Another commit has another node image. It is kept apart from the user's, and for the next run.
-OTHER_STATE = Path("/var/tmp/labctl-bench")  # noqa: S108
-COMMAND_SECONDS = 1800
 REPEATS = 3
 SETTLE_SECONDS = 3.0  # for the fence devices' first monitor
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
@@ -40,23 +35,10 @@ Figures = dict[str, Any]
 
 
 @dataclass(frozen=True)
-class Checkout:
-    """One version of labctl, and the lab that it is measured with. state: None for the usual directory."""
+class Subject(Checkout):
+    """One version of labctl, and the lab that it is measured with."""
 
-    lab: str
-    source: Path = ROOT
-    state: Path | None = None
-
-    def labctl(self, *arguments: str) -> Result:
-        """Run this version. Raises CommandFailed."""
-        env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
-        argv = [sys.executable, "-m", "labctl", *arguments]
-        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=self.source)
-
-    def prepare(self, family: str) -> None:
-        """Compile the source as an installation does, and build the node image."""
-        run([sys.executable, "-m", "compileall", "-q", self.source / "labctl"], timeout=COMMAND_SECONDS)
-        self.labctl("build", "--family", family)
+    lab: str = "bench-other"
 
     def cpu(self) -> float:
         """Processor seconds so far of finished child processes and of the lab (cgroups(7), cpu.stat)."""
@@ -91,18 +73,14 @@ class Checkout:
 
 
 @contextlib.contextmanager
-def checked_out(commit: str) -> Iterator[Checkout]:
-    """The commit's files in a temporary directory. Raises CommandFailed for an unknown commit."""
-    name = run(["git", "-C", ROOT, "rev-parse", "--short", "--verify", commit], timeout=30).stdout.strip()
+def checked_out(commit: str) -> Iterator[Subject]:
+    """The commit's files in a temporary directory. Raises UsageError for an unknown commit."""
     with tempfile.TemporaryDirectory(prefix="labctl-bench-") as directory:
-        archive = Path(directory, "source.tar")
-        run(["git", "-C", ROOT, "archive", "--output", archive, name], timeout=60)
-        run(["tar", "-xf", archive, "-C", directory], timeout=60)
-        OTHER_STATE.mkdir(mode=0o700, exist_ok=True)
-        yield Checkout("bench-other", Path(directory), OTHER_STATE / name)
+        checkout = check_out(commit, Path(directory))
+        yield Subject(checkout.source, checkout.state)
 
 
-def measure(checkout: Checkout, nodes: int, family: str, idle_seconds: float) -> Figures:
+def measure(checkout: Subject, nodes: int, family: str, idle_seconds: float) -> Figures:
     """All figures of one version, on a lab that is created and removed here."""
     try:
         checkout.labctl("down", "--lab", checkout.lab)

@@ -1,0 +1,58 @@
+"""Runs labctl as it was in another commit, for the benchmark and for the upgrade test."""
+
+from __future__ import annotations
+
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.errors import UsageError
+from labctl.run import Result, run
+
+ROOT = Path(__file__).resolve().parent.parent
+# One state directory for each commit, with its node image. In the user's store, that image would take the
+# tag of the current one, and `labctl image prune` would remove either.
+STATES = Path("/var/tmp/labctl-commits")  # noqa: S108
+COMMAND_SECONDS = 1800
+
+
+@dataclass(frozen=True)
+class Checkout:
+    """One version of labctl. state: its state directory; None for the usual one."""
+
+    source: Path = ROOT
+    state: Path | None = None
+
+    def labctl(self, *arguments: str) -> Result:
+        """Run this version. Raises CommandFailed."""
+        env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
+        argv = [sys.executable, "-P", "-m", "labctl", *arguments]
+        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=Path("/"))
+
+    def prepare(self, family: str) -> None:
+        """Compile the source as an installation does, and build the node image unless it exists."""
+        if self.state:
+            self.state.parent.mkdir(mode=0o700, exist_ok=True)
+        run([sys.executable, "-m", "compileall", "-q", self.source / "labctl"], timeout=COMMAND_SECONDS)
+        self.labctl("build", "--family", family)
+
+
+def check_out(commit: str, directory: Path, clone: Path = ROOT) -> Checkout:
+    """Extract a commit into a directory. Its state directory is kept between runs. Raises UsageError."""
+    # Root may read a user's clone only if it is named explicitly (git-config(1), safe.directory).
+    git = ["git", f"--git-dir={clone / '.git'}"]
+    resolved = run([*git, "rev-parse", "--verify", f"{commit}^{{commit}}"], timeout=30, check=False)
+    if not resolved.ok:
+        shallow = run([*git, "rev-parse", "--is-shallow-repository"], timeout=30, check=False)
+        fixes = {"true": "git fetch --unshallow", "false": "git fetch --all"}
+        raise UsageError(
+            f"The commit {commit} is not in the history of {clone}.",
+            details=resolved.stderr.strip(),
+            fix=fixes.get(shallow.stdout.strip(), "run this in a git clone of labctl"),
+        )
+    name, archive = resolved.stdout.strip(), directory / "source.tar"
+    directory.mkdir(parents=True, exist_ok=True)
+    run([*git, "archive", "--output", archive, name], timeout=60)
+    run(["tar", "--no-same-owner", "-xf", archive, "-C", directory], timeout=60)
+    archive.unlink()
+    return Checkout(directory, STATES / name[:7])

@@ -1,4 +1,4 @@
-"""Hatchling's build hook: puts the web page's third-party JavaScript into a wheel.
+"""Hatchling's build hook: records the commit, and puts the web page's third-party JavaScript into a wheel.
 
 Without access to an npm registry the wheel is built without it, and the first `labctl web` downloads it.
 The release workflow checks that its wheel has the files.
@@ -14,12 +14,26 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 
-class BundleLibraries(BuildHookInterface):  # type: ignore[misc]
+class AddFiles(BuildHookInterface):  # type: ignore[misc]
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         self._directory = tempfile.TemporaryDirectory()
         if version == "editable":
             return
         sys.path.insert(0, self.root)
+        self._add_commit(build_data["force_include"])
+        if self.target_name == "wheel":
+            self._add_libraries(build_data["force_include"])
+
+    def _add_commit(self, included: dict[str, str]) -> None:
+        """An sdist carries it, too, and passes it on to the wheels that are built from it."""
+        from labctl import revision
+
+        if not (revision.PACKAGE / revision.STAMP).exists() and (commit := revision.commit()):
+            stamp = Path(self._directory.name, "commit")
+            stamp.write_text(f"{commit}\n")
+            included[str(stamp)] = f"labctl/{revision.STAMP}"
+
+    def _add_libraries(self, included: dict[str, str]) -> None:
         from labctl.errors import HostLacks
         from labctl.web import vendor
 
@@ -28,7 +42,7 @@ class BundleLibraries(BuildHookInterface):  # type: ignore[misc]
         except HostLacks as error:
             self.app.display_warning(f"The wheel will lack the web page's libraries: {error}")
         else:
-            build_data["force_include"][str(files)] = f"labctl/web/{vendor.BUNDLED.name}/{files.name}"
+            included[str(files)] = f"labctl/web/{vendor.BUNDLED.name}/{files.name}"
 
     def finalize(self, *_: object) -> None:
         self._directory.cleanup()

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from labctl.context import Cancellation, Context
     from labctl.errors import LabError
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 __all__ = ["Cancellation", "Context", "Lab", "LabError", "Node"]
 
 _MODULES = {

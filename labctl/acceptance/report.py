@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import quote_plus
 
 import labctl
+from labctl import revision
 from labctl.acceptance import verdicts
 from labctl.bubble import start as bubble
 from labctl.description.sections import Credentials
@@ -40,6 +41,7 @@ def bug_report(findings: Sequence[Finding]) -> dict[str, Any]:
     document = {
         "format": FORMAT,
         "version": labctl.__version__,
+        "commit": revision.commit(),
         "host": _host(),
         "variables": sorted(name for name in os.environ if re.match(r"(?i)labctl_|.*_proxy$", name)),
         "findings": [finding.as_dict() for finding in findings],

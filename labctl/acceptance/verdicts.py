@@ -14,6 +14,8 @@ from labctl import files
 from labctl.description.sections import Frozen
 from labctl.paths import state_root
 
+JUDGES = ("acceptance", "checks")
+
 
 def directory() -> Path:
     return state_root() / "acceptance"
@@ -44,19 +46,31 @@ class Combination(Frozen):
         return directory() / "logs" / f"{self.family}-{self.driver}-{self.mode}"
 
 
+def judge_digest(package: Path = Path(labctl.__file__).parent) -> str:
+    """A hash of the code that judges a lab in the acceptance test."""
+    sources = sorted(path for name in JUDGES for path in (package / name).glob("*.py"))
+    return hashlib.sha256(b"".join(path.read_bytes() for path in sources)).hexdigest()[:16]
+
+
 class Verdict(Frozen):
-    """check, reason: the id and the message of the first failed check."""
+    """check, reason: the id and the message of the first failed check.  judge: see judge_digest()."""
 
     format: Literal[1] = 1
     combination: Combination
     passed: bool
     check: str = ""
     reason: str = ""
+    judge: str = Field(default_factory=judge_digest)
 
 
 def load(combination: Combination) -> Verdict | None:
-    """The cached verdict; None if there is none, or if it is damaged or of another format."""
-    return _read(combination.file)
+    """The cached verdict; None if there is none, or if it is damaged or of another format.
+
+    A pass holds for all commits of a version. A failure ends with any change of the checks, because that
+    may be its correction, and `auto` would never try the combination again.
+    """
+    verdict = _read(combination.file)
+    return verdict if verdict and (verdict.passed or verdict.judge == judge_digest()) else None
 
 
 def load_all() -> list[Verdict]:

@@ -9,7 +9,8 @@ from typing import Literal
 
 from pydantic import Field
 
-from labctl import files
+import labctl
+from labctl import files, revision
 from labctl.api.handle import require_root
 from labctl.api.result import Message, Result
 from labctl.context import Context
@@ -46,6 +47,10 @@ class HostReport(Result):
 
     ready: bool
     findings: list[HostFinding]
+    version: str = Field(default=labctl.__version__, description="Of labctl.")
+    commit: str | None = Field(
+        default=None, description="Of labctl, with -dirty for local changes; null if it is unknown."
+    )
 
 
 def check_host(
@@ -86,6 +91,7 @@ def check_host(
     return HostReport(
         ready=not any(finding.blocks for finding in findings),
         findings=[HostFinding.model_validate(finding.as_dict()) for finding in findings],
+        commit=revision.commit(),
     )
 
 

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 
 import psutil
 
+import labctl
 from labctl import run
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
 from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
@@ -31,6 +32,7 @@ class Running(Model):
     created: float
     settings: GatewaySettings
     incus: IncusSettings | None = None
+    version: str = "0.1.0"  # which did not write this key
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -103,7 +105,11 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
             ) from None
         listener = stack.enter_context(listen(record.gateway))
         me = Running(
-            pid=os.getpid(), created=_created(os.getpid()), settings=record.gateway, incus=record.incus
+            pid=os.getpid(),
+            created=_created(os.getpid()),
+            settings=record.gateway,
+            incus=record.incus,
+            version=labctl.__version__,
         )
         os.ftruncate(file, 0)
         os.write(file, me.model_dump_json().encode())
@@ -124,10 +130,14 @@ def find(store: Store) -> Running | None:
 
 
 def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
-    """Start the gateway unless it runs with these settings. Raises HostLacks, ActionFailed, TimedOut."""
+    """Start the gateway unless this version runs with these settings.
+
+    Raises HostLacks, ActionFailed, TimedOut.
+    """
     from labctl.web.server import libraries
 
-    if (running := find(store)) and (running.settings, running.incus) == (record.gateway, record.incus):
+    wanted = (record.gateway, record.incus, labctl.__version__)
+    if (running := find(store)) and (running.settings, running.incus, running.version) == wanted:
         return
     stop(store)
     listen(record.gateway).close()  # reports a busy port here instead of in the log

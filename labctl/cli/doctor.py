@@ -11,6 +11,7 @@ from labctl import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, ModeOption, StorageOption, showing_progress
 from labctl.errors import HOST_LACKS, OK
+from labctl.revision import version_line
 from labctl.text import Text
 
 if TYPE_CHECKING:
@@ -57,6 +58,7 @@ def doctor(
 
 
 def _print(result: HostReport) -> None:
+    console.line(version_line())
     for finding in result.findings:
         mark, message = console.translate(MARKS[finding.status]), console.translate(finding.message)
         console.line(f"{mark}  {finding.id:16} {message}")

@@ -14,7 +14,6 @@ from typing import Annotated, NoReturn
 import typer
 import typer.exceptions
 
-import labctl
 from labctl import console
 from labctl.api.handle import ROOT_REQUIRED
 from labctl.cli import (
@@ -59,6 +58,7 @@ from labctl.errors import (
     exit_code,
     from_os,
 )
+from labctl.revision import version_line
 from labctl.text import Text
 
 # Commands that Ctrl-C may leave unfinished.
@@ -86,7 +86,7 @@ for commands in (
 # The bodies of eager options run in their callbacks; their parameters only declare them.
 def _version(wanted: bool) -> None:
     if wanted:
-        console.line(f"labctl {labctl.__version__}")
+        console.line(version_line())
         raise typer.Exit
 
 
@@ -170,6 +170,7 @@ def _report(error: LabError, arguments: list[str]) -> int:
 
 def _bug(error: Exception) -> int:
     console.bug(traceback.format_exc())
+    console.bug(version_line())
     console.bug(
         Text(
             "This is a bug in labctl ({kind}). Please report it with this traceback and"

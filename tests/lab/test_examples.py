@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from labctl import revision
 from labctl.run import run
 from tests.rig.action import Job
 from tests.rig.driver import ROOT
@@ -49,6 +50,12 @@ def test_the_failover_test_of_the_docs_passes_with_only_the_wheel(image, install
     suite = Suite(tmp_path, installed_pytest)
     suite.write("test_failover.py", source)
     assert len(suite.passes()) == 1
+
+
+def test_the_wheel_names_the_commit_of_the_clone(installed_pytest):
+    *isolated, program = installed_pytest
+    version = run([*isolated, Path(program).with_name("labctl"), "--version"], timeout=60).stdout
+    assert version == f"{revision.version_line()}\n"
 
 
 def test_the_web_suite_passes(image, installed_pytest, tmp_path):

@@ -36,6 +36,23 @@ def test_a_verdict_holds_for_its_combination_alone(key):
     assert verdicts.load(TESTED.model_copy(update={key: "other"})) is None
 
 
+@pytest.mark.parametrize("passed", [True, False])
+def test_changed_checks_discard_a_failure_but_not_a_pass(passed):
+    verdicts.save(Verdict(combination=TESTED, passed=passed))
+    assert verdicts.load(TESTED).passed is passed
+    verdicts.save(Verdict(combination=TESTED, passed=passed, judge="of other checks"))
+    assert (verdicts.load(TESTED) is not None) is passed
+
+
+def test_only_the_code_that_judges_a_lab_is_in_the_digest(tmp_path):
+    digests = [verdicts.judge_digest(tmp_path)]
+    for name in ("cli", "checks", "acceptance"):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "changed.py").write_text("pass")
+        digests.append(verdicts.judge_digest(tmp_path))
+    assert digests[0] == digests[1] != digests[2] != digests[3]
+
+
 @pytest.mark.parametrize("damage", [lambda text: text[:40], lambda text: text.replace('": 1', '": 2')])
 def test_a_damaged_or_newer_verdict_is_ignored(damage):
     verdicts.save(Verdict(combination=TESTED, passed=True))

@@ -146,6 +146,17 @@ def test_unsafe_or_unusable_settings_are_refused(values, code):
         process.require_valid(GatewaySettings(**values))
 
 
+def test_only_a_gateway_of_another_version_is_restarted(context):
+    with context.active():
+        store = Store(NAME)
+        running = process.find(store)
+        process.start(store, store.load(), context.say)
+        assert process.find(store) == running
+        (store.directory / "gateway.lock").write_text(running.model_dump_json(exclude={"version"}))
+        process.start(store, store.load(), context.say)
+        assert process.find(store).pid != running.pid
+
+
 def test_other_settings_restart_the_gateway_with_tls(context, tmp_path):
     certificate, key = certificate_for("localhost", tmp_path)
     tls = GatewaySettings(

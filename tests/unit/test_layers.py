@@ -23,7 +23,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "text": (("labctl.text", "labctl.language"), ()),
     "errors": (("labctl.errors",), ("text",)),
     "context": (("labctl.context", "labctl.events", "labctl.threads"), ("text", "errors")),
-    "run": (("labctl.run",), ("text", "errors", "context")),
+    "run": (("labctl.run", "labctl.revision"), ("text", "errors", "context")),
     "wait": (("labctl.wait",), ("text", "errors", "context")),
     "paths": (("labctl.paths", "labctl.places"), ("text", "errors", "context")),
     "packaged": (("labctl.packaged",), ("text", "errors")),

@@ -115,7 +115,7 @@ def _encodings(data: bytes) -> tuple[str, ...]:
         return ("utf-16",)
     if data.startswith(codecs.BOM_UTF8):
         return ("utf-8-sig",)
-    if b"\0" in data:  # line ends and delimiters have a zero byte in UTF-16
+    if re.search(rb"\0[\r\n]|[\r\n]\0", data):  # a line end has a zero byte in UTF-16
         return ("utf-16-be",) if data[::2].count(0) > data[1::2].count(0) else ("utf-16-le",)
     return ("utf-8", "cp949", "cp1252")
 

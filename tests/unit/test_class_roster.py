@@ -135,10 +135,11 @@ def bomb():
         ('name,id\n"Kim,1\nLee,2\n', "roster.unreadable"),
         (spreadsheet.OLE + bytes(100), "roster.unreadable"),
         (lambda: workbook(ROWS)[:-200], "roster.unreadable"),
+        ("name,id\nKim\0Lee,1\n", "roster.unreadable"),
         (bomb, "roster.unreadable"),
         (lambda: b"x" * (spreadsheet.MAX_BYTES + 1), "roster.unreadable"),
     ],
-    ids=range(12),
+    ids=range(13),
 )
 def test_what_is_refused(read, content, code):
     with raises_code(code):

@@ -10,7 +10,13 @@ import pytest
 
 from labctl.course import student
 
-pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs", "tests.rig.labs"]
+pytest_plugins = [
+    "labctl.pytest_plugin",
+    "tests.rig.runs",
+    "tests.rig.labs",
+    "tests.rig.wheel",
+    "tests.rig.user",
+]
 pytest.register_assert_rewrite("tests.rig")
 
 TESTS = Path(__file__).parent

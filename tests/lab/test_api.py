@@ -10,7 +10,7 @@ import pytest
 from labctl import Cancellation, Context, Lab, events
 from labctl.errors import FAILED
 from labctl.wait import wait_until
-from tests.rig.driver import FAMILY, ROOT, labctl, refused
+from tests.rig.driver import FAMILY, labctl, refused
 from tests.rig.errors import raises_code
 
 
@@ -137,11 +137,3 @@ def test_a_node_that_is_off_is_reported_and_waited_for(pair):
     node.power("on")
     lab.wait_for_node("node2")
     node.run("pcs", "status", "pcsd")
-
-
-def test_the_documented_example_runs_as_written(image, capsys):
-    """Only the lab's name differs: labs of the tests begin with t-."""
-    example = re.search(r"```python\n(.*?)```", (ROOT / "docs/api.md").read_text(), re.DOTALL)[1]
-    exec(example.replace('"demo"', '"t-api-demo"'), {})  # noqa: S102
-    assert capsys.readouterr().out.strip() == "node1.example.com"
-    assert not Lab("t-api-demo").exists

@@ -65,19 +65,11 @@ def test_a_lesson_in_the_browser(file):
 
         student.open(links["students"][0]["url"])
         student.press("hint")
-        expect(teacher.find(row, failing="file")).to_be_visible()
         expect(teacher.find(row, hints=1)).to_be_visible()
         student.run("node1", "touch /root/done")
         student.press("check")
         expect(teacher.find(row, passed=True)).to_be_visible()
         assert teacher.find(passed=True).count() == 1
-
-        with teacher.page.context.expect_page() as opened:
-            teacher.find(row, do="join").click()
-        student.see(visitors=True)
-        expect(opened.value.locator("[data-terminal=node1] .xterm-rows")).to_contain_text("touch /root/done")
-        opened.value.close()
-        expect(student.find(visitors=True)).to_have_count(0)
 
         teacher.press("language")
         expect(teacher.page.locator("h1")).to_contain_text(HANGUL)

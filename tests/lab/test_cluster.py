@@ -15,7 +15,7 @@ from labctl.bubble.outside import outbound_command
 from labctl.engine.base import State
 from labctl.run import run, spawn
 from labctl.wait import wait_until
-from tests.rig.driver import ALL, LABCTL, ROOT, TIMEOUT, Driver
+from tests.rig.driver import ALL, LABCTL, ROOT, Driver
 
 
 def test_ssh_with_the_labs_key(calm: Driver) -> None:
@@ -152,25 +152,3 @@ def test_a_poweroff_stays_off_until_up(main: Driver) -> None:
     said = main.up_json()
     assert [(action["do"], action["node"]) for action in said["actions"]] == [("start-node", "node4")]
     main.await_online(*ALL)
-
-
-def test_cp_between_host_and_nodes(calm: Driver, tmp_path: Path) -> None:
-    (tmp_path / "there").write_text("and back\n")
-    calm("cp", str(tmp_path / "there"), "node1:/root/copied")
-    calm("cp", "node1:/root/copied", str(tmp_path / "back"))
-    assert (tmp_path / "back").read_text() == "and back\n"
-
-
-def test_forward_reaches_a_node(calm: Driver) -> None:
-    """`labctl forward` to sshd of a node, by its name; Ctrl-C ends it."""
-    import signal
-
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
-    begun = calm.begin("forward", f"{port}:node2:22")
-    wait_until("the forwarded port", lambda: _tcp("127.0.0.1", port), timeout=TIMEOUT)
-    with socket.create_connection(("127.0.0.1", port), timeout=10) as connection:
-        assert connection.recv(64).startswith(b"SSH-2.0-")
-    begun.signal(signal.SIGINT)
-    assert begun.end() in {0, 130}

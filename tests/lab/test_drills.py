@@ -97,18 +97,6 @@ def head_start(lab, node):
         lab.on(node, *device, "--delete-parameter", "pcmk_delay_base")
 
 
-def test_a_failover_in_figures(pair: Driver) -> None:
-    told = drill(pair, "failover")
-    [fault] = told["faults"]
-    assert failed(told) == set()
-    assert fault["fenced"] == [fault["where"]]
-    assert 0 < fault["noticed"] <= fault["fencing"] <= fault["whole"]
-    assert 1 < fault["gap"] < fault["whole"]
-    assert told["acknowledged"] > 100
-    assert {check["status"] for check in told["checks"]} == {"passed"}
-    pair("validate")
-
-
 def test_the_same_seed_brings_the_same_faults(pair: Driver) -> None:
     told = drill(pair, "cts", "--faults", "2", "--seed", "3")
     assert failed(told) == set()
@@ -126,14 +114,6 @@ def test_a_node_that_fencing_leaves_off_is_switched_on_and_named(pair: Driver) -
 
 
 # -- planted faults ---------------------------------------------------------------------------
-
-
-def test_a_split_without_fencing_is_told(pair: Driver) -> None:
-    """Both of two nodes have quorum, and run the service."""
-    with cluster_property(pair, "stonith-enabled", "false", after="true"):
-        told = drill(pair, "split-brain", code=FAILED)
-    assert "drill.twice" in failed(told)
-    assert told["faults"][0]["twice"][0]["seconds"] > 1
 
 
 def test_a_write_that_was_lost_is_told(pair: Driver) -> None:

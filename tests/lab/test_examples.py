@@ -1,59 +1,26 @@
-"""Everything in examples/, on real labs. The pytest suite sees only an installed wheel."""
+"""The files in examples/ that no journey runs, on real labs. The pytest suite sees only the wheel."""
 
 from __future__ import annotations
 
-import importlib.util
 import os
 import re
 import shutil
 import sys
-import venv
 from pathlib import Path
 
-import pytest
 import yaml
 
-from labctl.run import run
 from tests.rig.action import Job
 from tests.rig.driver import ROOT
 from tests.rig.suite import Suite
+from tests.rig.wheel import WITHOUT_THE_CHECKOUT
 
 EXAMPLES = ROOT / "examples"
-SECONDS = 1800
 
 
-@pytest.fixture(scope="module")
-def installed_pytest(tmp_path_factory):
-    """pytest in a new virtual environment that has labctl's wheel, and no path into the checkout."""
-    directory = tmp_path_factory.mktemp("wheel")
-    python = directory / "venv" / "bin" / "python"
-    # The launcher accepts a Python with either ensurepip or a system-wide pip.
-    own_pip = importlib.util.find_spec("ensurepip") is not None
-    venv.create(directory / "venv", symlinks=True, with_pip=own_pip)
-    system = Path(sys.executable).resolve()
-    pip = [python, "-m", "pip"] if own_pip else [system, "-m", "pip", "--python", python]
-    run([*pip, "wheel", "--no-deps", "--wheel-dir", directory, ROOT], timeout=SECONDS)
-    [wheel] = directory.glob("labctl-*.whl")
-    pinned = ["--constraint", ROOT / "constraints.txt"]
-    run([*pip, "install", *pinned, f"{wheel}[pytest]"], timeout=SECONDS)
-    isolated = ("env", "--unset=PYTHONPATH")
-    found = run([*isolated, python, "-c", "import labctl; print(labctl.__file__)"], timeout=60, cwd=directory)
-    assert Path(found.stdout.strip()).is_relative_to(directory)
-    return (*isolated, str(python.with_name("pytest")))
-
-
-def test_the_failover_test_of_the_docs_passes_with_only_the_wheel(image, installed_pytest, tmp_path):
-    source = re.search(r"```python\n(.*?)```", (ROOT / "docs" / "pytest.md").read_text(), re.DOTALL)[1]
-    assert source == (EXAMPLES / "pytest" / "test_failover.py").read_text()
-    assert len(source.splitlines()) <= 15
-    suite = Suite(tmp_path, installed_pytest)
-    suite.write("test_failover.py", source)
-    assert len(suite.passes()) == 1
-
-
-def test_the_web_suite_passes(image, installed_pytest, tmp_path):
+def test_the_web_suite_passes(image, wheel, tmp_path):
     shutil.copy(EXAMPLES / "pytest" / "test_web.py", tmp_path)
-    assert len(Suite(tmp_path, installed_pytest).passes()) == 2
+    assert len(Suite(tmp_path, (*WITHOUT_THE_CHECKOUT, str(wheel / "pytest"))).passes()) == 2
 
 
 def test_the_ci_job_deploys_with_ansible_and_survives_a_failover(image, make_lab, tmp_path):

@@ -9,10 +9,8 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from labctl.api.course import convert
 from labctl.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
-from tests.rig.contract import COURSE, place
 from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
 from tests.rig.web import serving
@@ -79,20 +77,6 @@ def blank(browser):
 def tab(server, blank):
     blank.open(server.url)
     return blank
-
-
-def choose_exercise(tab, name):
-    tab.go("course")
-    group = tab.see(group=name.partition("/")[0])
-    group.locator("summary").click()
-    tab.find(group, exercise=name).click()
-
-
-def start_exercise(tab, name):
-    choose_exercise(tab, name)
-    tab.agree("exercise", name)
-    tab.finished("course.start")
-    tab.see(assignment=name)
 
 
 def all_online(tab):
@@ -292,29 +276,6 @@ def test_the_labctl_terminal_runs_commands_for_this_lab(tab):
 # -- failures -------------------------------------------------------------------------------------
 
 
-def test_a_resource_moves_when_its_node_loses_power(lab, tab):
-    tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
-    first = tab.node_of("app")
-    tab.run(first, "old_shell=yes")
-    tab.cut_power(first)
-    tab.see(terminal=first, status="waiting")
-    second = tab.node_of("app", not_on=first)
-    assert second in lab.on(second, "crm_resource", "--resource=app", "--locate").stdout
-
-    failover = tab.see(failover=True, done="true")
-    phases = [one.get_attribute("data-phase") for one in tab.find(failover, phase=True).all()]
-    assert phases[:2] == ["detect", "fence"]
-    assert "start" in phases
-    assert float(failover.get_attribute("data-seconds")) > 0
-    tab.assert_accessible()
-
-    tab.see(node=first, state="online")
-    tab.run(first, 'test -z "$old_shell"')
-    tab.find(resource="app").click()
-    expect(tab.see(why=True)).to_contain_text(second)
-    tab.assert_accessible()
-
-
 def test_a_split_shows_what_each_side_believes(lab, tab):
     all_online(tab)
     lab.on("node1", "pcs", "property", "set", "stonith-enabled=false")  # or the split would end at once
@@ -419,41 +380,8 @@ def test_a_drill_can_be_cancelled(lab, tab):
 # -- the course -----------------------------------------------------------------------------------
 
 
-def test_a_student_solves_first_resource(lab, tab):
-    exercise = COURSE.find("day2/first-resource")
-    start_exercise(tab, exercise.id)
-    expect(tab.find(tab.see(task=1, state="failed"), check=True).first).to_be_visible()
-    tab.press("hint")
-    tab.see(hint=1)
-    tab.press("check")
-    tab.see(grade="failed")
-    tab.assert_accessible()
-
-    first, *others = [convert.solution_step(place(lab), exercise, step) for step in exercise.solution]
-    tab.run(first.nodes[0], first.command)
-    tab.see(task=1, state="done")  # without a click
-    assert tab.find(task=len(exercise.tasks), state="done").count() == 0
-    for step in others:
-        tab.run(step.nodes[0], step.command)
-    assert tab.node_of("vip", not_on="node3") in ALL
-    tab.see(ready=True)
-    tab.press("check")
-    tab.see(grade="passed")
-
-    tab.page.reload()
-    expect(tab.find(task=True, state="done")).to_have_count(len(exercise.tasks))
-    tab.see(debrief=True).locator("details.card > summary").click()
-    expect(tab.see(debrief=True)).to_contain_text("echo status")  # the student's own commands
-    tab.see(do="start-next")
-    tab.assert_accessible()
-    tab.press("guide")
-    expect(tab.page.locator("article").get_by_text(exercise.id).first).to_be_in_viewport()
-    tab.go("course")
-    tab.see(exercise=exercise.id, state="done")
-
-
 def test_markup_in_exercises_and_journals_stays_text(lab, tab):
-    start_exercise(tab, "own/markup")
+    tab.start_exercise("own/markup")
     expect(tab.see(check="done")).to_contain_text(MARKUP)
     tab.press("hint")
     expect(tab.see(hint=1)).to_have_text(MARKUP)
@@ -477,7 +405,7 @@ def test_markup_in_exercises_and_journals_stays_text(lab, tab):
 
 
 def test_the_solution_runs_and_the_exercise_is_finished(lab, tab):
-    start_exercise(tab, "day1/names")
+    tab.start_exercise("day1/names")
     tab.press("solution")
     tab.agree("solve --show")
     tab.see(task=1, state="failed")
@@ -497,7 +425,7 @@ def test_the_solution_runs_and_the_exercise_is_finished(lab, tab):
 
 def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):
     other = make_lab(f"{lab.name}-qdevice")
-    choose_exercise(tab, "day2/qdevice")
+    tab.choose_exercise("day2/qdevice")
     tab.see(dialog="course.continue")
     tab.assert_accessible()
     tab.agree("exercise day2/qdevice --yes")

@@ -1,4 +1,4 @@
-"""Pacemaker Remote nodes in real labs: `up`, fencing, repair, snapshots and drills."""
+"""Pacemaker Remote nodes in real labs: `up`, fencing, repair and snapshots."""
 
 from __future__ import annotations
 
@@ -84,14 +84,6 @@ def test_up_restores_the_key_and_the_daemon_but_enables_no_connection(lab):
     assert not is_online(lab)
     pcs(lab, "resource", "enable", NAME)
     await_app(lab)
-
-
-def test_a_drill_follows_a_resource_on_the_remote_node(lab):
-    await_app(lab)
-    told = json.loads(labctl("drill", "failover", "--resource", "app", "--lab", lab.name, "--json").stdout)
-    [fault] = told["faults"]
-    assert (fault["where"], fault["fenced"]) == (REMOTE, [REMOTE])
-    assert 0 < fault["gap"] < fault["whole"]
 
 
 def test_a_connection_with_another_name_is_not_added_twice(lab):

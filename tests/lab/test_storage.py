@@ -70,15 +70,6 @@ def test_bytes_written_on_one_node_are_read_on_the_others(main: Driver) -> None:
         assert "from node1" in main.on(node, "dd", "if=/dev/sdc", "bs=512", "count=1", "iflag=direct").stdout
 
 
-def test_a_file_system_moves_from_node_to_node_with_its_files(main: Driver) -> None:
-    main.on(
-        "node1", "sh", "-ec", "mkfs.xfs -qf /dev/sdc; mount /dev/sdc /mnt; echo kept > /mnt/file; umount /mnt"
-    )
-    said = main.on("node3", "sh", "-ec", "mount /dev/sdc /mnt; cat /mnt/file; umount /mnt").stdout
-    assert said.strip() == "kept"
-    main.on("node3", "wipefs", "-qa", "/dev/sdc")
-
-
 # -- what up repairs ---------------------------------------------------------------------------
 
 

@@ -2,7 +2,7 @@
 
 import json
 import re
-import shlex
+import shutil
 import socket
 from xml.etree import ElementTree as ET
 
@@ -14,10 +14,10 @@ from labctl.bubble import start as bubble
 from labctl.run import run
 from labctl.wait import wait_until
 from tests.rig.cibs import cib, nodes, pairs, primitive
+from tests.rig.docs import page
 from tests.rig.driver import FAMILY, ROOT, labctl
 
 EXAMPLE = ROOT / "examples" / "twin"
-FIRST_BUILD_SECONDS = 1800
 
 
 def start(name, folder, source, *options):
@@ -190,24 +190,15 @@ def test_a_backup_from_pcs_becomes_a_twin_whose_snapshot_can_be_restored(make_la
         twin.wait_for_resource("app", on="node1")
 
 
-def test_the_how_to(make_lab, tmp_path):
-    """Runs the commands of docs/twin.md in order; each must succeed."""
-    lab = Lab(make_lab("t-how-to").name)
-    text = (ROOT / "docs" / "twin.md").read_text(encoding="utf-8")
-    versions, drills = [], []
-    for line in re.findall(r"^\$ \./lab (.+)$", text, re.MULTILINE):
-        words = [re.sub(r"^shop\b", str(tmp_path / "shop"), word) for word in shlex.split(line)]
-        output = labctl(*words, env={"LABCTL_LAB": lab.name}, timeout=FIRST_BUILD_SECONDS).stdout
-        if words[0] == "import":
-            shown = re.search(r"--output shop\n(.*?)…", text, re.DOTALL)[1]
-            assert set(shown.splitlines()) <= set(output.splitlines())
-        elif words[0] == "up":
-            versions.append(re.search(r"\d+\.\d+", lab.nodes[0].run("pacemakerd", "--version").stdout)[0])
-            assert ("storefront", "Started", "SHOP-B") in running(lab)
-        elif words[0] == "why":
-            assert "SHOP-B" in output
-            assert ("db", "Promoted", "SHOP-A") in running(lab)
-        elif words[0] == "drill":
-            drills += [node for name, _, node in running(lab) if name == "storefront"]
-    assert (versions, drills) == (["2.1", "3.0"], ["SHOP-B", "SHOP-A"])
-    assert not lab.exists
+def test_the_same_files_start_pacemaker_3(user):
+    """The last step of the how-to. The journey in tests/release has the others."""
+    text = page("twin.md")
+    shutil.copytree(EXAMPLE, user.home / "examples" / "twin")
+    user(text.command("./lab import"))
+    *start_again, drill, down = text.section("6. Repeat it with Pacemaker 3").commands()
+    user(*start_again)
+    assert user("./lab exec SHOP-A -- pacemakerd --version").startswith("Pacemaker 3.0")
+    [fault] = user.json(drill)["faults"]
+    assert (fault["where"], fault["fenced"]) == ("SHOP-B", ["SHOP-B"])
+    assert ("storefront", "Started", "SHOP-A") in running(Lab(user.lab.name))
+    user(down)

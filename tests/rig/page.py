@@ -118,6 +118,18 @@ class Tab:
         self.press("power-off")
         self.agree("power off", node)
 
+    def choose_exercise(self, name: str) -> None:
+        self.go("course")
+        group = self.see(group=name.partition("/")[0])
+        group.locator("summary").click()
+        self.find(group, exercise=name).click()
+
+    def start_exercise(self, name: str) -> None:
+        self.choose_exercise(name)
+        self.agree("exercise", name)
+        self.finished("course.start")
+        self.see(assignment=name)
+
     def assert_no_markup(self) -> None:
         assert self.page.locator("#injected, img[src=x]").count() == 0, "MARKUP was parsed"
 

@@ -1,0 +1,47 @@
+"""labctl as a user installs it: the checkout's wheel, in a virtual environment of its own."""
+
+from __future__ import annotations
+
+import fcntl
+import importlib.util
+import sys
+import venv
+from pathlib import Path
+
+import pytest
+
+from labctl.run import run
+from tests.rig.driver import ROOT
+
+SECONDS = 1800
+WITHOUT_THE_CHECKOUT = ("env", "--unset=PYTHONPATH")
+
+
+def install(directory: Path) -> None:
+    """Build the wheel, and install it with the extra [pytest] into directory/venv."""
+    python = directory / "venv" / "bin" / "python"
+    # The launcher accepts a Python with either ensurepip or a system-wide pip.
+    own_pip = importlib.util.find_spec("ensurepip") is not None
+    venv.create(directory / "venv", symlinks=True, with_pip=own_pip, clear=True)
+    system = Path(sys.executable).resolve()
+    pip = [python, "-m", "pip"] if own_pip else [system, "-m", "pip", "--python", python]
+    pip = [*WITHOUT_THE_CHECKOUT, *pip]
+    run([*pip, "wheel", "--no-deps", "--wheel-dir", directory, ROOT], timeout=SECONDS)
+    [file] = directory.glob("labctl-*.whl")
+    run([*pip, "install", "--constraint", ROOT / "constraints.txt", f"{file}[pytest]"], timeout=SECONDS)
+    locate = [*WITHOUT_THE_CHECKOUT, python, "-c", "import labctl; print(labctl.__file__)"]
+    assert Path(run(locate, timeout=60, cwd=directory).stdout.strip()).is_relative_to(directory)
+
+
+@pytest.fixture(scope="session")
+def wheel(request, tmp_path_factory) -> Path:
+    """The directory with the installation's `labctl`, `python` and `pytest`. A run's processes share it."""
+    base = tmp_path_factory.getbasetemp()
+    directory = (base.parent if hasattr(request.config, "workerinput") else base) / "wheel"
+    directory.mkdir(exist_ok=True)
+    with (directory / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (directory / "complete").exists():
+            install(directory)
+            (directory / "complete").touch()
+    return directory / "venv" / "bin"

@@ -53,6 +53,7 @@ class User:
         script = "\n".join(lines)
         print(f"$ {script}")  # noqa: T201 - shown with a failure
         result = run(self.shell(script), timeout=SECONDS, check=False)
+        self.lab.disconnect()  # the command may have restarted the lab's podman
         print(result.stderr[-3000:] + result.stdout[-3000:])  # noqa: T201
         assert "Traceback" not in result.stderr
         assert result.rc == code, script

@@ -17,8 +17,10 @@ from labctl.errors import FAILED, INTERRUPTED, USAGE
 from labctl.wait import wait_until
 from tests.rig.classroom import free_port
 from tests.rig.docs import page
-from tests.rig.driver import ALL, ROOT, TIMEOUT, refused
+from tests.rig.driver import ALL, FQDN, ROOT, TIMEOUT, refused
 from tests.rig.user import failed
+
+pytestmark = pytest.mark.minutes(5)
 
 DUMMY = "ocf:pacemaker:Dummy"
 # What Ansible knows of a node, a module that changes files, a command of the cluster, and systemd.
@@ -142,9 +144,9 @@ def test_waiting_for_a_failover(user):
 
     events = user.json(page("failover.md").command("status --events"))["events"]
     kinds = [(each["kind"], each["about"].partition(".")[0]) for each in events]
-    after_fencing = kinds[kinds.index(("fenced", first)) :]
-    assert ("left", first) in kinds
-    assert ("started", "app") in after_fencing
+    assert {("left", first), ("fenced", first)} <= set(kinds)
+    starts = [each["node"] for each in events if (each["kind"], each["about"]) == ("started", "app")]
+    assert starts[:2] == [first + FQDN, second + FQDN]
     pcs(user, "resource delete app")
 
 

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.tiny_images import empty_state
 from tests.rig.user import failed
+
+pytestmark = pytest.mark.minutes(5)
 
 VIP = "192.168.90.210"
 

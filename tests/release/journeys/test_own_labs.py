@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from labctl.errors import BAD_FILE, FAILED
 from tests.rig.docs import page
 from tests.rig.driver import dos
 from tests.rig.user import failed
+
+pytestmark = pytest.mark.minutes(3)
 
 
 def test_lab_file(user):

@@ -5,10 +5,14 @@ from __future__ import annotations
 import re
 import shutil
 
+import pytest
+
 from labctl.errors import FAILED
 from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.user import failed
+
+pytestmark = pytest.mark.minutes(3)
 
 
 def test_drills(user):

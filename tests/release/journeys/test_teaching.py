@@ -23,6 +23,8 @@ from tests.rig.page import HANGUL, chromium, new_tab
 from tests.rig.user import failed
 from tests.rig.web import serving
 
+pytestmark = pytest.mark.minutes(5)
+
 
 class Terminal:
     def __init__(self, descriptor, process):
@@ -222,6 +224,6 @@ def test_timetable_and_handouts(user):
     assert "day2/first-resource" in user(timetable)
     user(*handouts)
     day1, answers = ((user.home / name).read_text(encoding="utf-8") for name in ("day1.html", "answers.html"))
-    assert ("day1/names" in day1, "day2/first-resource" in day1) == (True, False)
-    assert "day2/first-resource" in answers
+    assert ("day1/names" in day1, "day3/apache" in day1) == (True, False)
+    assert "day3/apache" in answers
     assert HANGUL.search(answers)

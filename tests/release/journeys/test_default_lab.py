@@ -162,7 +162,8 @@ def test_why(user):
     )
     user("./lab wait resource app --state stopped", "./lab wait idle")
     command, *shown, _ = text.blocks("console")[0].splitlines()
-    printed = " ".join(user(command.removeprefix("$ ")).replace(f" --lab {user.lab.name}", "").split())
+    printed = " ".join(user(command.removeprefix("$ ")).split())
+    printed = re.sub(r"exec node\d --lab \S+", "exec node1", printed)  # any member can run the fix
     assert [line for line in shown if line.strip() not in printed] == []
     [cause] = user.json("labctl why app")["causes"]
     assert (cause["code"], cause["through"]) == ("disabled", ["addr", "disk"])

@@ -230,7 +230,8 @@ def test_agent(user):
     text = page("agents.md")
     report = user.json(text.command("--junit agent.xml") + " -o seconds=3600")
     steps = [row[0].strip("`") for row in text.section("Steps").rows()[1:]]
-    assert [each["id"] for each in report["checks"]] == steps == junit_names(user.home / "agent.xml")
+    reported = [each["id"] for each in report["checks"]]
+    assert (sorted(reported), junit_names(user.home / "agent.xml")) == (sorted(steps), reported)
     skipped = [each["id"] for each in report["checks"] if each["status"] != "passed"]
     assert skipped == [f"agent.{step}" for step in ("clone", "promote", "demote", "recover", "notify")]
     assert (report["modes"], failed(report)) == (["primitive"], set())

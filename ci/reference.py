@@ -54,8 +54,8 @@ VARIABLES = {
     "LABCTL_STATE": "The directory of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",
     "LABCTL_STUDENT": "The name of the [course record](course.md#your-progress). Default: your login name.",
-    "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab of containers, for a very slow host. "
-    "Default: 1.",
+    "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab, for a very slow host. For virtual "
+    "machines it is the minimum of the measured factor, and lengthens the test of KVM. Default: 1.",
     "LABCTL_VENV": "The directory of the virtual environment of `./lab`. Default: `.venv` in the clone.",
 }
 # labctl sets these for the programs that it starts.

@@ -62,9 +62,12 @@ class Hypervisor:
         """Whether KVM is worth testing."""
         return not acceleration.unusable()
 
-    def detect_acceleration(self, image: Bootable, say: ProgressCallback) -> Acceleration:
-        """Boot a test VM to choose between KVM and emulation. Raises HostLacks, Busy."""
-        return acceleration.detect(image, cache=acceleration.cache_file(), say=say)
+    def detect_acceleration(self, image: Bootable, say: ProgressCallback, factor: float) -> Acceleration:
+        """Boot a test VM to choose between KVM and emulation. Raises HostLacks, Busy.
+
+        factor: multiplies the test's timeouts.
+        """
+        return acceleration.detect(image, cache=acceleration.cache_file(), say=say, factor=factor)
 
     def clock_arguments(self) -> str:
         """Kernel arguments that give an emulated VM its clock rate; empty if it must calibrate itself."""

@@ -93,10 +93,11 @@ class HostHypervisor(Hypervisor):
     def may_have_kvm(self) -> bool:
         return True  # its QEMU's account may open what ours may not
 
-    def detect_acceleration(self, image: Bootable, say: ProgressCallback) -> Acceleration:
+    def detect_acceleration(self, image: Bootable, say: ProgressCallback, factor: float) -> Acceleration:
         with self._visited() as (connection, prepare_guest):
             trial = trial_domain.LibvirtRunner(connection, self._look(connection), prepare_guest)
-            return acceleration.detect(image, cache=trial_domain.cache_file(self.uri), say=say, by=trial)
+            cache = trial_domain.cache_file(self.uri)
+            return acceleration.detect(image, cache=cache, say=say, factor=factor, by=trial)
 
     def keep(self) -> None:
         files.write(self.paths.libvirt_uri_file, f"{self.uri}\n")

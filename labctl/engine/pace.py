@@ -1,8 +1,8 @@
 """The pace of a lab: the factor by which its timeouts exceed those of a KVM guest on an idle host.
 
-For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU. For
-containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and load-threshold are derived here;
-labctl's own waits multiply by Engine.pace.
+For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU, and at
+least LABCTL_TIMEOUT_FACTOR. For containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and
+load-threshold are derived here; labctl's own waits multiply by Engine.pace.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from labctl.text import Text
 # takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs timeouts ten times as
 # long, and that is what this value makes of it.
 REFERENCE_BOOT_SECONDS = 0.7
-EMULATED = 2.0  # a pace beyond that is no KVM's
+EMULATED = 2.0  # beyond this pace a lab gets the settings for emulated nodes, even with KVM
 # Beyond this a lab is not slow but broken, and waiting longer helps nobody.
 FACTOR_MAX = 20.0
 
@@ -90,7 +90,7 @@ def pace(acceleration: Acceleration, guests: int, processors: int) -> Pace:
 
 
 def configured_pace() -> float:
-    """The pace of a new lab of containers: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
+    """The minimum pace of a new lab: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
     given = os.environ.get("LABCTL_TIMEOUT_FACTOR", "").strip()
     try:
         factor = float(given or 1)

@@ -23,7 +23,7 @@ from labctl.engine.libvirt_host import Account, confine, forget_log
 from labctl.engine.ssh import FOLDER, SshConnection
 from labctl.errors import LabError, TimedOut
 from labctl.host.libvirt_binding import binding
-from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial
+from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial, timed_out
 from labctl.paths import vm_images
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -138,7 +138,7 @@ class LibvirtRunner:
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
         except TimedOut:
-            return Trial(None, Text("the test VM did not boot within {seconds:.0f} s", seconds=limit))
+            return timed_out(guest_files.said(), limit)
         finally:
             if guest is not None:
                 with contextlib.suppress(api.libvirtError):  # it ended by itself

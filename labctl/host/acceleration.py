@@ -1,7 +1,7 @@
 """Chooses between KVM and software emulation (TCG) by booting a test VM.
 
 Under nested virtualization /dev/kvm may open although every guest hangs. The result is cached until the host
-reboots, or QEMU or the image changes.
+reboots, or QEMU, the image or the timeout changes.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from labctl import files
 from labctl.errors import Busy, HostLacks, TimedOut
 from labctl.host.trial_guest import Bootable, Kind, Trial, attempt, emulator, version
 from labctl.paths import vm_images
-from labctl.text import ProgressCallback, Text
+from labctl.text import Joined, ProgressCallback, Text
 
 # Seconds on the wall that a guest may take to begin. Emulated, on a busy small machine, it takes 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
@@ -76,17 +76,20 @@ def detect(
     *,
     cache: Path,
     say: ProgressCallback,
+    factor: float = 1.0,
     device: Path = KVM,
     limits: Mapping[Kind, float] = LIMITS,
     by: Runner | None = None,
 ) -> Acceleration:
-    """The acceleration for this image, tested once per host boot, QEMU version and image.
+    """The acceleration for this image, tested once per host boot, QEMU version, image and timeout.
 
-    say: receives a line before each test. by: starts the test VMs; the default runs QEMU directly.
+    say: receives a line before each test. factor: multiplies the limits.
+    by: starts the test VMs; the default runs QEMU directly.
     Raises HostLacks if QEMU is missing or no VM starts, Busy if another labctl's test takes too long.
     """
     by = by or QemuRunner(device)
-    key = _key(image, by.version)
+    limits = {kind: seconds * factor for kind, seconds in limits.items()}
+    key = _key(image, by.version, factor)
     known = _entries(cache).get(key)
     if known is not None:
         return known
@@ -136,6 +139,11 @@ def _try(
             )
             return Acceleration("kvm", reason, round(trial.boot_seconds, 2))
         why = Text("{device} does not work on this host: {trial}", device=device, trial=trial.why)
+        if trial.still_booting:
+            hint = Text(
+                "if the host is only slow or busy, create the lab with a higher LABCTL_TIMEOUT_FACTOR"
+            )
+            why = Joined("; ", [why, hint])
     say(
         Text(
             "testing software emulation with a small VM (up to {seconds:.0f} s; the result is cached)",
@@ -160,8 +168,8 @@ def _try(
     return Acceleration("tcg", reason, round(trial.boot_seconds, 2))
 
 
-def _key(image: Bootable, qemu: str) -> str:
-    return f"{BOOT_ID.read_text().strip()} {image.id} {qemu}"
+def _key(image: Bootable, qemu: str, factor: float) -> str:
+    return f"{BOOT_ID.read_text().strip()} {image.id} {qemu} {factor:g}"
 
 
 def _entries(cache: Path) -> dict[str, Acceleration]:

@@ -49,10 +49,12 @@ class Trial:
     """boot_seconds: the CPU time until the marker appeared; None on failure, with the reason in `why`.
 
     Wall time is not used: a temporarily busy host would be cached as slow until it reboots.
+    still_booting: the time ran out after the kernel had started, so a longer timeout may help.
     """
 
     boot_seconds: float | None
     why: str = ""
+    still_booting: bool = False
 
 
 def emulator() -> Path:
@@ -101,7 +103,7 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
             if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, processes.cpu_seconds(process.pid)))
         except TimedOut:
-            return Trial(None, _hung(_text(serial), limit))
+            return timed_out(_text(serial), limit)
         finally:
             kill_group(process)
             with contextlib.suppress(TimedOut):  # the kernel ends it, or nobody can
@@ -109,15 +111,17 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
         return Trial(None, _ended(Result(tuple(words), process.returncode, _text(serial), _text(said))))
 
 
-def _hung(serial: str, limit: float) -> str:
+def timed_out(serial: str, limit: float) -> Trial:
+    """The result for a test VM that did not boot within the limit. serial: its console output."""
     last = _last(serial)
     if not last:
-        return Text("the test VM's kernel printed nothing within {seconds:.0f} s", seconds=limit)
-    return Text(
+        return Trial(None, Text("the test VM's kernel printed nothing within {seconds:.0f} s", seconds=limit))
+    why = Text(
         "the test VM did not boot within {seconds:.0f} s; last console output: {said}",
         seconds=limit,
         said=last,
     )
+    return Trial(None, why, still_booting=True)
 
 
 def _ended(result: Result) -> str:

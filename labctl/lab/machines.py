@@ -69,11 +69,12 @@ def choose(
     store: ImageStore,
     say: ProgressCallback,
     base: VmImage | None = None,
+    factor: float = 1.0,
 ) -> tuple[Lab, Hardware]:
     """The lab fitted to the host, and what its machines are made of. The base disk is built when missing.
 
-    base: the disk to take instead of the family's own.  Raises HostLacks: no QEMU or libvirt, too little
-    memory or disk.
+    base: the disk to take instead of the family's own.  factor: the user's timeout factor.
+    Raises HostLacks: no QEMU or libvirt, too little memory or disk.
     """
     from labctl.host import capacity
     from labctl.image.vm import build_vm_image, find_vm_image
@@ -82,7 +83,7 @@ def choose(
     if base is None:
         say(Text("building the base disk for virtual machines (needed only once)"))
         base = build_vm_image(image, store=store, on_line=say)
-    fast = hypervisor.detect_acceleration(base, say)
+    fast = hypervisor.detect_acceleration(base, say, factor)
     if fast.kind != "kvm":
         say(fast.reason)
     guests, disks = _guests(lab)
@@ -97,7 +98,7 @@ def choose(
         initramfs=base.initramfs,
         cmdline=f"{base.cmdline} {arguments}".strip(),
         kind=fast.kind,
-        pace=pace(fast, len(guests), host.processors).factor,
+        pace=max(factor, pace(fast, len(guests), host.processors).factor),
         image=base.id,
         reason=fast.reason,
         source=base.source,
@@ -150,6 +151,22 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
             details=Text("The VM disks use {disk} as their backing file.", disk=hardware.disk),
             fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
             code="vm.base_disk_missing",
+        )
+
+
+def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) -> None:
+    """Raise HostLacks if the VMs were created for KVM and the host no longer offers it."""
+    from labctl.host.acceleration import KVM
+
+    if hardware.kind == "kvm" and not hypervisor.may_have_kvm():
+        raise HostLacks(
+            Text("The VMs of lab {lab} need KVM, but {device} is not available.", lab=lab, device=KVM),
+            fix=Text(
+                "enable virtualization in the firmware and load kvm_intel or kvm_amd, or recreate the lab"
+                " with software emulation: labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+                lab=lab,
+            ),
+            code="vm.kvm_missing",
         )
 
 

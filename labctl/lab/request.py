@@ -73,8 +73,9 @@ def asked_for(
     options, described = options.described(request.lab, note)
     _require_machines(described, request)
     if before is None:
-        pace = 1.0 if described.has_machines else configured_pace()
-        lab = machines.fitted(described, pace, {})
+        pace = configured_pace()
+        # The timeouts of VMs are set by machines.choose(), which may measure a higher pace.
+        lab = described if described.has_machines else machines.fitted(described, pace, {})
         return ResolvedLab(
             options=options, described=described, lab=lab, until=request.until, container_pace=pace
         )

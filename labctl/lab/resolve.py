@@ -91,6 +91,8 @@ def resolve(
     """
     lab, hardware, base = asked.lab, asked.machines, None
     new_machines = lab.has_machines and hardware is None
+    if hardware:
+        machines.require_accelerator(lab.name, hardware, hypervisor)
     if new_machines:
         with progress.during(Text("machines")):
             machines.require_host(lab, hypervisor)
@@ -105,7 +107,9 @@ def resolve(
     lab = storage.resolved(settled(lab, image.family, lab.storage.driver))
     if new_machines:
         with progress.during(Text("machines")):
-            lab, hardware = machines.choose(lab, hypervisor, image, store=store, say=progress.say, base=base)
+            lab, hardware = machines.choose(
+                lab, hypervisor, image, store=store, say=progress.say, base=base, factor=asked.container_pace
+            )
         hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
         hypervisor.keep()  # before a machine is made, so that none is looked for in the wrong place
     now = {"version": labctl.__version__, "lab": lab, "image": image.id, "machines": hardware}

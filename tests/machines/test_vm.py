@@ -20,6 +20,7 @@ from labctl.engine.base import File, State
 from labctl.engine.pace import EMULATED
 from labctl.errors import BAD_FILE, HOST_LACKS
 from labctl.host.tsc import counter_khz
+from labctl.lab import resolved
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
@@ -118,6 +119,11 @@ def test_it_is_up_in_its_own_mode(vm: Driver) -> None:
     assert is_whole(found)
 
 
+def emulated(vm: Driver) -> bool:
+    """Whether the lab runs without KVM. Its pace does not tell: KVM on a slow host has a high one, too."""
+    return resolved.known(vm.paths).machines.kind == "tcg"
+
+
 def test_every_machine_has_a_kernel_of_its_own(vm: Driver) -> None:
     assert len(set(said(vm, *BOOT_ID).values())) == len(NODES)
     assert vm.on("node1", "systemd-detect-virt", check=False).stdout.strip() in ("qemu", "kvm")
@@ -128,13 +134,13 @@ def test_an_emulated_machines_clock_goes_as_fast_as_the_hosts(vm: Driver) -> Non
     """However busy the host was when the machine began: its kernel was told the counter's rate."""
     told = re.compile(r"tsc: Detected ([0-9.]+) MHz")
     rates = [float(found[1]) for log in said(vm, "journalctl", "-kb").values() if (found := told.search(log))]
-    if vm.engine.pace > EMULATED and (ours := counter_khz()):
+    if emulated(vm) and (ours := counter_khz()):
         assert rates == pytest.approx([ours / 1000] * len(NODES), rel=1e-4)
 
 
 def test_an_emulated_machine_loads_a_program_to_the_same_address_each_time(vm: Driver) -> None:
     """A QEMU that has translated it once need not do so again."""
-    if vm.engine.pace > EMULATED:
+    if emulated(vm):
         loaded = [said(vm, "sed", "-n", "/libc/{s/-.*//p;q}", "/proc/self/maps") for _ in range(2)]
         assert loaded[0] == loaded[1]
 

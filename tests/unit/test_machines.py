@@ -4,15 +4,21 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
 from labctl.engine.hypervisor import Hypervisor
+from labctl.engine.pace import REFERENCE_BOOT_SECONDS
 from labctl.errors import HostLacks, UsageError
 from labctl.host import acceleration, capacity, vm_needs
-from labctl.lab import machines
+from labctl.image import vm
+from labctl.lab import machines, resolve
+from labctl.lab.options import Options
+from labctl.lab.progress import Progress
+from labctl.lab.request import Request, asked_for
 from labctl.paths import LabPaths
 from labctl.storage.choose import choose_for_machines
 from tests.fakes.engine import FakeEngine
@@ -86,6 +92,49 @@ def test_under_kvm_the_cluster_keeps_its_own_time_outs() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
     fast = machines.fitted(lab, 1.0, SIZES)
     assert (fast.cluster, fast.fencing) == (lab.cluster, lab.fencing)
+
+
+@pytest.mark.parametrize(("measured", "given", "expected"), [(1, 8, 8), (12, 8, 12), (12, 1, 12)])
+def test_kvm_gets_the_higher_of_the_measured_and_the_given_timeout_factor(
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch, measured: int, given: int, expected: int
+) -> None:
+    factors = []
+
+    def detect(_image, *, factor, **_):
+        factors.append(factor)
+        return acceleration.Acceleration("kvm", "", measured * REFERENCE_BOOT_SECONDS)
+
+    base = vm.VmImage("base", "debian", HARDWARE.disk, HARDWARE.kernel, HARDWARE.initramfs)
+    monkeypatch.setattr(acceleration, "detect", detect)
+    monkeypatch.setattr(vm_needs, "require", lambda: None)
+    monkeypatch.setattr(vm, "find_vm_image", lambda *_, **__: base)
+    monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
+    monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", str(given))
+    a_host(monkeypatch, 15 * 1024)
+    request, hypervisor = Request(paths.lab, Options(mode="vm", nodes=2)), Hypervisor(paths)
+    asked = asked_for(request, None, hypervisor)
+    lab, _ = resolve.resolve(asked, request, hypervisor, None, Progress(lambda _: None))
+    assert factors == [given]
+    assert (lab.pace, lab.lab.cluster.token_ms) == (expected, expected * 1000)
+
+
+def test_vms_created_for_kvm_do_not_start_without_it(
+    paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def start(kind: str) -> None:
+        request, hypervisor = Request(paths.lab, Options(mode="vm", nodes=2)), Hypervisor(paths)
+        lab = asked_for(request, None, hypervisor).model_copy(
+            update={"machines": replace(HARDWARE, kind=kind)}
+        )
+        resolve.resolve(lab, request, hypervisor, None, Progress(lambda _: None))
+
+    monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
+    monkeypatch.setattr(acceleration, "unusable", lambda: "")
+    start("kvm")
+    monkeypatch.setattr(acceleration, "unusable", lambda: "/dev/kvm does not exist")
+    start("tcg")
+    with raises_code("vm.kvm_missing", HostLacks, naming="/dev/kvm"):
+        start("kvm")
 
 
 def test_a_lab_of_containers_has_no_machines() -> None:

@@ -26,13 +26,15 @@ case $(cat "$here/$kind") in
     boots) printf 'SeaBIOS\r\n[    0.9] Run /init as init process\r\n' >"$serial" ;;
     waits) sleep 1; printf '[    0.9] Run /init as init process\r\n' >"$serial" ;;
     stalls) printf '[    0.1] Linux version 6\r\n[    0.2] x86/fpu: enabled\r\n\n' >"$serial" ;;
+    slow) printf '[    0.1] Linux version 6\r\n' >"$serial"; sleep 3
+        printf '[    3.1] Run /init as init process\r\n' >>"$serial" ;;
     dies) echo "qemu: could not access KVM: No such device" >&2; exit 3 ;;
     panics) printf '[    0.3] Kernel panic - not syncing: no memory\r\n' >"$serial"; exit 0 ;;
 esac
 exec sleep 600
 """
 # Short only where the time has to run out.
-LIMITS = {"hangs": 1.0, "stalls": 5.0}
+LIMITS = {"hangs": 1.0, "stalls": 5.0, "slow": 2.0}
 
 
 @dataclass(frozen=True)
@@ -61,9 +63,9 @@ class Bench:
         (self.base / "kvm").write_text(kvm)
         (self.base / "tcg").write_text(tcg)
 
-    def ask(self, image: Image = Image(), *, device: Path | None = None) -> Acceleration:
+    def ask(self, image: Image = Image(), *, device: Path | None = None, factor: float = 1) -> Acceleration:
         limits: dict[trial_guest.Kind, float] = {"kvm": self._limit("kvm"), "tcg": self._limit("tcg")}
-        return detect(image, cache=self.cache, say=self.said.append,
+        return detect(image, cache=self.cache, say=self.said.append, factor=factor,
                             device=device or self.device, limits=limits)  # fmt: skip
 
     def _limit(self, kind: str) -> float:
@@ -128,6 +130,20 @@ def test_the_reason_says_how_kvm_failed(bench: Bench, behaviour: str, words: str
     found = bench.ask()
     assert (found.kind, words in found.reason) == ("tcg", True)
     assert bench.alive() == []
+
+
+def test_the_timeout_factor_gives_slow_kvm_another_and_longer_test(bench: Bench) -> None:
+    bench.behave(kvm="slow")
+    first = bench.ask()
+    assert (first.kind, "LABCTL_TIMEOUT_FACTOR" in first.reason) == ("tcg", True)
+    assert bench.ask(factor=20).kind == "kvm"
+    assert bench.tried() == ["kvm", "tcg", "kvm"]
+
+
+@pytest.mark.parametrize("behaviour", ["hangs", "dies"])
+def test_broken_kvm_does_not_suggest_a_longer_timeout(bench: Bench, behaviour: str) -> None:
+    bench.behave(kvm=behaviour)
+    assert "LABCTL_TIMEOUT_FACTOR" not in bench.ask().reason
 
 
 def test_without_the_device_kvm_is_not_tried(bench: Bench) -> None:

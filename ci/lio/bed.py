@@ -24,18 +24,26 @@ from system import CLONE, ROOT
 
 from labctl import run
 from labctl.errors import ActionFailed, HostLacks, LabError
+from labctl.host import tsc
 from labctl.image.build import build
 from labctl.image.store import ImageStore
+from labctl.image.vm import build_vm_image
 from labctl.paths import image_store
 from labctl.text import ProgressCallback
 from labctl.wait import wait_until
 
 FAMILIES = ("debian", "el-like")
 SYSTEM_SPARE_MIB, IMAGES_SPARE_MIB = 16384, 256
-BOOT_SECONDS = 300.0
+BOOT_SECONDS = 900
 # norandmaps: QEMU reuses translated code only at the same address.
-KERNEL_ARGUMENTS = "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off norandmaps"
-DISKS = ("disk", "images")
+# tsc=reliable: otherwise the kernel rejects the TSC of several AMD CPUs (unsynchronized_tsc() in tsc.c).
+KERNEL_ARGUMENTS = (
+    "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off norandmaps tsc=reliable"
+    f" systemd.default_device_timeout_sec={BOOT_SECONDS}"
+)
+# QEMU emulates AMD's virtualization extensions, not Intel's.
+CPU = "EPYC,+svm,+npt"
+DISKS = ("disk", "images", "vms")
 PROGRAMS = {
     "qemu-system-x86_64": "qemu-system-x86", "qemu-img": "qemu-utils", "mke2fs": "e2fsprogs",
     "ssh": "openssh-client", "rsync": "rsync", "mmdebstrap": "mmdebstrap",
@@ -44,15 +52,16 @@ PROGRAMS = {
 
 @dataclass(frozen=True)
 class Bed:
-    """A directory that holds the machine: tree, disk.img, images.img, key, port, pid."""
+    """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid."""
 
     folder: Path
     say: ProgressCallback
 
-    def make(self, *, rebuild: bool = False) -> None:
-        """Build the system's disk with this clone on it, and the disk with the node images. Raises LabError.
+    def make(self, families: Sequence[str] = FAMILIES, *, rebuild: bool = False) -> None:
+        """Build the disks: the system with this clone, the node images, and the base disk of Debian's VMs.
 
         Ends a running machine, whose disks these are. rebuild: use nothing of an earlier build.
+        Raises LabError.
         """
         for program, package in PROGRAMS.items():
             if shutil.which(program) is None:
@@ -64,16 +73,17 @@ class Bed:
         pack_folder(tree, self.folder / "disk.img", spare_mib=SYSTEM_SPARE_MIB, label="root")
         os.environ["LABCTL_FAMILY_PATH"] = str(ROOT / "tests/families")
         store = ImageStore(image_store())
-        images = " ".join(build(family, store=store, on_line=self.say).id for family in FAMILIES)
+        built = {name: build(name, store=store, on_line=self.say) for name in sorted({"debian", *families})}
+        base = build_vm_image(built["debian"], store=store, on_line=self.say)
+        images = " ".join(image.id for image in (*built.values(), base))
         stamp = self.folder / "images.of"
         if rebuild or not stamp.is_file() or stamp.read_text() != images:
             self.say("packing the node images")
             stamp.unlink(missing_ok=True)
             with store.locked(self.say):
                 store.clear_leftovers()
-                pack_folder(
-                    store.graph_root, self.folder / "images.img", spare_mib=IMAGES_SPARE_MIB, label="images"
-                )
+                for label, source in (("images", store.graph_root), ("vms", base.disk.parents[1])):
+                    pack_folder(source, self.folder / f"{label}.img", spare_mib=IMAGES_SPARE_MIB, label=label)
             stamp.write_text(images)
 
     # -- power ------------------------------------------------------------------------
@@ -85,8 +95,10 @@ class Bed:
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
             port = int(probe.getsockname()[1])
+        drives = []
         for name in DISKS:
             overlay = self.folder / f"{name}.qcow2"
+            drives += ["-drive", f"file={overlay},if=virtio,cache=unsafe"]
             overlay.unlink(missing_ok=True)
             # fmt: off
             run.run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b",
@@ -98,14 +110,13 @@ class Bed:
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
-            ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-cpu", "Nehalem", "-smp", str(processors),
+            ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(processors),
              "-m", str(memory_mib), "-display", "none", "-nodefaults", "-no-reboot",
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
              "-kernel", self.folder / "tree/vmlinuz", "-initrd", self.folder / "tree/initrd.img",
-             "-append", KERNEL_ARGUMENTS,
-             "-drive", f"file={self.folder}/disk.qcow2,if=virtio,cache=unsafe",
-             "-drive", f"file={self.folder}/images.qcow2,if=virtio,cache=unsafe",
+             "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()}",
+             *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
              "-device", "virtio-net-pci,netdev=n", "-device", "virtio-rng-pci"],
             timeout=60)

@@ -31,7 +31,6 @@ UP_SECONDS = 1800.0
 PACE = 10
 # The steps do what the acceptance test does, which has a step of its own.
 SETTINGS = (
-    f"LABCTL_TIMEOUT_FACTOR={PACE}",
     "LABCTL_ACCEPTANCE=skip",
     f"LABCTL_FAMILY_PATH={ROOT}/tests/families",
 )
@@ -49,9 +48,10 @@ def show(holds: object, what: str) -> None:
         raise NotShown(what)
 
 
-def labctl(*words: str, timeout: float = UP_SECONDS, check: bool = True) -> Result:
+def labctl(*words: str, timeout: float = UP_SECONDS, check: bool = True, pace: float = PACE) -> Result:
     """./lab as a user runs it: it becomes root through sudo."""
-    argv = ["runuser", "--user", USER, "--", "env", *SETTINGS, "./lab", *words]
+    settings = (*SETTINGS, f"LABCTL_TIMEOUT_FACTOR={pace}")
+    argv = ["runuser", "--user", USER, "--", "env", *settings, "./lab", *words]
     return run(argv, timeout=timeout, check=check, cwd=ROOT)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The proof of both storage drivers. Runs in the host VM (ci/lio/vm.py), as root, without other labs.
+"""The proof of storage and KVM. Runs in the host VM (ci/lio/vm.py), as root, without other labs.
 
 Each step prints one line: its number, ok or NOT OK, what was shown, and the seconds. Exit code 0 when all
 steps are ok. Arguments are parts (PARTS) or steps (NAME, or NAME:ARGUMENT); none means all parts.
@@ -19,6 +19,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 import proof_fencing
+import proof_kvm
 import proof_user
 from ground import (
     LAB,
@@ -224,7 +225,7 @@ def step_kill() -> str:
 
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
-    for name, step in {**globals(), **vars(proof_fencing), **vars(proof_user)}.items()
+    for name, step in {**globals(), **vars(proof_fencing), **vars(proof_kvm), **vars(proof_user)}.items()
     if name.startswith("step_")
 }
 EITHER_DRIVER = "cgroups network shared left_alone validate targetcli fence snapshot target_gone"
@@ -236,6 +237,7 @@ PARTS = {
     "lio": f"host up:lio devices {EITHER_DRIVER} partitions reboot restart_target fence_without_target"
     " second_lab fence_scsi kill",
     "course": f"host nodes:lio {EXERCISES} down",
+    "kvm": "host kvm_up kvm_used kvm_fence kvm_snapshot down kvm_released",
 }
 
 

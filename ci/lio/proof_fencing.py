@@ -20,7 +20,7 @@ from labctl.storage import lio_kernel
 from labctl.wait import wait_until
 
 
-def _fenced(victim: str, by: str) -> bool:
+def fenced_by_cluster(victim: str, by: str) -> bool:
     """Whether the history has a successful fencing that the cluster itself requested."""
     history = node(by, f"stonith_admin --history {victim}.example.com --verbose --output-as xml").stdout
     return any('status="success"' in line and "pacemaker-controld" in line for line in history.splitlines())
@@ -42,7 +42,7 @@ def step_fence() -> str:
     began = time.monotonic()
     with machines() as lab:
         lab.freeze("node2")
-    wait_until("Pacemaker to fence node2", lambda: _fenced("node2", "node1"), timeout=600, every=3)
+    wait_until("Pacemaker to fence node2", lambda: fenced_by_cluster("node2", "node1"), timeout=600, every=3)
     seconds = time.monotonic() - began
     sums = checksum("sdc"), checksum("sdb")
     run(["sysctl", "vm.dirty_expire_centisecs=3000", "fs.xfs.xfssyncd_centisecs=3000"], timeout=30)

@@ -19,6 +19,7 @@ SUITE = "trixie"
 USER, UID = "student", 1000
 CLONE = f"/home/{USER}/labctl"
 IMAGES = "/var/lib/labctl/images/storage"
+VM_DISKS = "/var/lib/labctl/vm/debian"
 BUILD_SECONDS = 1800.0
 
 # Before the kernel is installed: a small initramfs is quicker to build and to boot.
@@ -27,7 +28,10 @@ EARLY_FILES = {
     "usr/share/initramfs-tools/modules.d/labctl": "virtio_pci\nvirtio_blk\next4\n",
 }
 FILES = {
-    "etc/fstab": f"LABEL=root / ext4 defaults 0 0\nLABEL=images {IMAGES} ext4 defaults 0 0\n",
+    "etc/fstab": "".join(
+        f"LABEL={label} {path} ext4 defaults 0 0\n"
+        for label, path in (("root", "/"), ("images", IMAGES), ("vms", VM_DISKS))
+    ),
     "etc/hostname": "lio-vm\n",
     "etc/iscsi/initiatorname.iscsi": "InitiatorName=iqn.1993-08.org.debian:01:lio-vm\n",
     "etc/hosts": "127.0.0.1 localhost lio-vm\n::1 localhost\n",

@@ -17,7 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from bed import CLONE, Bed, LabError
+from bed import CLONE, FAMILIES, Bed, LabError
 
 PROOF_SECONDS = 3 * 3600.0
 
@@ -30,6 +30,7 @@ def main() -> int:
     parser.add_argument("words", nargs=argparse.REMAINDER)
     parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
     parser.add_argument("--rebuild", action="store_true", help="build the disks again")
+    parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
@@ -48,7 +49,7 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
         case "all":
             return _whole(bed, arguments)
         case "make":
-            bed.make(rebuild=arguments.rebuild)
+            bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         case "boot":
             bed.boot()
         case "sync":
@@ -69,7 +70,7 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
 
 def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
     try:
-        bed.make(rebuild=arguments.rebuild)
+        bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         bed.boot()
         return _proof(bed, arguments.words)
     finally:

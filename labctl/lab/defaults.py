@@ -4,21 +4,28 @@ from __future__ import annotations
 
 import contextlib
 from pathlib import Path
+from typing import Literal
 
 from pydantic import ValidationError
 
 from labctl import files
+from labctl.description.sections import Frozen
 from labctl.errors import BadFile
 from labctl.lab.options import Options
 from labctl.paths import state_root
 from labctl.text import Text
 
 
+class _Stored(Frozen):
+    format: Literal[1] = 1
+    options: Options
+
+
 def load(lab: str) -> Options:
     """Raises BadFile."""
     path = _path(lab)
     try:
-        return Options.model_validate_json(path.read_bytes())
+        return _Stored.model_validate_json(path.read_bytes()).options
     except FileNotFoundError:
         return Options()
     except ValidationError:
@@ -35,7 +42,7 @@ def save(lab: str, options: Options) -> None:
         if load(lab) == options:
             return
     _path(lab).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    files.write(_path(lab), options.model_dump_json(indent=1, exclude_defaults=True) + "\n")
+    files.write(_path(lab), _Stored(options=options).model_dump_json(indent=1, exclude_none=True) + "\n")
 
 
 def remove(lab: str) -> None:

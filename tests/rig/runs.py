@@ -15,7 +15,7 @@ import pytest
 
 from tests.rig.record import open_record
 from tests.rig.schedule import ByUnit, arrange, file_of
-from tests.rig.tiers import FOLDERS, TESTS, add_markers, has_marker
+from tests.rig.tiers import FOLDERS, TESTS, TIER_OF, add_markers, has_marker
 
 PROCESSES = 2
 MARKERS_OF = {"quick": ("quick",), "release": ("quick", "release")}
@@ -83,14 +83,15 @@ def _test_id(config, argument):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config):
-    """A tier's tests can be in any directory, and the summary of a part needs all of them."""
+    """A release test can be in any directory, and the summary of a part needs all of them."""
     option = config.option
     paths = [] if config.args_source is pytest.Config.ArgsSource.TESTPATHS else config.args
     part = bool(paths or option.keyword or option.markexpr or option.deselect)
     tier = config.stash[TIER] = _tier(option, part=part)
     config.stash[PATHS] = [_test_id(config, path) for path in paths] if tier else []
     if tier:
-        config.args = [str(TESTS / folder) for folder in FOLDERS if (TESTS / folder).is_dir()]
+        folders = [folder for folder in FOLDERS if tier != "quick" or TIER_OF.get(folder) == tier]
+        config.args = [str(TESTS / folder) for folder in folders if (TESTS / folder).is_dir()]
     if hasattr(config, "workerinput"):
         config.stash[PLAN] = Plan(Path(config.workerinput["plan"]))
         return

@@ -6,6 +6,7 @@ import json
 
 import pytest
 
+from labctl import revision
 from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.tiny_images import empty_state
@@ -85,3 +86,7 @@ def test_a_saved_image_on_another_host(user):
             assert "PRIVATE KEY" not in text
         finally:
             user("./lab down --all")  # of this state directory
+
+
+def test_the_wheel_names_the_commit_of_the_clone(user):
+    assert user("./lab --version").strip() == revision.version_line()

@@ -75,7 +75,7 @@ class Bed:
         store = ImageStore(image_store())
         built = {name: build(name, store=store, on_line=self.say) for name in sorted({"debian", *families})}
         base = build_vm_image(built["debian"], store=store, on_line=self.say)
-        images = " ".join(image.id for image in (*built.values(), base))
+        images = " ".join([*(image.id for image in built.values()), base.id])
         stamp = self.folder / "images.of"
         if rebuild or not stamp.is_file() or stamp.read_text() != images:
             self.say("packing the node images")

@@ -59,6 +59,7 @@ class Gateway:
         self._closing: set[asyncio.Task[None]] = set()
         self._connections: dict[str, set[Connection]] = {}
         self._students: dict[str, Student] = {}
+        self._read_error = ""
         self._load()
         self._place = labs.place_of(store, self._record)
         self._teacher = teacher.Teacher(store, self._place, self._context)

@@ -90,12 +90,11 @@ def repo(tmp_path):
 
 def test_the_quick_run_takes_its_tier_and_gives_each_test_a_timeout(repo):
     timed = """
-        @pytest.mark.quick
         def test_timed(request):
             marker = request.node.get_closest_marker("timeout")
-            assert (marker.args, marker.kwargs) == ((1800,), {"func_only": True})
+            assert (marker.args, marker.kwargs) == ((900,), {"func_only": True})
     """
-    repo.write({"lab/test_d.py": timed})
+    repo.write({"quick/test_d.py": timed})
     assert repo.pytest().ok
     assert repo.ran == ["test_timed", "test_unit"]
 

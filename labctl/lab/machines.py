@@ -128,7 +128,9 @@ def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab
     if factor <= EMULATED:
         return lab
     speed = Pace(factor)
-    paced = {"stonith-timeout": f"{speed.stonith_seconds}s", "load-threshold": speed.load_threshold}
+    paced = {"stonith-timeout": f"{speed.stonith_seconds}s"}
+    if not lab.has_containers:  # containers read the host's load, and have a far higher threshold already
+        paced["load-threshold"] = speed.load_threshold
     cluster = lab.cluster.model_copy(
         update={
             "token_ms": lab.cluster.token_ms or speed.token_ms,

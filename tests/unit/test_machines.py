@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from labctl.cluster.cib import LOAD_THRESHOLD, cluster_properties
 from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
 from labctl.engine.hypervisor import Hypervisor
@@ -68,6 +69,12 @@ def test_sizes_and_time_outs_follow_from_the_host() -> None:
     assert fitted.cluster.op_timeout == "200s"
     assert fitted.cluster.properties == {"stonith-timeout": "200s", "load-threshold": "800%"}
     assert fitted.fencing.monitor == "600s"
+
+
+def test_a_timeout_factor_does_not_lower_the_load_threshold_of_containers() -> None:
+    slow = machines.fitted(load_lab("x", nodes=2), 3.0, {})
+    assert slow.cluster.op_timeout
+    assert cluster_properties(slow)["load-threshold"] == LOAD_THRESHOLD
 
 
 def test_what_the_labs_file_says_stays() -> None:

@@ -3,15 +3,20 @@
 No network and no account of the machine is needed for it, so it works on a node whose learner has
 closed the firewall, too.  https://www.qemu.org/docs/master/interop/qemu-ga-ref.html
 
-A request or a response may have 4 MiB (REMOTE_STRING_MAX in libvirt's remote_protocol.x), and the agent
-discards output beyond 16 MiB (GUEST_EXEC_MAX_OUTPUT in QEMU's qga/commands.c). Larger input and output pass
-in chunks through files in the machine's memory, which has space when its disk is full.
+Large input and output pass in chunks through files in the machine's memory, which has space when its disk is
+full. There are three limits:
+
+- A request must fit the socket's send buffer, usually 208 KiB. libvirt forgets a partial write and repeats it
+  until the request times out (qemuAgentIOWrite in src/qemu/qemu_agent.c).
+- A response may have 4 MiB (REMOTE_STRING_MAX in libvirt's remote_protocol.x).
+- The agent discards output beyond 16 MiB (GUEST_EXEC_MAX_OUTPUT in QEMU's qga/commands.c).
 """
 
 from __future__ import annotations
 
 import base64
 import contextlib
+import gzip
 import json
 import secrets
 from collections.abc import Callable, Sequence
@@ -32,6 +37,7 @@ ENVIRONMENT = [
 LOOK, LOOK_AT_MOST, LOOK_PER_PACE = 0.03, 0.5, 0.1
 
 CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
+INPUT_CHUNK_BYTES = 64 * 1024
 CHUNK_SECONDS = 60.0
 SPOOL = "/dev/shm"  # noqa: S108 (in the machine, under a random name)
 # $0: the prefix of the files. Of each stream, a chunk is passed on; one byte more announces a file with the
@@ -45,7 +51,7 @@ spool() {{
 set -o pipefail
 {{ "$@" 2>&1 >&3 3>&- | {{ spool "$0.err" >&2; :; }} 3>&-; }} 3>&1 | {{ spool "$0.out"; :; }}
 """
-APPEND = 'umask 077; exec cat >>"$0"'
+CREATE_PRIVATE = 'umask 077; : >"$0"'  # the agent would create it with mode 666
 
 Ask = Callable[[dict[str, Any]], Any]
 
@@ -68,13 +74,15 @@ def execute(
 
     def remove_files() -> None:
         with contextlib.suppress(LabError):
-            transfer(["/bin/rm", "-f", *(f"{prefix}.{stream}" for stream in ("in", "out", "err"))], b"")
+            transfer(["/bin/rm", "-f", *(f"{prefix}.{name}" for name in ("in.gz", "in", "out", "err"))])
 
     with contextlib.ExitStack() as cleanup:
-        if len(stdin) > CHUNK_BYTES:
+        if len(stdin) > INPUT_CHUNK_BYTES:
             cleanup.callback(remove_files)
-            for start in range(0, len(stdin), CHUNK_BYTES):
-                transfer(["/bin/sh", "-c", APPEND, f"{prefix}.in"], stdin[start : start + CHUNK_BYTES])
+            # An emulated agent parses JSON slowly, and a CIB shrinks to a twentieth.
+            transfer(["/bin/sh", "-c", CREATE_PRIVATE, f"{prefix}.in.gz"])
+            _write_file(ask, f"{prefix}.in.gz", gzip.compress(stdin, compresslevel=6))
+            transfer(["/bin/gzip", "--decompress", f"{prefix}.in.gz"])
             stdin = b""
         wrapped = ["/bin/bash", "-c", WRAPPER, prefix, *argv]
         code, out, err = _guest_exec(ask, wrapped, stdin, timeout, pace, program=argv[0])
@@ -83,19 +91,33 @@ def execute(
         return code, _whole(transfer, out, f"{prefix}.out"), _whole(transfer, err, f"{prefix}.err")
 
 
-def _whole(transfer: Callable[[Sequence[str], bytes], bytes], beginning: bytes, file: str) -> bytes:
+def _write_file(ask: Ask, path: str, data: bytes) -> None:
+    def call(command: str, **arguments: Any) -> Any:
+        return ask({"execute": f"guest-file-{command}", "arguments": arguments})
+
+    handle = call("open", path=path, mode="a")
+    try:
+        for start in range(0, len(data), INPUT_CHUNK_BYTES):
+            chunk = base64.b64encode(data[start : start + INPUT_CHUNK_BYTES]).decode()
+            call("write", handle=handle, **{"buf-b64": chunk})
+    finally:
+        with contextlib.suppress(LabError):  # gzip notices if the file is incomplete
+            call("close", handle=handle)
+
+
+def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
     """A stream's beginning, and the rest from its file if the beginning announces one."""
     if len(beginning) <= CHUNK_BYTES:
         return beginning
     chunks: list[bytes] = []
     while not chunks or len(chunks[-1]) == CHUNK_BYTES:
         position = [f"bs={CHUNK_BYTES}", f"skip={len(chunks)}", "count=1"]
-        chunks.append(transfer(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"], b""))
+        chunks.append(transfer(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"]))
     return b"".join([beginning, *chunks])
 
 
-def _transfer(ask: Ask, pace: float, argv: Sequence[str], stdin: bytes) -> bytes:
-    code, out, err = _guest_exec(ask, argv, stdin, CHUNK_SECONDS * pace, pace)
+def _transfer(ask: Ask, pace: float, argv: Sequence[str]) -> bytes:
+    code, out, err = _guest_exec(ask, argv, b"", CHUNK_SECONDS * pace, pace)
     if code != 0:
         raise ActionFailed(
             Text("The command's input or output does not fit in {directory} of the VM.", directory=SPOOL),

@@ -3,28 +3,33 @@
 import base64
 import json
 import os
+import stat
 import subprocess
+from pathlib import Path
 
 import pytest
 
 from labctl.engine import agent
-from labctl.engine.agent import CHUNK_BYTES
+from labctl.engine.agent import CHUNK_BYTES, INPUT_CHUNK_BYTES
 from labctl.errors import TimedOut
 from tests.rig.errors import raises_code
 
 REMOTE_STRING_MAX = 4 * 1024 * 1024
+SEND_BUFFER = 128 * 1024  # of 208 KiB, the kernel needs a part for itself
 
 
 class LocalAgent:
-    """guest-exec and guest-exec-status, with the umask of a daemonized qemu-ga."""
+    """guest-exec and guest-file-*, with the umask of a daemonized qemu-ga."""
 
     def __init__(self):
         self.statuses = []
         self.prefix = []  # of every command
 
     def __call__(self, request):
-        assert len(json.dumps(request)) <= REMOTE_STRING_MAX
+        assert len(json.dumps(request)) <= SEND_BUFFER
         arguments = request["arguments"]
+        if request["execute"].startswith("guest-file-"):
+            return self._file(request["execute"].removeprefix("guest-file-"), arguments)
         if request["execute"] == "guest-exec-status":
             assert len(json.dumps(self.statuses[arguments["pid"]])) <= REMOTE_STRING_MAX
             return self.statuses[arguments["pid"]]
@@ -42,6 +47,14 @@ class LocalAgent:
         status |= {key: base64.b64encode(data).decode() for key, data in streams.items() if data}
         self.statuses.append({"exited": True, **status})
         return {"pid": len(self.statuses) - 1}
+
+    def _file(self, action, arguments):
+        if action == "open":
+            assert stat.S_IMODE(Path(arguments["path"]).stat().st_mode) == 0o600
+            return os.open(arguments["path"], os.O_WRONLY | os.O_APPEND)
+        if action == "write":
+            return {"count": os.write(arguments["handle"], base64.b64decode(arguments["buf-b64"]))}
+        return os.close(arguments["handle"])
 
 
 @pytest.fixture
@@ -72,7 +85,16 @@ def test_a_command_without_end_is_given_up():
 
 
 @pytest.mark.parametrize(
-    "size", [CHUNK_BYTES, CHUNK_BYTES + 1, 2 * CHUNK_BYTES, 2 * CHUNK_BYTES + 1, 20_000_000]
+    "size",
+    [
+        INPUT_CHUNK_BYTES,
+        INPUT_CHUNK_BYTES + 1,
+        CHUNK_BYTES,
+        CHUNK_BYTES + 1,
+        2 * CHUNK_BYTES,
+        2 * CHUNK_BYTES + 1,
+        20_000_000,
+    ],
 )
 def test_input_and_both_outputs_of_any_size(guest, size):
     data = os.urandom(size)

@@ -57,8 +57,7 @@ def main() -> int:
         enter_cgroup(paths.cgroup)
         settings = replace(settings, podman=[*apparmor.create_namespace(paths), *settings.podman])
         load_configfs()
-        private_run(settings)
-        private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)
+        private_run_and_dev(settings)
         if settings.libvirtd:
             private_libvirt(Path(settings.root) / "libvirt")
             own_accounts(Path(settings.root) / "libvirt")
@@ -126,6 +125,23 @@ def load_configfs() -> None:
     if not Path("/sys/kernel/config").is_dir():
         with contextlib.suppress(LabError):  # a kernel without configfs has no targets
             run(["modprobe", "configfs"], timeout=10)
+
+
+def private_run_and_dev(settings: Settings) -> None:
+    """Hide the host's /run and /dev. Only a lab with a libvirtd gets /dev/kvm."""
+    if settings.libvirtd:
+        unmount_hugepages()
+    private_run(settings)
+    private_dev((*DEVICES, "kvm") if settings.libvirtd else DEVICES)
+
+
+def unmount_hugepages() -> None:
+    """Remove the host's hugetlbfs mounts, such as systemd's /dev/hugepages, from our mount namespace.
+
+    libvirtd exits if /proc/mounts lists one that our /dev or /run hides (virFileFindHugeTLBFS() in
+    virfile.c), and creates directories in the others (qemuStateInitialize() in qemu_driver.c).
+    """
+    run(["umount", "--all", "--types", "hugetlbfs", "--lazy", "--no-mtab"], timeout=10, check=False)
 
 
 def private_run(settings: Settings) -> None:

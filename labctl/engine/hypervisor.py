@@ -23,12 +23,23 @@ from labctl.paths import LabPaths
 from labctl.text import ProgressCallback, Text
 
 CONSOLE_BYTES = 16384
+LOGGED_ERRORS = 3
 
 
 def undefine(found: Any) -> None:
     """Undefine a stopped domain, including its managed save and snapshot metadata."""
     api = binding()
     found.undefineFlags(api.VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | api.VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA)
+
+
+def _tail(file: Path) -> str:
+    """The end of a log; empty if it cannot be read."""
+    try:
+        with file.open("rb") as log:
+            log.seek(max(0, log.seek(0, io.SEEK_END) - CONSOLE_BYTES))
+            return log.read().decode(errors="replace")
+    except OSError:
+        return ""
 
 
 class Hypervisor:
@@ -112,10 +123,15 @@ class Hypervisor:
         except api.libvirtError as error:
             raise ActionFailed(
                 Text("The lab's libvirtd is not responding."),
-                details=str(error),
+                details="\n".join([str(error), *self._logged_errors()]),
                 fix=f"labctl up --lab {self.paths.lab}",
                 code="libvirt.unreachable",
             ) from None
+
+    def _logged_errors(self) -> list[str]:
+        """The last errors in libvirtd's log. It creates its socket before a driver can fail to start."""
+        lines = _tail(self.paths.logs / "libvirtd.log").splitlines()
+        return [line for line in lines if ": error : " in line][-LOGGED_ERRORS:]
 
     def title(self, machine: str) -> str:
         """The domain name of a VM."""
@@ -155,12 +171,7 @@ class Hypervisor:
 
     def console(self, machine: str) -> str:
         """The end of a VM's console log."""
-        try:
-            with self._console(machine).open("rb") as log:
-                log.seek(max(0, log.seek(0, io.SEEK_END) - CONSOLE_BYTES))
-                return log.read().decode(errors="replace")
-        except OSError:
-            return ""
+        return _tail(self._console(machine))
 
     def add_to_console(self, machine: str, text: str) -> None:
         """Append to a VM's console log; write errors are ignored."""

@@ -37,9 +37,11 @@ SYSTEM_SPARE_MIB, IMAGES_SPARE_MIB = 16384, 256
 BOOT_SECONDS = 900
 # norandmaps: QEMU reuses translated code only at the same address.
 # tsc=reliable: otherwise the kernel rejects the TSC of several AMD CPUs (unsynchronized_tsc() in tsc.c).
+# clearcpuid: with QEMU 7.2, an interrupt right after the slab allocator's CMPXCHG16B can find garbage in
+# EFLAGS, and the kernel panics with a double fault.
 KERNEL_ARGUMENTS = (
     "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off norandmaps tsc=reliable"
-    f" systemd.default_device_timeout_sec={BOOT_SECONDS}"
+    f" clearcpuid=cx16 systemd.default_device_timeout_sec={BOOT_SECONDS}"
 )
 # QEMU emulates AMD's virtualization extensions, not Intel's.
 CPU = "EPYC,+svm,+npt"
@@ -75,7 +77,7 @@ class Bed:
         store = ImageStore(image_store())
         built = {name: build(name, store=store, on_line=self.say) for name in sorted({"debian", *families})}
         base = build_vm_image(built["debian"], store=store, on_line=self.say)
-        images = " ".join(image.id for image in (*built.values(), base))
+        images = " ".join([*(image.id for image in built.values()), base.id])
         stamp = self.folder / "images.of"
         if rebuild or not stamp.is_file() or stamp.read_text() != images:
             self.say("packing the node images")

@@ -15,12 +15,11 @@ from urllib.parse import quote_plus
 
 import labctl
 from labctl import revision
-from labctl.acceptance import verdicts
 from labctl.bubble import start as bubble
 from labctl.description.sections import Credentials
 from labctl.errors import LabError
 from labctl.host.needs import Finding
-from labctl.lab import resolved
+from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
 from labctl.lab.request import mode_of
 from labctl.paths import LabPaths, image_store, lab_paths

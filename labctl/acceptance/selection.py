@@ -7,18 +7,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 
-from labctl.acceptance import temporary_lab, units, verdicts
-from labctl.acceptance.verdicts import Combination, Verdict
+from labctl.acceptance import temporary_lab, units
 from labctl.description.model import Lab
 from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
 from labctl.image.build import BuiltImage, attempt_notice, find_image, has_failed_build
 from labctl.image.family import AUTO, auto_families
 from labctl.image.store import ImageStore
-from labctl.lab import storage
+from labctl.lab import storage, verdicts
 from labctl.lab.options import Options, settled
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, mode_of
 from labctl.lab.resolve import node_image
+from labctl.lab.verdicts import Combination, Verdict
 from labctl.paths import image_store
 from labctl.text import Joined, Text
 

@@ -11,7 +11,6 @@ from typing import cast
 
 from labctl.acceptance import units
 from labctl.acceptance.temporary_lab import NAME
-from labctl.acceptance.verdicts import Combination
 from labctl.bubble import start as bubble
 from labctl.checks.result import Status
 from labctl.course.contents import named_by_exercises
@@ -28,6 +27,7 @@ from labctl.lab.snapshots import capture
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
 from labctl.lab.validate import validate_lab
+from labctl.lab.verdicts import Combination
 from labctl.paths import lab_paths
 from labctl.probe.facts import NodeFacts
 from labctl.probe.gather import gather

@@ -11,9 +11,9 @@ from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from pathlib import Path
 
 from labctl import files, run
-from labctl.acceptance import verdicts
 from labctl.bubble import start as bubble
 from labctl.errors import LabError
+from labctl.lab import verdicts
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
 from labctl.paths import lab_paths

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from labctl.acceptance.verdicts import Verdict
 from labctl.image.family import Family
+from labctl.lab.verdicts import Verdict
 from labctl.text import Text
 
 # Needed besides those that family.yaml names, and labctl's own.

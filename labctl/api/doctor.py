@@ -141,7 +141,8 @@ def _acceptance(
 
 
 def _tolerated_units() -> list[Finding]:
-    from labctl.acceptance import units, verdicts
+    from labctl.acceptance import units
+    from labctl.lab import verdicts
 
     return [
         Finding("failed-units", None, units.warning(verdict), required=False)

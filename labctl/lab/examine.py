@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from concurrent.futures import wait
 from dataclasses import dataclass
 
-from labctl.acceptance import verdicts
 from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
@@ -14,7 +13,7 @@ from labctl.checks.roster import rosters
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine
 from labctl.faults import record
-from labctl.lab import storage
+from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import lab_paths
 from labctl.probe.facts import TIMED_OUT, Event, Facts, NodeFacts, StorageFacts, history

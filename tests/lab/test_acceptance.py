@@ -10,10 +10,10 @@ import socket
 
 import pytest
 
-from labctl.acceptance import verdicts
 from labctl.acceptance.temporary_lab import NAME
 from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED
 from labctl.image.store import ImageStore
+from labctl.lab import verdicts
 from labctl.lab.down import labs
 from labctl.paths import image_store, state_root
 from labctl.run import run

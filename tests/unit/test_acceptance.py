@@ -4,14 +4,13 @@ import json
 
 import pytest
 
-from labctl.acceptance import verdicts
 from labctl.acceptance.report import LOG_BYTES, bug_report
 from labctl.acceptance.selection import is_transient
-from labctl.acceptance.verdicts import Combination, Verdict
 from labctl.cluster import secrets
 from labctl.errors import ActionFailed, HostLacks, TimedOut
-from labctl.lab import resolved
+from labctl.lab import resolved, verdicts
 from labctl.lab.options import Options
+from labctl.lab.verdicts import Combination, Verdict
 from labctl.paths import lab_paths
 
 TESTED = Combination(family="debian", image="abc", driver="userspace", mode="container")

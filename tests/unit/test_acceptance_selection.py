@@ -4,18 +4,18 @@ import os
 
 import pytest
 
-from labctl.acceptance import selection, units, verdicts
-from labctl.acceptance.verdicts import Combination, Verdict
+from labctl.acceptance import selection, units
 from labctl.api import doctor
 from labctl.errors import HostLacks
 from labctl.image import build
 from labctl.image.build import BuiltImage
 from labctl.image.family import families, load_family
 from labctl.image.store import ImageStore
-from labctl.lab import storage
+from labctl.lab import storage, verdicts
 from labctl.lab.options import Options
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
+from labctl.lab.verdicts import Combination, Verdict
 
 
 @pytest.fixture(autouse=True)

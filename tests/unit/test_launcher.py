@@ -23,7 +23,7 @@ TOOLS = (
 )  # fmt: skip
 HOST_PROGRAMS = (
     "podman", "crun", "conmon", "netavark", "aardvark-dns", "slirp4netns", "nft", "ip", "unshare",
-    "nsenter", "mount", "tar", "ssh",
+    "nsenter", "setpriv", "mount", "tar", "ssh",
 )  # fmt: skip
 
 # python -c …: fits or not; -m venv -- DIR: copies itself; -m pip install: makes bin/labctl.

@@ -65,11 +65,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
     "scheduler": (("labctl.scheduler",), ("cibfile", "facts", "text", "errors")),
     "explain": (("labctl.explain",), ("scheduler", "cibfile", "checks", "facts", "text", "errors")),
-    "verdicts": (("labctl.acceptance.verdicts",), ("description", *GROUND)),
     "lab": (
         ("labctl.lab",),
         ("description", "engine.base", "engine", "storage", "cluster", "bmc", "bubble",
-         "image", "probe", "facts", "faults", "guest", "checks", "host", "cibfile", "verdicts", *GROUND),
+         "image", "probe", "facts", "faults", "guest", "checks", "host", "cibfile", *GROUND),
     ),
     "exercises": (
         ("labctl.course",),
@@ -88,14 +87,14 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "acceptance": (
         ("labctl.acceptance",),
         ("lab", "exercises", "image", "storage", "checks", "facts", "bubble", "engine", "engine.base",
-         "description", "host", "probe", "verdicts", *GROUND),
+         "description", "host", "probe", *GROUND),
     ),
     "api": (
         ("labctl.api",),
         ("explain", "scheduler",
          "exercises", "drills", "lab", "description", "engine", "engine.base", "storage", "cluster", "bubble",
          "image", "probe", "facts", "faults", "guest", "checks", "host", "acceptance", "yamlfile",
-         "agents", "cibfile", "twin", "verdicts", *GROUND),
+         "agents", "cibfile", "twin", *GROUND),
     ),
     "pytest_plugin": (("labctl.pytest_plugin",), ("api", "text", "errors", "context", "run")),
     "web": (("labctl.web",), ("api", "text", "errors", "context", "paths", "files")),

@@ -89,4 +89,5 @@ def test_a_saved_image_on_another_host(user):
 
 
 def test_the_wheel_names_the_commit_of_the_clone(user):
+    assert "labctl --version" in page("troubleshooting.md").markdown
     assert user("./lab --version").strip() == revision.version_line()

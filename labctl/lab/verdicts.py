@@ -1,4 +1,4 @@
-"""The cache of acceptance results: one JSON file for each tested combination."""
+"""The results of acceptance tests of node images: one JSON file for each tested combination."""
 
 from __future__ import annotations
 

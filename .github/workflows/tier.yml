@@ -28,6 +28,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the upgrade test runs the released commits
       - run: mkdir -p reports
       - run: |
           read -ra words <<< "$ARGUMENTS"

@@ -46,7 +46,8 @@ def test_twin(user):
     def placement():
         cluster = user.json("./lab status")["cluster"]
         [storefront] = [each["nodes"] for each in cluster["resources"] if each["id"] == "storefront"]
-        return storefront, cluster["clones"][0]["promoted"]
+        [promoted] = [each["promoted"] for each in cluster["clones"] if each["id"] == "db-clone"]
+        return storefront, promoted
 
     command, *shown, _ = text.section("2. Import it").blocks("console")[0].splitlines()
     assert set(shown) <= set(user(command.removeprefix("$ ")).splitlines())

@@ -45,7 +45,7 @@ KERNEL_ARGUMENTS = (
 CPU = "EPYC,+svm,+npt"
 DISKS = ("disk", "images", "vms")
 PROGRAMS = {
-    "qemu-system-x86_64": "qemu-system-x86", "qemu-img": "qemu-utils", "mke2fs": "e2fsprogs",
+    "qemu-img": "qemu-utils", "mke2fs": "e2fsprogs",
     "ssh": "openssh-client", "rsync": "rsync", "mmdebstrap": "mmdebstrap",
 }  # fmt: skip
 
@@ -75,7 +75,7 @@ class Bed:
         store = ImageStore(image_store())
         built = {name: build(name, store=store, on_line=self.say) for name in sorted({"debian", *families})}
         base = build_vm_image(built["debian"], store=store, on_line=self.say)
-        images = " ".join(image.id for image in (*built.values(), base))
+        images = " ".join([*(image.id for image in built.values()), base.id])
         stamp = self.folder / "images.of"
         if rebuild or not stamp.is_file() or stamp.read_text() != images:
             self.say("packing the node images")
@@ -110,7 +110,7 @@ class Bed:
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
-            ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(processors),
+            [*self._emulator(), "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(processors),
              "-m", str(memory_mib), "-display", "none", "-nodefaults", "-no-reboot",
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
@@ -118,7 +118,7 @@ class Bed:
              "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()}",
              *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
-             "-device", "virtio-net-pci,netdev=n", "-device", "virtio-rng-pci"],
+             "-device", "virtio-net-pci,netdev=n,romfile=", "-device", "virtio-rng-pci"],
             timeout=60)
         # fmt: on
         wait_until(
@@ -130,6 +130,18 @@ class Bed:
         )
         if not self._pid():
             raise ActionFailed("The machine ended while it booted.", details=self.console())
+
+    def _emulator(self) -> list[str | Path]:
+        """The QEMU of the machine's own tree, started through that tree's ld.so(8).
+
+        Under Debian 12's QEMU 7.2, the machine's kernel panics while it runs two KVM guests.
+        """
+        usr = self.folder / "tree/usr"
+        libraries = usr / "lib/x86_64-linux-gnu"
+        # fmt: off
+        return [libraries / "ld-linux-x86-64.so.2", "--library-path", libraries,
+                usr / "bin/qemu-system-x86_64", "-L", usr / "share/qemu", "-L", usr / "share/seabios"]
+        # fmt: on
 
     def console(self) -> str:
         """The last lines of the serial console."""

@@ -5,7 +5,7 @@
     ci/lio/vm.py make|boot|sync|pause|resume|stop
     ci/lio/vm.py ssh [WORD …]    in the machine that runs
 
-Needs root, qemu-system-x86 and the means of `labctl build`.
+Needs root, qemu-utils and the means of `labctl build`.
 """
 
 from __future__ import annotations

@@ -78,6 +78,7 @@ AWAIT_ADDRESS = (
 # slirp4netns(1): its name server.
 RESOLVER = "10.0.2.3"
 SYSTEMD_SECONDS = 90  # systemd's own default
+IMAGE_SECONDS = 300  # the VM image's, in system.conf.d/vm.conf
 # Nothing of a cluster and no time service: the machine has one task.
 APPLIANCE_UNITS = {
     APPLIANCE_TARGET: """\
@@ -148,13 +149,15 @@ def pace_files(pace: float) -> list[File]:
         return []
     limit = f"{SYSTEMD_SECONDS * pace:.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    manager = "[Manager]\n" + "".join(f"{word}={limit}\n" for word in keys)
+    units = f"{max(IMAGE_SECONDS, SYSTEMD_SECONDS * pace):.0f}"
+    manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
     # Agents ask systemctl. Without an answer within 25 s (sd_bus_set_method_call_timeout(3)) nfsserver takes
     # its program for not installed, and the service leaves the node.
     manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
     logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={limit}\n"  # sshd_config(5)
     return [
-        File("/etc/systemd/system.conf.d/vm-pace.conf", manager.encode()),
+        # The last file by name wins (systemd-system.conf(5)), and the image has a vm.conf.
+        File("/etc/systemd/system.conf.d/zz-vm-pace.conf", manager.encode()),
         File("/etc/ssh/sshd_config.d/vm-pace.conf", logins.encode()),
     ]
 

@@ -207,3 +207,15 @@ def test_the_archive_of_pending_files_can_be_read_by_tar(tmp_path: Path) -> None
                 "etc/link": tarfile.SYMTYPE,
                 "root/.ssh": tarfile.DIRTYPE,
             }
+
+
+@pytest.mark.parametrize(("pace", "seconds"), [(2.5, "300"), (20.0, "1800")])
+def test_the_timeout_factor_overrides_the_images_start_timeout(pace: float, seconds: str) -> None:
+    directory = "etc/systemd/system.conf.d"
+    files = {path.name: path.read_text() for path in (sources() / "images/vm/root" / directory).iterdir()}
+    for file in guest_files.pace_files(pace):
+        if directory in file.path:
+            files[Path(file.path).name] = file.content.decode()
+    merged = "\n".join(files[name] for name in sorted(files))
+    for key in ("DefaultTimeoutStartSec", "DefaultDeviceTimeoutSec"):
+        assert re.findall(rf"(?m)^{key}=(\d+)", merged)[-1] == seconds

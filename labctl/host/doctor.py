@@ -149,7 +149,8 @@ def _python() -> Finding:
 def _programs() -> Iterator[Finding]:
     name = packages.manager()
     for need in packages.table():
-        if need.group in ("python", "vm", "iscsi"):  # told by labctl.host.vm_needs, labctl.storage.choose
+        # labctl.host.vm_needs and labctl.storage.choose report vm and iscsi. No user needs release.
+        if need.group in ("python", "vm", "iscsi", "release"):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

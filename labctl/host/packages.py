@@ -18,7 +18,7 @@ from labctl.text import ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
-GROUPS = ("python", "up", "debian", "vm", "iscsi", "incus", "test", "browser")
+GROUPS = ("python", "up", "debian", "vm", "iscsi", "incus", "test", "browser", "release")
 # podman's helpers are not on PATH, and a user's PATH may lack the sbin directories.
 MORE_PATH = (
     "/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/sbin",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from labctl.checks.cluster import best, trouble, views
 from labctl.checks.network import address_problems
@@ -36,7 +36,7 @@ class Observation:
     """The facts of a lab at one moment.
 
     nodes: those of the exercise.  units: the family's systemd units by logical name.
-    pace: the lab's timeout factor.
+    pace: the lab's timeout factor.  late: nodes that answered the probe, but not a check's command in time.
     """
 
     lab: Lab
@@ -44,6 +44,7 @@ class Observation:
     facts: Facts
     units: Mapping[str, str]
     pace: float = 1.0
+    late: set[str] = field(default_factory=set)
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:
         return self.nodes if check.on in (None, ("all",)) else check.on or ()

@@ -24,7 +24,7 @@ from labctl.wait import wait_until
 STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
 
 PARALLEL_CHECKS = 6
-# How often grading is repeated because a command of the probe timed out.
+# How often grading is repeated because a node answered too late.
 SLOW_RETRIES = 3
 
 

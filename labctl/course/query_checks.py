@@ -26,7 +26,7 @@ from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
 from labctl.engine.base import TIMEOUT_CODES, Node
-from labctl.errors import LabError
+from labctl.errors import LabError, TimedOut
 from labctl.guest import scripts
 from labctl.run import Result
 from labctl.text import Text
@@ -104,6 +104,8 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
     try:
         answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
+        if isinstance(error, TimedOut):  # the node ends the command itself, so the host is overloaded
+            observed.late.add(node)
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if cut_off(answer, time.monotonic() - began, check.timeout):
         seconds = f"{check.timeout * observed.pace:.0f}"

@@ -93,11 +93,12 @@ def _online(observed: Observation, name: str) -> bool:
 
 
 def too_slow(observed: Observation) -> list[str]:
-    """The nodes on which a command of the probe timed out."""
+    """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
     return [
         name
         for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts) and any(TIMED_OUT in why for why in fact.silent.values())
+        if isinstance(fact, NodeFacts)
+        and (name in observed.late or any(TIMED_OUT in why for why in fact.silent.values()))
     ]
 
 

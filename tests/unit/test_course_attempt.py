@@ -21,7 +21,7 @@ from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, BadFile, Busy, UsageError
+from labctl.errors import ActionFailed, BadFile, Busy, TimedOut, UsageError
 from labctl.language import load
 from labctl.paths import LabPaths
 from labctl.run import Result
@@ -294,6 +294,20 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results)["name"] == ({"passed"} if recovers else {"passed", "failed"})
     assert looks == (2 if recovers else 1 + grading.SLOW_RETRIES)
+
+
+@pytest.mark.parametrize(("late", "status"), [(1, "passed"), (1 + grading.SLOW_RETRIES, "failed")])
+def test_a_check_that_an_overloaded_host_does_not_answer_is_repeated(here, engine, late, status):
+    calls = []
+
+    def answer(words, _):
+        calls.append(words)
+        if len(calls) <= late:
+            raise TimedOut("podman did not answer.", code="podman.timeout")
+        return Result(words, 0, "yes\n", "")
+
+    engine.script(["bash", "-c", "say it"], answer, node="node1")
+    assert statuses(grading.grade(here, made(), proofs=False))["said"] == {status}
 
 
 def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):

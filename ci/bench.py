@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures labctl against the plain sequence of commands. docs/performance.md explains the figures.
+"""Measures labctl against the plain sequence of commands. docs/reference/performance.md explains the figures.
 
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
     ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--no-plain] [--json FILE]

@@ -1,6 +1,6 @@
-"""Writes docs/reference.md: every command, option, variable and exit code, as the program has them.
+"""Writes docs/reference/commands.md: every command, option, variable and exit code, as the program has them.
 
-    .venv/bin/python ci/reference.py [FILE]        (default: docs/reference.md)
+    .venv/bin/python ci/reference.py [FILE]        (default: docs/reference/commands.md)
 
 tests/unit/test_docs.py fails when the committed page does not match the program.
 """
@@ -26,23 +26,23 @@ from labctl.faults.client import HEAL_PENDING
 
 Command = TyperCommand | TyperGroup
 
-PAGE = Path(__file__).resolve().parent.parent / "docs" / "reference.md"
+PAGE = Path(__file__).resolve().parent.parent / "docs" / "reference" / "commands.md"
 
 # What an option's value is called where the program gives it no name.
 VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
 
 # Each variable that a user may set; "" for one that only takes an option's place.
 VARIABLES = {
-    "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](acceptance.md).",
+    "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](../explanation/acceptance.md).",
     "LABCTL_CONSTRAINTS": "The file of pinned versions that `./lab` installs. Default: `constraints.txt`; "
     "`/dev/null` takes the newest versions.",
     "LABCTL_CLASS": "As `--class`.",
     "LABCTL_COURSE": "As `--course`; separate several directories with colons.",
     "LABCTL_DEBUG": "`1`: as `--debug`.",
-    "LABCTL_FAMILY_PATH": "Directories with [your own families](extending.md#a-node-family), separated by "
-    "colons.",
-    "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` [pulls the node image](portable-images.md) "
-    "instead of building it.",
+    "LABCTL_FAMILY_PATH": "Directories with "
+    "[your own families](../development/extending.md#a-node-family), separated by colons.",
+    "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` "
+    "[pulls the node image](../how-to/portable-images.md) instead of building it.",
     "LABCTL_IMAGE_TIMEOUT": "Seconds after which a push or pull that transfers nothing fails. Default: 60.",
     "LABCTL_LAB": "",
     "LABCTL_LANG": "`en` or `ko`: the language of everything on the terminal. Without it the lab's last "
@@ -53,7 +53,8 @@ VARIABLES = {
     "LABCTL_PYTHON": "The Python that `./lab` makes its virtual environment with.",
     "LABCTL_STATE": "The directory of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",
-    "LABCTL_STUDENT": "The name of the [course record](course.md#your-progress). Default: your login name.",
+    "LABCTL_STUDENT": "The name of the [course record](../how-to/course.md#your-progress). "
+    "Default: your login name.",
     "LABCTL_TIMEOUT_FACTOR": "Multiplies the timeouts of a new lab, for a very slow host. For virtual "
     "machines it is the minimum of the measured factor, and lengthens the test of KVM. Default: 1.",
     "LABCTL_VENV": "The directory of the virtual environment of `./lab`. Default: `.venv` in the clone.",
@@ -84,10 +85,10 @@ the program, and a test compares the two. After a change of the command line, wr
     .venv/bin/python ci/reference.py
 
 `./lab` runs `.venv/bin/labctl` with the same commands. It also installs what is missing, asks for root, and
-has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../CONTRIBUTING.md)).
+has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../../CONTRIBUTING.md)).
 Messages name commands as you can type them. Every command has `--help`, or `-h`.
 
-For the keys of JSON documents see [scripts.md](scripts.md).
+For the keys of JSON documents see [scripts.md](../how-to/scripts.md).
 """
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above

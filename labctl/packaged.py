@@ -8,13 +8,13 @@ from typing import Final
 from labctl.errors import HostLacks
 from labctl.text import Text
 
-NAMES: Final = ("compose.yaml", "Containerfile.node", "images", "docs/errata.md")
+NAMES: Final = ("compose.yaml", "Containerfile.node", "images", "docs/reference/errata.md")
 
 _PACKAGE: Final = Path(__file__).resolve().parent
 
 
 def data_file(name: str) -> Path:
-    """The path of compose.yaml, Containerfile.node, images or docs/errata.md.
+    """The path of compose.yaml, Containerfile.node, images or docs/reference/errata.md.
 
     In a clone (also an editable install) they are next to the package, a wheel holds them
     in labctl/data.  Raises HostLacks when the installation has lost them.

@@ -1,4 +1,4 @@
-"""The released names of labctl.paths, which scripts pass to labctl.faults (docs/stability.md)."""
+"""The released names of labctl.paths, which scripts pass to labctl.faults (docs/reference/stability.md)."""
 
 from labctl.paths import LabPaths as LabPlaces
 from labctl.paths import lab_paths as lab_places

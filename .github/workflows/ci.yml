@@ -82,7 +82,7 @@ jobs:
   families:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    continue-on-error: true # unproven: see docs/hosts.md
+    continue-on-error: true # unproven: see docs/how-to/install.md
     strategy:
       fail-fast: false
       matrix:
@@ -108,7 +108,7 @@ jobs:
           nodes: 2
       - run: labctl validate
 
-  # The job "hosts" in other distributions, with the command that docs/hosts.md gives to those whose host is too old.
+  # The job "hosts" in other distributions, with the command that docs/how-to/install.md gives to those whose host is too old.
   # All of them use Ubuntu's kernel, so none tests SELinux.
   containers:
     runs-on: ubuntu-24.04

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Test labctl on a host like a user's, in an emulated virtual machine. docs/lio.md lists what it proves.
+"""Test labctl on a host like a user's, in an emulated virtual machine (docs/development/host-vm.md).
 
     ci/lio/vm.py                 build what is missing, boot, run the whole proof, end the machine
     ci/lio/vm.py make|boot|sync|pause|resume|stop

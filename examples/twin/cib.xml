@@ -1,4 +1,4 @@
-<!-- An invented production cluster, for docs/twin.md. Its addresses are reserved for documentation (RFC 5737). -->
+<!-- An invented production cluster, for docs/tutorials/twin.md. Its addresses are reserved for documentation (RFC 5737). -->
 <cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" admin_epoch="0" epoch="212" num_updates="4" have-quorum="1" dc-uuid="11">
   <configuration>
     <crm_config>

@@ -36,7 +36,7 @@ _CREDENTIALS = re.compile(
 
 
 def bug_report(findings: Sequence[Finding]) -> dict[str, Any]:
-    """The report as a JSON document (docs/troubleshooting.md). Nothing is read from inside a user's node."""
+    """The report as JSON (docs/how-to/troubleshooting.md). Nothing is read from inside a user's node."""
     document = {
         "format": FORMAT,
         "version": labctl.__version__,

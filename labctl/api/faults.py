@@ -1,4 +1,4 @@
-"""Injecting, listing and healing faults (docs/faults.md)."""
+"""Injecting, listing and healing faults (docs/how-to/faults.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Building, copying, listing and removing node images (docs/portable-images.md)."""
+"""Building, copying, listing and removing node images (docs/how-to/portable-images.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Watching a lab (docs/web.md)."""
+"""Watching a lab (docs/how-to/web.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Creating, listing, restoring and deleting snapshots (docs/snapshots.md)."""
+"""Creating, listing, restoring and deleting snapshots (docs/how-to/snapshots.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reading a saved CIB in the forms in which people send it; docs/import.md lists them and the limits."""
+"""Reading a saved CIB in the forms in which people send it (docs/reference/import.md)."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""A class: one lab and one link per student, a gateway, and the teacher's view (docs/class.md)."""
+"""A class: one lab and one link per student, a gateway, and the teacher's view (docs/how-to/class.md)."""

@@ -1,4 +1,4 @@
-"""Whether more labs fit. The allowances leave a margin for the course (docs/class.md, "Capacity")."""
+"""Whether more labs fit. The allowances leave a margin for the course (docs/how-to/class.md, "Capacity")."""
 
 from __future__ import annotations
 

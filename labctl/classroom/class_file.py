@@ -14,7 +14,7 @@ from labctl.yamlfile.validate import load
 
 
 class ClassFile(Model):
-    """docs/class.md describes every key. One that is left out keeps the class's current value."""
+    """docs/how-to/class.md describes every key. One that is left out keeps the class's current value."""
 
     roster: Path
     name: str | None = Field(default=None, pattern=f"^{NAME}$", examples=["ha-2027"])

@@ -57,7 +57,7 @@ def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run:
     if not isinstance(place, OnIncus):
         raise UsageError(
             Text("Class {name} runs on this host, so there is no other host to copy its labs to.", name=name),
-            fix=Text("see docs/class-incus.md"),
+            fix=Text("see docs/how-to/class-incus.md"),
             code="class.no_other_host",
         )
     if dry_run:

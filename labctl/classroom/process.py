@@ -40,7 +40,7 @@ def require_valid(settings: GatewaySettings) -> None:
         raise UsageError(
             Text("The gateway needs TLS to listen on {address}.", address=settings.listen),
             details=Text("Without it, anyone on the network could read a link and become root on this host."),
-            fix=Text("add --certificate FILE and --key FILE; docs/class.md shows how to get them"),
+            fix=Text("add --certificate FILE and --key FILE; docs/how-to/class.md shows how to get them"),
             code="class.tls_required",
         )
     try:

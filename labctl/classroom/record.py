@@ -71,7 +71,7 @@ class GatewaySettings(Model):
 
 
 class IncusSettings(Model):
-    """docs/class-incus.md describes every key."""
+    """docs/how-to/class-incus.md describes every key."""
 
     remote: IncusNames = Field(min_length=1)
     project: IncusName = "default"

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from labctl.description.model import Lab
 from labctl.engine.base import UNITS, File, Node, at_boot
 
-IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/lab-file.md)
+IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/reference/lab-file.md)
 PENDING = "/etc/labctl-passwords"
 UNIT = "labctl-passwords.service"
 FIRST_BOOT = f"""\

@@ -1,1 +1,1 @@
-"""The course: exercises as YAML files that start, grade, hint and solve themselves (docs/course.md)."""
+"""The course: YAML exercises that start, grade, hint and solve themselves (docs/how-to/course.md)."""

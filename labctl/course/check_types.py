@@ -1,4 +1,4 @@
-"""The check types of an exercise file (docs/writing-exercises.md).
+"""The check types of an exercise file (docs/how-to/writing-exercises.md).
 
 A fact check is evaluated on the probe's facts. A query check runs a read-only command. A proof disturbs the
 lab, e.g. by a reboot, and then repeats other checks.

@@ -105,7 +105,7 @@ class Case(Frozen):
 
 
 class Exercise(Frozen):
-    """An exercise. docs/writing-exercises.md describes every key.
+    """An exercise. docs/how-to/writing-exercises.md describes every key.
 
     cases: in an exercise that has been started, only the learner's case remains.
     """

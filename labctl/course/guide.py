@@ -25,6 +25,6 @@ def page(day: str, language: str) -> str:
         raise unknown(Text("guide"), day, known, fix=f"labctl guide {known[0]}", code="guide.not_found")
     if day == ERRATA:
         # One file for both languages, each below a heading of its own.
-        english, korean = data_file("docs/errata.md").read_text(encoding="utf-8").split("\n# ")
+        english, korean = data_file("docs/reference/errata.md").read_text(encoding="utf-8").split("\n# ")
         return (f"# {korean}" if language == "ko" else english).rstrip()
     return (PAGES / f"{day}.{language}.md").read_text(encoding="utf-8").rstrip()

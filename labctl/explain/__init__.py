@@ -1,1 +1,1 @@
-"""Why a resource runs where it does, or does not run: docs/why.md and docs/adr/0035-causes.md."""
+"""Why a resource runs where it does, or does not run: docs/how-to/why.md and docs/adr/0035-causes.md."""

@@ -30,7 +30,7 @@ class Edit:
 
 @dataclass(frozen=True, eq=False)
 class Suspect:
-    """code: stable, see docs/why.md.  text: a clause; its value `nodes` can be merged with similar ones.
+    """code: stable (docs/how-to/why.md).  text: a clause; its value `nodes` can be merged with similar ones.
 
     resources: those that it applies to; empty for all.  nodes: where it applies; empty for everywhere.
     id: of the constraint, ticket, option or attribute.  argv: a command that removes it.

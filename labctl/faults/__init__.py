@@ -1,6 +1,6 @@
 """Fault injection. New code uses `Lab.fault()`, which also takes the fault lock and respects drills.
 
-This module keeps the released interface (docs/stability.md), including its parameter names:
+This module keeps the released interface (docs/reference/stability.md), including its parameter names:
 
     place = Place(places, lab, engine)
     with turn(places, engine.pace):

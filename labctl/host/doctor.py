@@ -28,7 +28,7 @@ from labctl.run import run, stream
 from labctl.text import ProgressCallback, Text
 
 TRIAL_SECONDS = 15.0
-RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/stability.md
+RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
 
 _OVERLAY = (
     'cd -- "$1" && mkdir lower upper work merged && '

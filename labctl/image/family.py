@@ -1,4 +1,4 @@
-"""A family of nodes: one release of one distribution, described by data (docs/images.md).
+"""A family of nodes: one release of one distribution, described by data (docs/explanation/images.md).
 
 A family is a directory with a family.yaml, below images/ or below a directory of LABCTL_FAMILY_PATH. It may
 extend another family and state only the differences. labctl.image.inputs merges the other files.
@@ -50,7 +50,7 @@ class FromPackages(pydantic.BaseModel):
 
 
 class FamilyFile(pydantic.BaseModel):
-    """The keys of family.yaml; docs/extending.md explains each."""
+    """The keys of family.yaml; docs/development/extending.md explains each."""
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
 

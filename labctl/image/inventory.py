@@ -22,7 +22,7 @@ _KINDS: Mapping[str, Kind] = {BASES: "base", BUNDLES: "base", f"{OURS}vm": "vm",
 
 @dataclass(frozen=True)
 class StoredImage:
-    """kind: see docs/portable-images.md.  size: bytes, shared layers included.  layers: ids, bottom first."""
+    """kind: see docs/how-to/portable-images.md.  size: bytes, with shared layers.  layers: ids, bottom up."""
 
     id: str
     names: tuple[str, ...]

@@ -1,7 +1,7 @@
 """The pytest plugin: the fixtures `lab` and `lab_hosts`, the marker `lab` and the --lab-* options.
 
 pytest loads this module for every suite in the environment, so the rest of labctl is imported only when a
-test requests a lab. The user's guide is docs/pytest.md.
+test requests a lab. The user's guide is docs/reference/pytest.md.
 """
 
 from __future__ import annotations

@@ -1,1 +1,1 @@
-"""Turns a production CIB into a lab file and a CIB for its twin (docs/import.md)."""
+"""Turns a production CIB into a lab file and a CIB for its twin (docs/reference/import.md)."""

@@ -1,1 +1,1 @@
-"""The web front end (docs/web.md). This file imports nothing: the wheel's build hook imports `vendor`."""
+"""The web front end (docs/how-to/web.md). It imports nothing: the wheel's build hook imports `vendor`."""

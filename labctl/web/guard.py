@@ -1,4 +1,4 @@
-"""Who may talk to the server (docs/web.md, "Security"), as ASGI middleware."""
+"""Who may talk to the server (docs/how-to/web.md, "Security"), as ASGI middleware."""
 
 from __future__ import annotations
 

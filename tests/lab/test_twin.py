@@ -192,7 +192,7 @@ def test_a_backup_from_pcs_becomes_a_twin_whose_snapshot_can_be_restored(make_la
 
 def test_the_same_files_start_pacemaker_3(user):
     """The last step of the how-to. The journey in tests/release has the others."""
-    text = page("twin.md")
+    text = page("tutorials/twin.md")
     shutil.copytree(EXAMPLE, user.home / "examples" / "twin")
     user(text.command("./lab import"))
     *start_again, drill, down = text.section("6. Repeat it with Pacemaker 3").commands()

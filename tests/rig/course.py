@@ -66,8 +66,8 @@ def assert_contract(tester: ExerciseTester, exercise: Exercise, depth: Depth) ->
 
 
 def documented_example() -> str:
-    """The exercise extra/motd of docs/writing-exercises.md."""
-    page = (ROOT / "docs" / "writing-exercises.md").read_text(encoding="utf-8")
+    """The exercise extra/motd of docs/how-to/writing-exercises.md."""
+    page = (ROOT / "docs" / "how-to" / "writing-exercises.md").read_text(encoding="utf-8")
     [text] = re.findall(r"```yaml\n(id: .*?)```", page, re.DOTALL)
     return text
 

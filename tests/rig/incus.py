@@ -213,7 +213,7 @@ class Cluster:
         script.chmod(0o755)
 
     def _form(self):
-        """The steps of docs/class-incus.md, with files in place of answers."""
+        """The steps of docs/how-to/class-incus.md, with files in place of answers."""
         first, *others = MEMBERS
         disk, nic = {"type": "disk", "path": "/", "pool": "default"}, {"type": "nic", "network": "incusbr0"}
         preseed = {

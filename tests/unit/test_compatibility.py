@@ -1,4 +1,4 @@
-"""The interface of the releases is still there (docs/stability.md)."""
+"""The interface of the releases is still there (docs/reference/stability.md)."""
 
 import json
 import os

@@ -37,7 +37,7 @@ DAYS = {
     "day4": "health nines two-node last-man split-brain break-fix",
 }
 NAMES = catalog.OWN / "day1" / "names.yaml"
-EXAMPLE = Path(__file__).parents[2] / "docs" / "writing-exercises.md"
+EXAMPLE = Path(__file__).parents[2] / "docs" / "how-to" / "writing-exercises.md"
 
 
 def changed(tmp_path: Path, *changes: tuple[str, str], name: str = "names") -> Path:
@@ -373,7 +373,7 @@ def test_the_language_of_the_locale(environment: dict[str, str], lang: str) -> N
 
 
 def example(tmp_path: Path) -> Path:
-    """The complete example of docs/writing-exercises.md, as a file."""
+    """The complete example of docs/how-to/writing-exercises.md, as a file."""
     blocks = re.findall(r"```yaml\n(id: .*?)```", EXAMPLE.read_text(encoding="utf-8"), re.DOTALL)
     assert len(blocks) == 1
     name = re.search(r"^id: \S+/(\S+)", blocks[0])

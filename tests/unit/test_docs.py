@@ -43,7 +43,7 @@ def test_the_reference_fits_the_program(tmp_path: Path) -> None:
     """In a process of its own: here other tests may have switched the language of the help."""
     page = tmp_path / "reference.md"
     run([sys.executable, ROOT / "ci" / "reference.py", page], timeout=60, env={"PYTHONPATH": str(ROOT)})
-    written = (ROOT / "docs" / "reference.md").read_text(encoding="utf-8")
+    written = (ROOT / "docs" / "reference" / "commands.md").read_text(encoding="utf-8")
     assert written == page.read_text(encoding="utf-8"), "write it again: .venv/bin/python ci/reference.py"
 
 
@@ -68,7 +68,7 @@ def test_every_exit_code_is_described() -> None:
 
 
 def test_every_check_is_described() -> None:
-    text = (ROOT / "docs" / "scripts.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "how-to" / "scripts.md").read_text(encoding="utf-8")
     results = validate(load_lab("docs", environment={}), recorded.facts("healthy"))
     assert {result.id for result in results if f"`{result.id}`" not in text} == set()
 
@@ -119,7 +119,7 @@ def test_commands_are_those_of_the_program(page: Path) -> None:
 
 
 def test_the_examples_of_code_are_the_sources() -> None:
-    text = (ROOT / "docs" / "extending.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "development" / "extending.md").read_text(encoding="utf-8")
     files = {ROOT / name for name in re.findall(r"`((?:labctl|images|tests)/[a-z0-9_/.-]+)`", text)}
     assert [file for file in files if not file.exists()] == []
     source = "".join(file.read_text(encoding="utf-8") for file in files if file.suffix == ".py")
@@ -158,7 +158,7 @@ def test_an_example_of_a_lab_file_is_one(text: str, tmp_path: Path) -> None:
 
 
 def test_every_key_of_a_lab_file_is_described() -> None:
-    text = (ROOT / "docs" / "lab-file.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "reference" / "lab-file.md").read_text(encoding="utf-8")
     schema = ComposeForm.model_json_schema(by_alias=True)
     ours = (
         "NodeForm",

@@ -1,4 +1,4 @@
-"""The contract of an exercise: the grades that it must give on a real lab (docs/writing-exercises.md)."""
+"""An exercise's contract: the grades that it must give on a real lab (docs/how-to/writing-exercises.md)."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""A class on Incus: one instance per student (docs/class-incus.md)."""
+"""A class on Incus: one instance per student (docs/how-to/class-incus.md)."""

@@ -62,7 +62,7 @@ class Incus:
         if not shutil.which(PROGRAM):
             raise HostLacks(
                 Text("The program {program} is not installed.", program=PROGRAM),
-                fix=Text("install Incus's client; docs/class-incus.md shows how"),
+                fix=Text("install Incus's client; docs/how-to/class-incus.md shows how"),
                 code="incus.client_missing",
             )
         reasons = []

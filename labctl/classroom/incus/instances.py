@@ -71,7 +71,9 @@ class Instances:
                 return str(device["pool"])
         raise UsageError(
             Text("No Incus profile of the class has a root disk."),
-            fix=Text("set up Incus as docs/class-incus.md shows, or name other profiles in the class file"),
+            fix=Text(
+                "set up Incus as docs/how-to/class-incus.md shows, or name other profiles in the class file"
+            ),
             code="incus.no_root_disk",
         )
 

@@ -11,7 +11,7 @@ from labctl.context import current
 from labctl.errors import ActionFailed, HostLacks
 from labctl.text import Text
 
-# Beside the lab (docs/class-incus.md, "Sizing"). A copy shares no blocks with the image.
+# Beside the lab (docs/how-to/class-incus.md, "Sizing"). A copy shares no blocks with the image.
 INSTANCE_MEMORY, IMAGE_DISK = 0.2 * capacity.GIB, 2 * capacity.GIB
 VM_IMAGE_DISK = 4 * capacity.GIB  # an estimate: it also has a kernel, a boot partition and a file system
 SHARING_DRIVERS = frozenset({"btrfs", "zfs", "lvm", "ceph"})

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The body of every ocf:stub agent (docs/import.md). The agent sets AGENT and PARAMETERS, then sources this.
+# The body of every ocf:stub agent (docs/reference/import.md). The agent sets AGENT and PARAMETERS, then sources this.
 # A running instance is an idle process, and a file with its role and process id.
 # Exit codes and actions: OCF Resource Agent API 1.1.
 

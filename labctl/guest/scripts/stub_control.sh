@@ -1,5 +1,5 @@
 #!/bin/sh
-# labctl-stub: tells the ocf:stub agents on this node to fail (docs/import.md).
+# labctl-stub: tells the ocf:stub agents on this node to fail (docs/reference/import.md).
 set -eu
 faults=/var/lib/labctl-stub
 actions="monitor start stop promote demote notify migrate_to migrate_from"

@@ -1,1 +1,1 @@
-"""Creates and restores snapshots of a whole lab (docs/snapshots.md)."""
+"""Creates and restores snapshots of a whole lab (docs/how-to/snapshots.md)."""

@@ -66,7 +66,7 @@ def junit_names(file):
 
 
 def test_nodes_and_access(user):
-    text = page("lab.md")
+    text = page("reference/default-lab.md")
     documented = {row[0]: row[1:4] for row in text.section("Nodes").rows() if row[0].endswith(".example.com")}
     status = user.json("./lab status")
     networks = ("default", "internal", "storage")
@@ -93,7 +93,7 @@ def test_nodes_and_access(user):
 
 
 def test_shared_disks(user):
-    write, read, show, kill = page("storage.md").section("Shared disks").commands()
+    write, read, show, kill = page("explanation/storage.md").section("Shared disks").commands()
     user(write)
     assert user(read) == "hello"
     assert "iqn.2023-02.com.example:blocks" in user(show)
@@ -103,7 +103,7 @@ def test_shared_disks(user):
 
 
 def test_results_for_scripts(user):
-    text = page("scripts.md")
+    text = page("how-to/scripts.md")
     assert user.json("./lab up")["changed"] is False
     report = user.json("./lab validate --junit validate.xml")
     assert (report["failed"], failed(report)) == (0, set())
@@ -121,7 +121,7 @@ def test_results_for_scripts(user):
 
 
 def test_ssh_ansible_and_testinfra(user):
-    *ssh, inventory, playbook, testinfra = page("scripts.md").section("ssh, scp, Ansible").commands()
+    *ssh, inventory, playbook, testinfra = page("how-to/scripts.md").section("ssh, scp, Ansible").commands()
     (user.home / ".ssh").mkdir()
     user.write("build.rpm", "a package")
     assert "ha_cluster_lab" in user(*ssh)
@@ -138,11 +138,11 @@ def test_ssh_ansible_and_testinfra(user):
 
 def test_waiting_for_a_failover(user):
     pcs(user, f"resource create app {DUMMY}")
-    lines = user(*page("scripts.md").section("Waiting").commands(), 'echo "$first"').splitlines()
+    lines = user(*page("how-to/scripts.md").section("Waiting").commands(), 'echo "$first"').splitlines()
     second, first = [line for line in lines if line in ALL]
     assert second != first
 
-    events = user.json(page("failover.md").command("status --events"))["events"]
+    events = user.json(page("explanation/failover.md").command("status --events"))["events"]
     kinds = [(each["kind"], each["about"].partition(".")[0]) for each in events]
     assert {("left", first), ("fenced", first)} <= set(kinds)
     starts = [each["node"] for each in events if (each["kind"], each["about"]) == ("started", "app")]
@@ -151,7 +151,7 @@ def test_waiting_for_a_failover(user):
 
 
 def test_why(user):
-    text = page("why.md")
+    text = page("how-to/why.md")
     pcs(
         user,
         f"resource create disk {DUMMY} --disabled",
@@ -178,8 +178,8 @@ def test_why(user):
 
 
 def test_faults(user):
-    kinds, cut, split, heal = page("faults.md").section("Faults").commands()
-    documented = [row[0].strip("`") for row in page("faults.md").section("Kinds").rows()[1:]]
+    kinds, cut, split, heal = page("how-to/faults.md").section("Faults").commands()
+    documented = [row[0].strip("`") for row in page("how-to/faults.md").section("Kinds").rows()[1:]]
     assert sorted(each["kind"] for each in user.json(kinds)["kinds"]) == sorted(documented)
 
     boot = user.lab.started("node3")
@@ -206,7 +206,7 @@ def test_faults(user):
 def test_snapshots(user):
     create, listing, restore, delete = (
         re.sub(r"[][]| …", "", command).replace("NAME", "before").replace("TEXT", "'a note'")
-        for command in page("snapshots.md").commands()
+        for command in page("how-to/snapshots.md").commands()
     )
     write = "./lab exec node1 -- sh -c 'echo {} | tee /root/note | dd of=/dev/sdc conv=fsync'"
     user(write.format("saved"), create)
@@ -227,7 +227,7 @@ def test_snapshots(user):
 def test_agent(user):
     shutil.copy(ROOT / "tests" / "lab" / "agents" / "sleeper", user.home / "my-agent")
     (user.home / "my-agent").chmod(0o755)
-    text = page("agents.md")
+    text = page("how-to/agents.md")
     report = user.json(text.command("--junit agent.xml") + " -o seconds=3600")
     steps = [row[0].strip("`") for row in text.section("Steps").rows()[1:]]
     reported = [each["id"] for each in report["checks"]]

@@ -25,7 +25,7 @@ def holders(user):
 
 def test_tutorial(user):
     moves, output = [], {}
-    for command in page("tutorial.md").commands():
+    for command in page("tutorials/first-failover.md").commands():
         words = command.split()
         output[" ".join(words[1:3])] = user(command)
         if words[1] == "wait":
@@ -39,14 +39,14 @@ def test_tutorial(user):
 
 
 def test_python_api(user):
-    example = page("api.md").blocks("python")[0].replace('"demo"', f'"{user.lab.name}"')
+    example = page("reference/api.md").blocks("python")[0].replace('"demo"', f'"{user.lab.name}"')
     user.write("failover.py", example.replace("nodes=3", f'nodes=3, family="{user.family}"'))
     assert user("python failover.py") == "node1.example.com"
     assert not user.lab.paths.root.exists()
 
 
 def test_pytest_plugin(user):
-    example = page("pytest.md").blocks("python")[0]
+    example = page("reference/pytest.md").blocks("python")[0]
     assert example == (ROOT / "examples" / "pytest" / "test_failover.py").read_text()
     user.write("test_failover.py", example)
     user.write("pytest.ini", f"[pytest]\nlab_prefix = {user.lab.name}\nfilterwarnings = error\n")
@@ -56,7 +56,7 @@ def test_pytest_plugin(user):
 
 def test_a_saved_image_on_another_host(user):
     """An empty state directory stands for the other host."""
-    build, save, load, up = page("portable-images.md").section("As a file").commands()
+    build, save, load, up = page("how-to/portable-images.md").section("As a file").commands()
     built = user.json(build)
     assert not built["rebuilt"], "the wheel has other image inputs than the checkout"
     assert user.json(save)["file_size"] == (user.home / "node.tar.zst").stat().st_size
@@ -66,19 +66,21 @@ def test_a_saved_image_on_another_host(user):
         try:
             assert user.json(load)["id"] == built["id"]
             (user.home / "node.tar.zst").unlink()
-            assert user.json(page("acceptance.md").command("doctor --accept") + " --family debian")["ready"]
+            assert user.json(
+                page("explanation/acceptance.md").command("doctor --accept") + " --family debian"
+            )["ready"]
             [verdict] = (other.root / "acceptance").glob("*.json")
             tested = verdict.stat().st_mtime_ns
 
             user(f"{up} --nodes 2")
             assert verdict.stat().st_mtime_ns == tested, "the acceptance test ran again"
             assert failed(user.json("./lab validate")) == set()
-            user(page("portable-images.md").command("image prune --dry-run"))
+            user(page("how-to/portable-images.md").command("image prune --dry-run"))
             [image] = user.json("./lab image ls")["images"]
             assert (image["id"], image["kind"]) == (built["id"], "current")
             assert user.lab.name in image["used_by"]
 
-            user(page("troubleshooting.md").command("doctor --report"))
+            user(page("how-to/troubleshooting.md").command("doctor --report"))
             text = (user.home / "report.json").read_text()
             report = json.loads(text)
             assert [each["passed"] for each in report["verdicts"]] == [True]
@@ -89,5 +91,5 @@ def test_a_saved_image_on_another_host(user):
 
 
 def test_the_wheel_names_the_commit_of_the_clone(user):
-    assert "labctl --version" in page("troubleshooting.md").markdown
+    assert "labctl --version" in page("how-to/troubleshooting.md").markdown
     assert user("./lab --version").strip() == revision.version_line()

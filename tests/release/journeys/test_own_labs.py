@@ -13,7 +13,7 @@ pytestmark = pytest.mark.minutes(3)
 
 
 def test_lab_file(user):
-    text = page("lab-file.md")
+    text = page("reference/lab-file.md")
     up = text.command("--file my-lab.yaml")
     minimal = text.blocks("yaml")[0]
     user.write("my-lab.yaml", minimal + "    hostnme: second\n")
@@ -38,7 +38,7 @@ def test_lab_file(user):
 
 def test_scenarios(user):
     """Previews of those that need only containers. test_remote_node starts one."""
-    text = page("lab-file.md").section("Scenarios")
+    text = page("reference/lab-file.md").section("Scenarios")
     machines = {}
     for name in {row[0].strip("`") for row in text.rows()[1:]} - {"mixed"}:
         preview = user.json(text.command("--dry-run").replace("two-node", name))
@@ -55,7 +55,7 @@ def test_scenarios(user):
 
 
 def test_remote_node(user):
-    *setup, drill = page("remote-nodes.md").commands()
+    *setup, drill = page("reference/remote-nodes.md").commands()
     user(*setup)
     report = user.json(drill)
     [fault] = report["faults"]
@@ -66,7 +66,7 @@ def test_remote_node(user):
 
 
 def test_own_cluster(user):
-    *build, validate, up = page("own-clusters.md").section("Your own cluster in a lab").commands()
+    *build, validate, up = page("how-to/own-clusters.md").section("Your own cluster in a lab").commands()
     user(*build)
     assert "fencing.devices" in failed(user.json(validate, code=FAILED))
     user(up)

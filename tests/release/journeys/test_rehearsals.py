@@ -16,7 +16,7 @@ pytestmark = pytest.mark.minutes(3)
 
 
 def test_drills(user):
-    text = page("drills.md")
+    text = page("how-to/drills.md")
     up, disable_fencing, split_brain = text.section("Without fencing").commands()
     user(up)
     report = user.json(text.command("drill failover"))
@@ -40,7 +40,7 @@ def test_drills(user):
 
 def test_twin(user):
     """Step 6 builds a second node image, and is in tests/lab/test_twin.py."""
-    text = page("twin.md")
+    text = page("tutorials/twin.md")
     shutil.copytree(ROOT / "examples" / "twin", user.home / "examples" / "twin")
 
     def placement():

@@ -69,14 +69,14 @@ class TestLearner:
     @staticmethod
     def user(new_user):
         with new_user("learner") as learner:
-            learner(page("course.md").command("./lab up"))
+            learner(page("how-to/course.md").command("./lab up"))
             yield learner
 
     @pytest.fixture
     def tab(self, user):
         web = serving(user.lab.name, program=user.argv("./lab"))
         with web as server, chromium() as browser, new_tab(browser) as tab:
-            assert user.json(page("web.md").command("./lab web") + " --no-open")["url"] == server.url
+            assert user.json(page("how-to/web.md").command("./lab web") + " --no-open")["url"] == server.url
             tab.open(server.url)
             yield tab
         assert (server.process.returncode, user.lab.runs()) == (0, True)
@@ -137,7 +137,7 @@ class TestLearner:
         tab.see(exercise=name, state="done")
 
     def test_the_course_in_a_terminal(self, user):
-        text, name = page("course.md"), "day1/snapshot"
+        text, name = page("how-to/course.md"), "day1/snapshot"
         commands = text.section("Doing an exercise").commands()
         _, guide, start, work, check, hint, solve, check_again, debrief, start_next = commands
         assert name in user(guide)
@@ -176,7 +176,7 @@ def teacher(user):
 
 def test_a_class(teacher):
     """One student, and so one lab; tests/lab/test_class.py has two."""
-    text = page("class.md")
+    text = page("how-to/class.md")
     roster = "\n".join(text.section("The roster").commands()[:2])
     write_class(teacher.home, roster.encode(), lab={"nodes": 2, "storage": "none", "family": teacher.family})
     started = teacher.json(text.command("class up").replace("roster.xlsx", "class.yaml"))
@@ -220,7 +220,7 @@ def test_a_class(teacher):
 
 
 def test_timetable_and_handouts(user):
-    timetable, *handouts = page("class.md").section("Timetable and handouts").commands()
+    timetable, *handouts = page("how-to/class.md").section("Timetable and handouts").commands()
     assert "day2/first-resource" in user(timetable)
     user(*handouts)
     day1, answers = ((user.home / name).read_text(encoding="utf-8") for name in ("day1.html", "answers.html"))

@@ -1,19 +1,13 @@
 #!/usr/bin/env python3
-"""Measures labctl against the plain sequence of commands. docs/reference/performance.md explains the figures.
+"""Measures labctl against the plain sequence of commands (docs/development/benchmarks.md).
 
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
     ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--no-plain] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
-    ci/bench.py storage [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
-    ci/bench.py vm [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
-    ci/bench.py why [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
-    ci/bench.py web [--rounds N] [--nodes N] [--json FILE]
-    ci/bench.py class [--rounds N] [--nodes N] [--json FILE]
-    ci/bench.py import [--rounds N] [--json FILE]
 
 Needs root and, except for `image`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
@@ -38,19 +32,13 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-import bench_class  # noqa: E402
 import bench_compare  # noqa: E402
 import bench_course  # noqa: E402
 import bench_failover  # noqa: E402
 import bench_image  # noqa: E402
-import bench_import  # noqa: E402
 import bench_plain  # noqa: E402
 import bench_snapshot  # noqa: E402
-import bench_storage  # noqa: E402
 import bench_table  # noqa: E402
-import bench_vm  # noqa: E402
-import bench_web  # noqa: E402
-import bench_why  # noqa: E402
 
 import labctl  # noqa: E402
 from labctl.errors import BUG, FAILED, LabError  # noqa: E402
@@ -61,10 +49,7 @@ from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = (
-    "up", "compare", "start", "storage", "snapshot", "course", "vm", "failover", "why", "image", "import",
-    "web", "class",
-)  # fmt: skip
+BENCHES = ("up", "compare", "start", "snapshot", "course", "failover", "image")
 PLAIN, UP = "bench-plain", "bench-up"
 
 
@@ -77,16 +62,10 @@ def main() -> int:
             "up": _bench_up,
             "compare": _bench_compare,
             "start": _bench_start,
-            "storage": _bench_storage,
             "snapshot": _bench_snapshot,
             "course": _bench_course,
-            "vm": _bench_vm,
             "failover": _bench_failover,
-            "why": _bench_why,
             "image": _bench_image,
-            "import": _bench_import,
-            "web": _bench_web,
-            "class": _bench_class,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -102,7 +81,7 @@ def main() -> int:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image, web, class 1)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
@@ -117,7 +96,7 @@ def _arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
         parser.error("compare needs --commit, and --idle above 0")
-    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "web", "class") else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
     return arguments
 
 
@@ -249,18 +228,7 @@ def _bench_start(arguments: argparse.Namespace) -> dict[str, Any]:
     return {"host": _host(), "start": figures}
 
 
-# -- shared disks ---------------------------------------------------------------------------
-
-
-def _bench_storage(arguments: argparse.Namespace) -> dict[str, Any]:
-    loads = [bench_table.busy()]
-    disks = bench_storage.disks(arguments.rounds, arguments.family, _timed)
-    loads.append(bench_table.busy())
-    up = bench_storage.added(arguments.rounds, arguments.family, _timed)
-    host = {**_host(), "family": arguments.family, "nodes": 4, "loads": loads}
-    print(bench_table.caption(host, arguments.rounds), end="\n\n")
-    print(bench_storage.tables(disks, up))
-    return {"host": host, "disks": disks, "up": up}
+# -- single features ------------------------------------------------------------------------
 
 
 def _bench_snapshot(arguments: argparse.Namespace) -> dict[str, Any]:
@@ -273,31 +241,6 @@ def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, partial(bench_image.measure, timed=_timed), bench_image.table)
-
-
-def _bench_import(arguments: argparse.Namespace) -> dict[str, Any]:
-    return _rounds(arguments, partial(bench_import.measure, timed=_timed), bench_import.table)
-
-
-def _bench_web(arguments: argparse.Namespace) -> dict[str, Any]:
-    return _rounds(arguments, bench_web.measure, bench_web.table)
-
-
-def _bench_class(arguments: argparse.Namespace) -> dict[str, Any]:
-    return _rounds(arguments, bench_class.measure, bench_class.table)
-
-
-def _bench_why(arguments: argparse.Namespace) -> dict[str, Any]:
-    loads = [bench_table.busy()]
-    figures = bench_why.measure(arguments.rounds, arguments.nodes, arguments.family, _timed)
-    host = {**_host(), "family": arguments.family, "nodes": arguments.nodes, "loads": loads}
-    print(bench_table.caption(host, arguments.rounds), end="\n\n")
-    print(bench_why.table(figures))
-    return {"host": host, "why": figures}
-
-
-def _bench_vm(arguments: argparse.Namespace) -> dict[str, Any]:
-    return _rounds(arguments, bench_vm.measure, lambda rounds: bench_vm.table(rounds, arguments.nodes))
 
 
 def _bench_failover(arguments: argparse.Namespace) -> dict[str, Any]:

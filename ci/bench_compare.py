@@ -1,4 +1,4 @@
-"""This checkout against another commit: start, `status`, `why`, a repeated `up`, and an idle lab.
+"""This checkout against another commit: start, commands on a running lab, and an idle lab.
 
 Processor seconds are those of the labctl process plus those of the lab's cgroup, so they hold on a busy
 machine too.
@@ -18,6 +18,7 @@ from statistics import median
 from typing import Any
 
 import bench_table
+import psutil
 from checkouts import Checkout, check_out
 
 from labctl.bubble.start import cgroup2_mounts
@@ -27,6 +28,8 @@ SETTLE_SECONDS = 3.0  # for the fence devices' first monitor
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
 READY = "up until pcsd answers"
 COMMANDS = {"status": ("status",), "why": ("why", "fence-node1"), "up again": ("up",)}
+# pcs's own status is the baseline for ours. Its time includes that of `exec`.
+IN_A_NODE = {"exec": ("exec", "node1", "--", "true"), "pcs status": ("exec", "node1", "--", "pcs", "status")}
 COMMAND_GOAL = 0.5  # of the other commit's time
 IDLE_GOAL = 0.07  # cores
 PCSD_STARTED = ("systemctl", "show", "--property=ActiveEnterTimestampMonotonic", "--value", "pcsd")
@@ -46,10 +49,20 @@ class Subject(Checkout):
         stats = cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/cpu.stat")
         return children.ru_utime + children.ru_stime + sum(int(s.read_text().split()[1]) for s in stats) / 1e6
 
-    def timed(self, *arguments: str) -> Figures:
+    def memory(self) -> float:
+        """MiB of the lab's processes. Each counts its share of the pages that it has in common (PSS)."""
+        size = 0
+        for processes in cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/**/cgroup.procs"):
+            with contextlib.suppress(FileNotFoundError):  # the cgroup has ended
+                for pid in processes.read_text().split():
+                    with contextlib.suppress(psutil.NoSuchProcess):
+                        size += psutil.Process(int(pid)).memory_full_info().pss
+        return size / 1024**2
+
+    def timed(self, command: str, *arguments: str) -> Figures:
         """Wall time and processor seconds of a command on the lab."""
         cpu, began = self.cpu(), time.monotonic()
-        self.labctl(*arguments, "--lab", self.lab)
+        self.labctl(command, "--lab", self.lab, *arguments)
         return {"wall": time.monotonic() - began, "cpu": self.cpu() - cpu}
 
     def start(self, nodes: int, family: str) -> Figures:
@@ -86,12 +99,12 @@ def measure(checkout: Subject, nodes: int, family: str, idle_seconds: float) -> 
         checkout.labctl("down", "--lab", checkout.lab)
         figures: Figures = {READY: checkout.start(nodes, family)}
         time.sleep(SETTLE_SECONDS)
-        for name, arguments in COMMANDS.items():
+        for name, arguments in (COMMANDS | IN_A_NODE).items():
             runs = [checkout.timed(*arguments) for _ in range(REPEATS)]
             figures[name] = {key: median(one[key] for one in runs) for key in ("wall", "cpu")}
         cpu = checkout.cpu()
         time.sleep(idle_seconds)
-        return figures | {"idle": (checkout.cpu() - cpu) / idle_seconds}
+        return figures | {"idle": (checkout.cpu() - cpu) / idle_seconds, "memory": checkout.memory()}
     finally:
         checkout.labctl("down", "--lab", checkout.lab)
 
@@ -108,7 +121,7 @@ def table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
         return f"{what} ≤ {limit}: {'yes' if median(values) <= limit else '**no**'}"
 
     rows = []
-    for name in (READY, *COMMANDS):
+    for name in (READY, *COMMANDS, *IN_A_NODE):
         for key, unit in (("wall", "seconds"), ("cpu", "processor seconds")):
             other, this = ([one[side][name][key] for one in rounds] for side in ("other", "this"))
             ratios = [ours / theirs for ours, theirs in zip(this, other, strict=True)]
@@ -123,4 +136,6 @@ def table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
         rows.append(row(f"{READY} / plain sequence of {plain} s", other, this, 3, goal))
     other, this = ([one[side]["idle"] for one in rounds] for side in ("other", "this"))
     rows.append(row("idle lab, cores", other, this, 3, judged(this, IDLE_GOAL, "this")))
+    other, this = ([figures[side]["memory"] for figures in rounds] for side in ("other", "this"))
+    rows.append(row("idle lab, MiB", other, this, 0))
     return bench_table.table(["median (range)", commit, "this", "ratio", "goal"], rows)

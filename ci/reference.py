@@ -33,7 +33,8 @@ VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
 
 # Each variable that a user may set; "" for one that only takes an option's place.
 VARIABLES = {
-    "LABCTL_ACCEPTANCE": "`skip`: create a lab without the [acceptance test](../explanation/acceptance.md).",
+    "LABCTL_ACCEPTANCE": "`skip`: create a lab without the "
+    "[acceptance test](../explanation/images.md#acceptance-test).",
     "LABCTL_CONSTRAINTS": "The file of pinned versions that `./lab` installs. Default: `constraints.txt`; "
     "`/dev/null` takes the newest versions.",
     "LABCTL_CLASS": "As `--class`.",
@@ -77,7 +78,7 @@ EXIT_CODES = {
 }
 
 HEAD = """\
-# Reference
+# Commands
 
 Every command, option, environment variable and exit code of labctl. `ci/reference.py` writes this page from
 the program, and a test compares the two. After a change of the command line, write the page again:
@@ -88,7 +89,7 @@ the program, and a test compares the two. After a change of the command line, wr
 has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../../CONTRIBUTING.md)).
 Messages name commands as you can type them. Every command has `--help`, or `-h`.
 
-For the keys of JSON documents see [scripts.md](../how-to/scripts.md).
+The [keys of JSON documents](json.md) have a page of their own.
 """
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
@@ -114,7 +115,7 @@ def page() -> str:
     codes = [[str(code), meaning] for code, meaning in EXIT_CODES.items()]
     parts = [
         HEAD,
-        "## Commands\n",
+        "## Overview\n",
         _table(["command", "description"], rows),
         *(_section(name, command) for name, command in known.items()),
         "## Environment variables\n",

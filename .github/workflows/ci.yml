@@ -82,7 +82,7 @@ jobs:
   families:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    continue-on-error: true # unproven: see docs/how-to/install.md
+    continue-on-error: true # unproven: see docs/reference/support.md
     strategy:
       fail-fast: false
       matrix:

@@ -1,1 +1,1 @@
-"""Proves a node image and storage driver on this host, and falls back (docs/explanation/acceptance.md)."""
+"""Proves a node image and storage driver on this host, and falls back (docs/explanation/images.md)."""

@@ -58,7 +58,7 @@ def test_input_and_output_of_any_size(vm):
 
 def test_gfs2_survives_a_fencing_by_fence_scsi(vm):
     raw, shared = disk(vm, "node1", "sdc"), disk(vm, "node1", "sdd")
-    outputs(vm, "fence_scsi", "--action", "metadata")  # the fencer waits only 10 s for it (docs/how-to/vm.md)
+    outputs(vm, "fence_scsi", "--action", "metadata")  # the fencer waits only 10 s for it
     vm.on("node1", "cibadmin", "--delete-all", "--force", "--xpath", "//fencing-level")
     vm.on("node1", "cibadmin", "--modify", "--xml-text", FENCE_SCSI.format(devices=f"{raw},{shared}"))
 

@@ -68,7 +68,7 @@ def test_every_exit_code_is_described() -> None:
 
 
 def test_every_check_is_described() -> None:
-    text = (ROOT / "docs" / "how-to" / "scripts.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "reference" / "json.md").read_text(encoding="utf-8")
     results = validate(load_lab("docs", environment={}), recorded.facts("healthy"))
     assert {result.id for result in results if f"`{result.id}`" not in text} == set()
 
@@ -216,3 +216,22 @@ def test_files_and_modules_that_are_named_are_there() -> None:
     found = {path: list(gone(path.read_text(encoding="utf-8"))) for path in files}
     assert {path: names for path, names in found.items() if names} == {}
     assert len(list(gone("labctl.engine.nowhere, engine/nowhere.py, labctl/engine/podman.py"))) == 2
+
+
+def test_pages_that_the_source_names_are_there() -> None:
+    patterns = (
+        "lab",
+        "ci/**/*.py",
+        "labctl/**/*.py",
+        "labctl/**/*.sh",
+        "labctl/**/*.yaml",
+        ".github/*/*.yml",
+    )
+    named = {
+        (name, path)
+        for pattern in patterns
+        for path in ROOT.glob(pattern)
+        for name in re.findall(r"(?<![\w/])docs/[\w/.-]+\.md", path.read_text(encoding="utf-8"))
+    }
+    assert named
+    assert [(name, path) for name, path in named if not (ROOT / name).exists()] == []

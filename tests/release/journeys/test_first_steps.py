@@ -46,7 +46,7 @@ def test_python_api(user):
 
 
 def test_pytest_plugin(user):
-    example = page("reference/pytest.md").blocks("python")[0]
+    example = page("tutorials/first-test.md").blocks("python")[0]
     assert example == (ROOT / "examples" / "pytest" / "test_failover.py").read_text()
     user.write("test_failover.py", example)
     user.write("pytest.ini", f"[pytest]\nlab_prefix = {user.lab.name}\nfilterwarnings = error\n")
@@ -66,9 +66,8 @@ def test_a_saved_image_on_another_host(user):
         try:
             assert user.json(load)["id"] == built["id"]
             (user.home / "node.tar.zst").unlink()
-            assert user.json(
-                page("explanation/acceptance.md").command("doctor --accept") + " --family debian"
-            )["ready"]
+            accept = page("explanation/images.md").command("doctor --accept")
+            assert user.json(f"{accept} --family debian")["ready"]
             [verdict] = (other.root / "acceptance").glob("*.json")
             tested = verdict.stat().st_mtime_ns
 

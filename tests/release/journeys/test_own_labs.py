@@ -55,7 +55,7 @@ def test_scenarios(user):
 
 
 def test_remote_node(user):
-    *setup, drill = page("reference/remote-nodes.md").commands()
+    *setup, drill = page("reference/lab-file.md").section("Pacemaker Remote nodes").commands()
     user(*setup)
     report = user.json(drill)
     [fault] = report["faults"]

@@ -69,7 +69,7 @@ class TestLearner:
     @staticmethod
     def user(new_user):
         with new_user("learner") as learner:
-            learner(page("how-to/course.md").command("./lab up"))
+            learner(page("tutorials/first-exercise.md").command("./lab up"))
             yield learner
 
     @pytest.fixture
@@ -138,7 +138,7 @@ class TestLearner:
 
     def test_the_course_in_a_terminal(self, user):
         text, name = page("how-to/course.md"), "day1/snapshot"
-        commands = text.section("Doing an exercise").commands()
+        commands = page("tutorials/first-exercise.md").commands()
         _, guide, start, work, check, hint, solve, check_again, debrief, start_next = commands
         assert name in user(guide)
         assert user.json(start)["exercise"]["id"] == name

@@ -1,0 +1,30 @@
+site_name: labctl
+site_description: A real high-availability cluster lab from one command
+strict: true
+hooks: [ci/manual.py] # makes the navigation from docs/README.md
+
+# The site loads nothing from third parties: no web fonts, and no repo_url, for which the theme calls GitHub's API.
+theme:
+  name: material
+  font: false
+  features: [content.code.copy, navigation.footer, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+
+extra:
+  source_url: !ENV [MANUAL_SOURCE_URL, ""] # the address of the repository's files, for links that leave docs/
+
+markdown_extensions:
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # GitHub's anchors
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn

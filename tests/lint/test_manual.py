@@ -1,0 +1,56 @@
+"""The manual builds without warnings, looks as it does on GitHub, and loads nothing from other sites."""
+
+import re
+import sys
+from pathlib import Path
+
+import pytest
+from markdown_it import MarkdownIt
+
+from labctl.run import run
+
+ROOT = Path(__file__).parents[2]
+DOCS = ROOT / "docs"
+SOURCE_URL = "https://example.com/labctl/blob/main"
+BLOCK = re.compile(r"<(h[1-6]|table|tr|td|pre|ul|ol|li|img)\b")
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("site")
+    build = [sys.executable, "-m", "mkdocs", "build", "--strict", "--site-dir", directory]
+    result = run(build, timeout=600, check=False, cwd=ROOT, env={"MANUAL_SOURCE_URL": SOURCE_URL})
+    if not result.ok:
+        pytest.fail(result.stderr, pytrace=False)
+    return directory
+
+
+def article(site, page):
+    directory = site if page == DOCS / "README.md" else site / page.relative_to(DOCS).with_suffix("")
+    return (directory / "index.html").read_text(encoding="utf-8").split("<article")[1].split("</article>")[0]
+
+
+def test_pages_have_the_same_structure_as_on_github(site):
+    """Python-Markdown needs blank lines and indentation in places where CommonMark does not."""
+    github = MarkdownIt("commonmark").enable("table")
+    different = [
+        page
+        for page in DOCS.rglob("*.md")
+        if BLOCK.findall(article(site, page)) != BLOCK.findall(github.render(page.read_text("utf-8")))
+    ]
+    assert different == []
+
+
+def test_links_that_leave_the_manual_lead_to_the_repository(site):
+    assert f'href="{SOURCE_URL}/CONTRIBUTING.md"' in article(site, DOCS / "README.md")
+
+
+def test_an_escaped_pipe_in_a_table_can_be_copied(site):
+    assert "crm_mon -1 | grep" in article(site, DOCS / "how-to" / "scripts.md")
+
+
+def test_nothing_is_loaded_from_other_sites(site):
+    # The theme asks GitHub's API about the repository if a page has its component "source".
+    remote = re.compile(r'<(?:link|script|img|iframe)\b[^>]*"(?:https?:)?//[^>]*|data-md-component="source"')
+    loads = {tag for page in site.rglob("*.html") for tag in remote.findall(page.read_text(encoding="utf-8"))}
+    assert loads == set()

@@ -16,6 +16,7 @@ from labctl.cluster.pcs import await_pcsd
 from labctl.description.model import NodeSpec
 from labctl.errors import UsageError, did_you_mean, unknown
 from labctl.lab.observe import current_rosters
+from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import ClusterView, Resource
 from labctl.text import Text
 
@@ -233,7 +234,7 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     def attempt(now: Observation) -> None:
         for roster in now.clusters:
             now.view(roster)
-            if not (roster.reference and state.is_idle(now.engine.node(roster.reference))):
+            if not (roster.reference and is_idle(now.engine.node(roster.reference))):
                 raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
     return Waited(lab=lab.name, seconds=repeat(lab, Text("the cluster to become idle"), attempt, timeout)[1])

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from labctl.cluster import state
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import LabError
+from labctl.pacemaker.idle import dc_is_busy
 
 log = logging.getLogger(__name__)
 
@@ -65,7 +66,7 @@ class BootGate:
             return MEMBERSHIP_POLL_SECONDS
         if self._recovery_deadline is None:
             self._recovery_deadline = self._clock() + self._recovery_seconds
-        if self._clock() < self._recovery_deadline and state.is_recovering([peer]):
+        if self._clock() < self._recovery_deadline and dc_is_busy(peer):
             return POLL_SECONDS
         return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
 

@@ -77,20 +77,6 @@ echo "boot $state"
 [ "$state $3" = "running active" ] || systemctl list-jobs --no-legend --plain | sed 's/^ *[0-9]* */job /'
 """
 
-# The state of the DC's controller; fails where no Pacemaker runs.
-DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc"'
-# Succeeds if the next transition would run nothing on any node. Its graph need not be empty: with a blocked
-# resource it can have pseudo-actions, or a monitor that waits for a start that is not in it. crm_simulate
-# then fails after a complete report, and `crm_resource --wait` never ends (tools/crm_resource_runtime.c).
-NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null | awk '
-  /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
-  /<revised_cluster_status/ { complete = 1 }
-  END { exit busy || !complete }'"""
-# The DC reports S_IDLE until it has seen a change, so ask the scheduler, too. The simulation copies the CIB
-# for each action, which takes minutes in a large transition, so it runs only if the DC is idle.
-DC_IDLE = f'[ "$({DC_STATE})" = S_IDLE ]'
-IDLE = f"{DC_IDLE} && {NO_ACTIONS} && {DC_IDLE}"
-
 
 @dataclass(frozen=True)
 class Member:
@@ -133,11 +119,6 @@ def ask(node: Node, more: str = "") -> Member:
 def membership(node: Node) -> Membership:
     """What one machine knows about its cluster; cheaper than ask(). Raises LabError."""
     return parse(node.run(["sh", "-c", MEMBERSHIP], timeout=ASK_TIMEOUT).stdout).membership
-
-
-def is_idle(node: Node) -> bool:
-    """Whether the node's cluster has no action to run. Raises LabError."""
-    return node.run(["sh", "-c", IDLE], timeout=ASK_TIMEOUT, check=False).ok
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -249,18 +230,3 @@ def parse(text: str) -> Member:
         rest=tuple(others),
         details=Membership(hosts=parse_hosts("\n".join(hosts)), connections=parse_connections(cib)),
     )
-
-
-def is_recovering(peers: Iterable[Node]) -> bool:
-    """Whether the peers' cluster is in a transition, e.g. starting the resources of a lost node.
-
-    Otherwise its DC is idle (crmadmin(8), crmd_fsa_state in Pacemaker's controld_fsa.h).
-    """
-    for node in peers:
-        try:
-            result = node.run(["sh", "-c", DC_STATE], timeout=5, check=False)
-        except LabError:
-            continue
-        if result.ok:
-            return result.stdout.strip() not in ("S_IDLE", "")
-    return False

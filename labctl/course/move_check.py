@@ -7,11 +7,11 @@ import shlex
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
-from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
 from labctl.course.scheduler import FAILURES, forget, resource_of
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
+from labctl.pacemaker.idle import wait_until_idle
 from labctl.scheduler.simulation import live_cib, simulate
 from labctl.text import Joined, ProgressCallback, Text
 

@@ -13,6 +13,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import Observation
 from labctl.course.observe import observe, pause
 from labctl.errors import TimedOut
+from labctl.pacemaker.idle import is_busy_state
 from labctl.probe.facts import TIMED_OUT, NodeFacts
 from labctl.text import ProgressCallback, Text
 from labctl.wait import wait_until
@@ -142,7 +143,7 @@ def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[st
         controllers = [
             fact.controller for name, fact in known.items() if observed.lab.node(name).hostname == view.dc
         ]
-        if any(state not in ("S_IDLE", "") for state in controllers) or any(
+        if any(is_busy_state(state, of_dc=True) for state in controllers) or any(
             node.pending for node in view.nodes
         ):
             return Text("the cluster is still busy")

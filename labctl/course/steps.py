@@ -6,10 +6,10 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, Step
 from labctl.errors import ActionFailed, LabError
+from labctl.pacemaker.idle import wait_until_idle
 from labctl.paths import lab_flag
 from labctl.text import Joined, Text
 from labctl.threads import ThreadPool

@@ -25,6 +25,7 @@ from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Action, Do, Until
+from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import parse_cib
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -125,7 +126,7 @@ def _await_idle(context: Context) -> None:
     what, seconds = Text("the cluster to become idle"), SETTLE_SECONDS * context.pace
     for _, node in _responding(context):
         with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
-            wait_until(what, partial(state.is_idle, node), timeout=seconds, every=0.5, at_most=2.0)
+            wait_until(what, partial(is_idle, node), timeout=seconds, every=0.5, at_most=2.0)
 
 
 def _responding(context: Context) -> list[tuple[Roster, Node]]:

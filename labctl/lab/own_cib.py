@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.cibfile import schema
 from labctl.cibfile.elements import Configuration
-from labctl.cluster import own_cib, state
+from labctl.cluster import own_cib
 from labctl.cluster.cib import AWAITING
 from labctl.cluster.pcs import await_pcsd
 from labctl.cluster.stubs import agent_files
@@ -15,14 +15,11 @@ from labctl.engine.base import Node
 from labctl.errors import TimedOut
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
+from labctl.pacemaker.idle import dc_stays_idle
 from labctl.text import Text
 from labctl.wait import wait_until
 
 SECONDS = 120.0
-# The controller is also idle between a change and the transition that follows it: for a moment, or for the
-# cluster's transition-delay. $0: the number of looks.
-LOOK_SECONDS = 0.4
-IDLE = f'for _ in $(seq "$0"); do sleep {LOOK_SECONDS}; [ "$({state.DC_STATE})" = S_IDLE ] || exit 1; done'
 # The stub's first probe then finds the resource running (guest/scripts/stub_agent.sh).
 PLACE = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
 while read -r role name; do
@@ -114,12 +111,12 @@ def _replace(node: Node, configuration: ET.Element) -> None:
 
 
 def _await_idle(context: Context, node: Node) -> None:
-    """Not state.is_idle(): it simulates each action, which is too slow for the start of a large CIB."""
-    looks = str(3 + round(own_cib.transition_delay(_parsed(context)) / LOOK_SECONDS))
+    """Not is_idle(): it simulates each action, which is too slow for the start of a large CIB."""
+    delay = own_cib.transition_delay(_parsed(context))
     try:
         wait_until(
             Text("the cluster to become idle"),
-            lambda: node.run(["sh", "-c", IDLE, looks], timeout=SECONDS, check=False).ok,
+            lambda: dc_stays_idle(node, delay, timeout=SECONDS),
             timeout=context.timeout(SECONDS + context.lab.cib_text.count("<primitive ")),
         )
     except TimedOut:

@@ -20,6 +20,7 @@ from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.progress import Progress
+from labctl.pacemaker.idle import dc_is_busy
 from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView
 from labctl.text import Text
@@ -196,7 +197,7 @@ def _await(context: Context, one: Remote) -> None:
         if is_online and not (context.fencing and fence_device(one.node) in view.stopped_devices):
             return "online"
         is_lost = any(node.name == one.name and node.unclean for node in view.nodes)
-        idle = 0 if is_lost or state.is_recovering([engine.node(member)]) else idle + 1
+        idle = 0 if is_lost or dc_is_busy(engine.node(member)) else idle + 1
         if idle and not (is_online or is_cleaned) and _has_failed(view, one.name):
             argv = ["crm_resource", "--cleanup", f"--resource={one.name}"]
             idle, is_cleaned = 0, engine.node(member).run(argv, timeout=SYSTEMCTL_SECONDS, check=False).ok

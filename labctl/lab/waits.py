@@ -18,6 +18,7 @@ from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
 from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.apply import Context, together
+from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import ClusterView, Membership
 from labctl.storage.base import TARGET
 from labctl.text import Joined, Text
@@ -253,7 +254,7 @@ def _devices_may_start(context: Context, node: str, view: ClusterView, *, is_new
     if not (context.fencing and awaited):
         return False
     try:
-        if not state.is_idle(context.engine.node(node)):
+        if not is_idle(context.engine.node(node)):
             return True
     except LabError:  # it may have been fenced
         return True

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from labctl.cluster.state import DC_STATE, MEMBERSHIP
+from labctl.cluster.state import MEMBERSHIP
+from labctl.pacemaker.idle import DC_STATE
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 

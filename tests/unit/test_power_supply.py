@@ -11,9 +11,9 @@ from labctl.bubble import power
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Settings
 from labctl.cluster import boot_gate
-from labctl.cluster.state import DC_STATE
 from labctl.description.load import load_lab
 from labctl.errors import ActionFailed
+from labctl.pacemaker.idle import DC_STATE
 from labctl.run import Result
 from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine

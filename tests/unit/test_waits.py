@@ -10,12 +10,13 @@ import pytest
 import tenacity
 
 from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.state import IDLE, Member, parse
+from labctl.cluster.state import Member, parse
 from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
+from labctl.pacemaker.idle import IDLE
 from labctl.probe.facts import TargetFacts
 from labctl.run import Result, run
 from labctl.wait import pauses

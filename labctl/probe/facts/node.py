@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
+from labctl.pacemaker.idle import controller_state, is_busy_state
 from labctl.probe.facts.clones import Clone, parse_clones
 from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
 from labctl.probe.facts.configuration import Configuration, FenceSetup, parse_cib, parse_configuration
@@ -175,9 +176,9 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if whole_cib:
         good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
     routes = [route for route in _documents(good.get("routes", "")) if route.get("dst") == "default"]
-    controller, cluster = _controller(good.get("controller", "")), parse_crm_mon(good.get("crm_mon", ""))
+    controller, cluster = controller_state(good.get("controller", "")), parse_crm_mon(good.get("crm_mon", ""))
     if cluster is not None:
-        cluster = replace(cluster, busy=controller not in ("", "S_IDLE", "S_NOT_DC"))
+        cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
     corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
     return NodeFacts(
         hostname=str(document["hostname"]),
@@ -286,11 +287,6 @@ def _failed(text: str) -> Iterator[str]:
     for line in text.splitlines():
         if (words := line.split()) and not words[0].endswith(".scope"):
             yield words[0]
-
-
-def _controller(text: str) -> str:
-    """'Controller on node1 in state S_IDLE: ok', or of older releases 'Status of crmd@node1: S_IDLE (ok)'."""
-    return next((word for word in text.replace(":", " ").split() if word.startswith("S_")), "")
 
 
 def _power(done: Mapping[str, Any]) -> str:

@@ -1,0 +1,67 @@
+"""Whether a cluster is idle.
+
+The cheap tests ask only the DC's controller (crmadmin(8); crmd_fsa_state in Pacemaker's controld_fsa.h). It
+is also idle between a change and the transition that follows: for a moment, or for the cluster's
+transition-delay. The exact tests therefore ask the scheduler, too.
+"""
+
+from __future__ import annotations
+
+from labctl.cibfile.schema import Runner
+from labctl.errors import LabError
+from labctl.run import Result
+
+S_IDLE, S_NOT_DC = "S_IDLE", "S_NOT_DC"
+CHEAP_SECONDS, EXACT_SECONDS = 5.0, 15.0
+POLL_SECONDS = 0.4
+
+# The state of the DC's controller; fails where no Pacemaker runs.
+DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc"'
+DC_IDLE = f'[ "$({DC_STATE})" = {S_IDLE} ]'
+# Succeeds if the next transition would run nothing on any node. Its graph need not be empty: with a blocked
+# resource it can have pseudo-actions, or a monitor that waits for a start that is not in it. crm_simulate
+# then fails after a complete report, and `crm_resource --wait` never ends (tools/crm_resource_runtime.c).
+NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null | awk '
+  /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
+  /<revised_cluster_status/ { complete = 1 }
+  END { exit busy || !complete }'"""
+# The simulation copies the CIB for each action, which takes minutes in a large transition, so it runs only
+# if the DC is idle.
+IDLE = f"{DC_IDLE} && {NO_ACTIONS} && {DC_IDLE}"
+
+
+def controller_state(output: str) -> str:
+    """The state in the output of `crmadmin --status`, such as S_IDLE; "" if there is none."""
+    return next((word for word in output.replace(":", " ").split() if word.startswith("S_")), "")
+
+
+def is_busy_state(state: str, *, of_dc: bool) -> bool:
+    """Whether a controller in this state is working. A DC that reports S_NOT_DC is being replaced."""
+    return state not in ("", S_IDLE) and (of_dc or state != S_NOT_DC)
+
+
+def dc_is_busy(node: Runner) -> bool:
+    """Cheap: whether the node's cluster is in a transition. False if it does not answer."""
+    try:
+        result = node.run(["sh", "-c", DC_STATE], timeout=CHEAP_SECONDS, check=False)
+    except LabError:
+        return False
+    return result.ok and is_busy_state(controller_state(result.stdout), of_dc=True)
+
+
+def dc_stays_idle(node: Runner, transition_delay: float, *, timeout: float) -> bool:
+    """Cheap: whether the DC is idle for longer than a change can wait for its transition. Raises LabError."""
+    polls = 3 + round(transition_delay / POLL_SECONDS)
+    script = f"for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done"
+    return node.run(["sh", "-c", script], timeout=timeout, check=False).ok
+
+
+def is_idle(node: Runner) -> bool:
+    """Exact: whether the node's cluster has no action to run. Raises LabError."""
+    return node.run(["sh", "-c", IDLE], timeout=EXACT_SECONDS, check=False).ok
+
+
+def wait_until_idle(node: Runner, *, pace: float, timeout: float, first: str = "") -> Result:
+    """Exact: poll in the node. first: shell code to run beforehand; {pause} in it is the polling interval."""
+    script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace("{pause}", f"{0.2 * pace:.1f}")
+    return node.run(["bash", "-c", script], timeout=timeout, check=False)

@@ -1,0 +1,66 @@
+"""The cheap and the exact tests for an idle cluster, run by a real shell with stand-ins for the tools."""
+
+from __future__ import annotations
+
+import pytest
+
+from labctl.errors import ActionFailed
+from labctl.pacemaker import idle
+from labctl.run import run
+from tests.fakes.engine import FakeEngine
+
+BUSY, IDLE = "S_TRANSITION_ENGINE", "S_IDLE"
+START = "<transition>\n<rsc_action op='start'/>\n</transition>\n"
+
+
+class ShellNode:
+    """states: what the DC reports, one for each query.  transition: what the scheduler would do."""
+
+    def __init__(self, directory, states, transition=""):
+        self._directory = directory
+        (directory / "states").write_text("".join(f"{state}\n" for state in states))
+        (directory / "simulation").write_text(f"{transition}<revised_cluster_status/>\n")
+
+    def run(self, argv, **options):
+        tools = (
+            'crmadmin() { [ "$2" = --dc_lookup ] || { head -n 1 states; sed -i 1d states; }; }\n'
+            "crm_simulate() { cat simulation; }\n"
+        )
+        return run([*argv[:2], tools + argv[2]], cwd=self._directory, **options)
+
+    @property
+    def unreported(self):
+        return (self._directory / "states").read_text().split()
+
+
+def test_only_the_exact_test_sees_a_change_before_its_transition(tmp_path):
+    node = ShellNode(tmp_path, [IDLE] * 3, START)
+    assert not idle.dc_is_busy(node)
+    assert not idle.is_idle(node)
+    assert idle.is_idle(ShellNode(tmp_path, [IDLE] * 2))
+
+
+def test_the_wait_outlasts_a_transition_for_which_the_scheduler_has_no_more_actions(tmp_path):
+    node = ShellNode(tmp_path, [BUSY, IDLE, BUSY, IDLE, IDLE, "after"])
+    assert idle.wait_until_idle(node, pace=0.0, timeout=60).ok
+    assert node.unreported == ["after"]
+
+
+@pytest.mark.parametrize(("delay", "stays"), [(0.0, True), (0.4, False)])
+def test_the_dc_must_stay_idle_for_the_transition_delay(tmp_path, delay, stays):
+    assert idle.dc_stays_idle(ShellNode(tmp_path, [IDLE, IDLE, IDLE, BUSY]), delay, timeout=60) is stays
+
+
+@pytest.mark.parametrize(
+    ("state", "of_dc", "of_any"),
+    [(IDLE, False, False), ("", False, False), (BUSY, True, True), ("S_NOT_DC", True, False)],
+)
+def test_a_dc_that_has_resigned_is_busy_but_another_node_is_not(tmp_path, state, of_dc, of_any):
+    assert idle.dc_is_busy(ShellNode(tmp_path, [state])) is of_dc
+    assert idle.is_busy_state(state, of_dc=False) is of_any
+
+
+def test_a_node_that_does_not_answer_has_no_busy_dc():
+    engine = FakeEngine(on=["node1"])
+    engine.failures["run"] = ActionFailed("The node is gone.")
+    assert not idle.dc_is_busy(engine.node("node1"))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from typing import Final
@@ -16,6 +15,7 @@ from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_
 from labctl.cluster.removal import removal_command
 from labctl.errors import ActionFailed, TimedOut
 from labctl.probe.facts.cluster import FailedAction
+from labctl.probe.facts.corosync import parse_corosync
 from labctl.run import Result
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -148,9 +148,8 @@ class Cluster:
 
     def survives_a_loss(self) -> bool:
         """Whether the cluster keeps its quorum without one more node (corosync-quorumtool(8))."""
-        status = self.run("corosync-quorumtool", "-s", check=False).stdout
-        votes = dict(re.findall(r"^(Total votes|Quorum): +(\d+)", status, re.MULTILINE))
-        return int(votes.get("Total votes", 1)) > int(votes.get("Quorum", 0))
+        corosync = parse_corosync("", self.run("corosync-quorumtool", "-s", check=False).stdout, "")
+        return corosync is None or corosync.total_votes > corosync.needed
 
     def declare(self) -> None:
         """Put the resource into the CIB for direct calls, where Pacemaker neither probes nor starts it.

@@ -12,7 +12,8 @@ from ipaddress import ip_address
 from typing import Literal
 
 from labctl.description.model import Lab, NodeSpec
-from labctl.probe.facts import ClusterView, Facts, Listed, Membership, NodeFacts, authoritative_node
+from labctl.pacemaker.corosync_conf import NodelistEntry
+from labctl.probe.facts import ClusterView, Facts, Membership, NodeFacts, authoritative_node
 
 Kind = Literal["member", "remote", "guest"]
 
@@ -195,7 +196,7 @@ class _Machines:
             found.append(Entry(name, there, "member", listed.id, listed.addresses))
         return tuple(found) if any(one.machine == machine for one in found) else ()
 
-    def _running(self, listed: Listed) -> str:
+    def _running(self, listed: NodelistEntry) -> str:
         """The machine whose corosync runs as this node. Other clusters use the same ids."""
         for name, own in self._known.items():
             running = own.corosync
@@ -203,7 +204,7 @@ class _Machines:
                 return name
         return ""
 
-    def _name(self, listed: Listed, machine: str) -> str:
+    def _name(self, listed: NodelistEntry, machine: str) -> str:
         """As Pacemaker chooses it (lib/cluster/corosync.c, pcmk__corosync_name; else uname)."""
         names = [name for name in (listed.name, *listed.addresses[:1]) if name]
         if chosen := next((name for name in names if not _is_address(name)), ""):

@@ -9,6 +9,7 @@ from labctl.checks.result import CheckResult, in_node, judged, skipped
 from labctl.checks.roster import Roster
 from labctl.description.file.properties import replaced_values, wrong_properties
 from labctl.description.model import Lab, NodeSpec
+from labctl.pacemaker.corosync_conf import significant_lines
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.text import Text
 
@@ -35,8 +36,7 @@ def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
 
 def _settings(conf: str) -> tuple[str, ...]:
     """Its lines without comments and white space."""
-    lines = (" ".join(line.split()) for line in conf.splitlines())
-    return tuple(line for line in lines if line and not line.startswith("#"))
+    return tuple(" ".join(line.split()) for line in significant_lines(conf))
 
 
 def properties(roster: Roster, facts: Facts) -> CheckResult:

@@ -10,6 +10,7 @@ from labctl.cluster import state
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import LabError
 from labctl.pacemaker.idle import dc_is_busy
+from labctl.probe.facts.corosync import member_states
 
 log = logging.getLogger(__name__)
 
@@ -105,25 +106,3 @@ def _is_fencing(peer: Node) -> bool:
     except LabError:  # it has just answered; the next poll asks it again, or another peer
         return True
     return bool(view and view.being_fenced)
-
-
-def member_states(cmap: str) -> dict[str, bool]:
-    """Addresses of the nodes that are or were members, and whether they are now.
-
-    From `corosync-cmapctl runtime.members.`, whose lines look like
-    `runtime.members.2.ip (str) = r(0) ip(192.168.90.120)` and
-    `runtime.members.2.status (str) = joined` (cmap_keys(7)).
-    """
-    addresses: dict[str, list[str]] = {}
-    joined: set[str] = set()
-    for line in cmap.splitlines():
-        key, _, value = line.partition(" = ")
-        parts = key.split(" ")[0].split(".")
-        if len(parts) == 4 and parts[3] == "ip":
-            addresses[parts[2]] = [word[3:-1] for word in value.split() if word.startswith("ip(")]
-        elif len(parts) == 4 and parts[3] == "status" and value == "joined":
-            joined.add(parts[2])
-    known: dict[str, bool] = {}
-    for member, own in addresses.items():
-        known |= {address: member in joined or known.get(address, False) for address in own}
-    return known

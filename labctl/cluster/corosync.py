@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from labctl.description.model import Lab
+from labctl.pacemaker.corosync_conf import section
 
 TOKEN_MS = 3000  # corosync's own
 # A link counts as up after two pongs. At the default interval, a quarter of the token, that is
@@ -29,7 +28,7 @@ NOT_REAL_TIME = (("sched_rr", "no"), ("priority", -5))
 def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
     """The whole file. ring N is lab.cluster.links[N], by address: no name can be resolved wrongly.
 
-    The parser requires every opening brace at the end of its line.
+    The layout must stay as it is: labctl.lab.amend takes a node's file that differs for one that was edited.
     """
     totem: list[tuple[str, object]] = [
         ("version", 2),
@@ -55,24 +54,22 @@ def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
     timers: list[tuple[str, object]] = [("knet_ping_interval", ping_ms)]
     if token_ms // 2 < SHORTEST_TIMER_MS:
         timers.append(("knet_ping_timeout", SHORTEST_TIMER_MS))
-    interfaces = [
-        _section("interface", [("linknumber", n), *timers], indent=1) for n, _ in enumerate(lab.cluster.links)
-    ]
+    interfaces = [section("interface", [("linknumber", n), *timers]) for n in range(len(lab.cluster.links))]
     totem = list({**dict(totem), **{str(name): value for name, value in lab.cluster.totem.items()}}.items())
     nodes = []
     for node in lab.nodes:
         links = [(f"ring{n}_addr", node.address(link)) for n, link in enumerate(lab.cluster.links)]
         identity = [("name", node.member_name), ("nodeid", node.corosync_id)]
         votes = [] if node.votes == 1 else [("quorum_votes", node.votes)]
-        nodes.append(_section("node", [*links, *identity, *votes], indent=1))
+        nodes.append(section("node", [*links, *identity, *votes]))
     logging = [("to_logfile", "yes"), ("logfile", logfile), ("to_syslog", "yes"), ("timestamp", "on")]
     return "\n".join(
         [
-            _section("totem", totem)[:-2] + "\n" + "\n".join(interfaces) + "}\n",
-            "nodelist {\n" + "\n".join(nodes) + "}\n",
-            _section("quorum", _quorum(lab)),
-            _section("logging", logging),
-            *([_section("system", NOT_REAL_TIME)] if lab.is_large and lab.has_containers else []),
+            section("totem", totem, interfaces),
+            section("nodelist", children=nodes),
+            section("quorum", _quorum(lab)),
+            section("logging", logging),
+            *([section("system", NOT_REAL_TIME)] if lab.is_large and lab.has_containers else []),
         ]
     )
 
@@ -86,9 +83,3 @@ def _quorum(lab: Lab) -> list[tuple[str, object]]:
         options["wait_for_all"] = 1
     options.update(lab.cluster.quorum.items())
     return list(options.items())
-
-
-def _section(name: str, pairs: Sequence[tuple[str, object]], *, indent: int = 0) -> str:
-    outer, inner = "    " * indent, "    " * (indent + 1)
-    body = "".join(f"{inner}{key}: {value}\n" for key, value in pairs)
-    return f"{outer}{name} {{\n{body}{outer}}}\n"

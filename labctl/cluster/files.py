@@ -19,13 +19,14 @@ from labctl.cluster.secrets import Secrets
 from labctl.cluster.stubs import agent_files
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import File, at_boot
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
 # Both families' images give hacluster:haclient these ids (RHEL's own, images/*/family.sh).
 HACLUSTER = 189
 HACLIENT = 189
 CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
 KNOWN_HOSTS, PCS_USERS = PCS_FILES = ("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf")
-SHARED = ("/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # by all members
+SHARED = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # by all members
 QNETD = "corosync-qnetd.service"
 # Debian 12's Booth asks the kernel for its IPv6 addresses first. Since Linux 6.9 the end of the list comes in
 # the same message as the addresses, and Booth waits for it forever (ClusterLabs/booth, commit 7d93365).
@@ -195,7 +196,7 @@ def cluster_files(
     """
     conf = corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)
     files = [
-        _text("/etc/corosync/corosync.conf", conf),
+        _text(COROSYNC_CONF, conf),
         File("/etc/corosync/authkey", secrets.corosync_key, mode=0o400),
         *pacemaker_key_files(secrets.pacemaker_key),
         *map(at_boot, CLUSTER_UNITS),

@@ -20,10 +20,10 @@ from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Changes, Component
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from labctl.text import ProgressCallback, Text
 
 SECONDS: Final = 60.0
-COROSYNC: Final = "/etc/corosync/corosync.conf"
 
 
 def planned(changes: Changes | None, until: Until) -> list[Action]:
@@ -113,7 +113,7 @@ def _daemon(context: Context, _: Lab) -> None:
 
 def _corosync(context: Context, _: Lab) -> None:
     """corosync reads its file again while it runs (corosync.conf(5))."""
-    new = File(COROSYNC, _conf(context, context.lab))
+    new = File(COROSYNC_CONF, _conf(context, context.lab))
     _everywhere(context, lambda node, _: node.put([new]))
     member(context).run(["corosync-cfgtool", "-R"], timeout=SECONDS)
 
@@ -122,12 +122,12 @@ def _is_edited(context: Context, before: Lab) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
     ours = {_conf(context, lab) for lab in (before, context.lab)}
     nodes = [context.engine.node(node.name) for node in context.lab.nodes]
-    return any(_is_removed(node) or node.get(COROSYNC) not in ours for node in nodes)
+    return any(_is_removed(node) or node.get(COROSYNC_CONF) not in ours for node in nodes)
 
 
 def _is_removed(node: Node) -> bool:
     """`pcs cluster node remove` deletes the node's corosync.conf."""
-    return not node.run(["sh", "-c", f"test -e {COROSYNC}"], timeout=SECONDS, check=False).ok
+    return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=SECONDS, check=False).ok
 
 
 def _conf(context: Context, lab: Lab) -> bytes:

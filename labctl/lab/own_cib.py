@@ -15,6 +15,7 @@ from labctl.engine.base import Node
 from labctl.errors import TimedOut
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
 from labctl.pacemaker.idle import dc_stays_idle
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -80,7 +81,9 @@ def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
 
 def _add_quorum_device(context: Context, node: Node) -> None:
     device = context.lab.cluster.quorum_device
-    if device is None or b"device {" in node.get("/etc/corosync/corosync.conf"):
+    if device is None:
+        return
+    if parse_corosync_conf(node.get(COROSYNC_CONF).decode(errors="replace")).has("quorum.device"):
         return
     for machine in context.lab.nodes:
         await_pcsd(context.engine.node(machine.name))

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import get_args
 
 from labctl.description.sections import QuorumOption, TotemOption
 from labctl.description.values import NODE_CHOICE
 from labctl.errors import BadFile
-from labctl.probe.facts.membership import conf_sections
+from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, significant_lines, unsigned
 from labctl.text import Text
 from labctl.twin.report import Report
 
 MAX_LINKS = 8
 MAX_LINES = 2000
+MAX_VOTES = 1000
 # Key in the lab file, and its range there.
 TOKEN = {"token": ("token_ms", 100, 600_000), "token_coefficient": ("token_coefficient_ms", 0, 60_000)}
 # The lab's own corosync.conf has these, too.
@@ -25,22 +26,12 @@ SAME = {
 }  # fmt: skip
 
 
-@dataclass(frozen=True)
-class Listed:
-    """An entry of the nodelist. id: 0 if it has none."""
-
-    name: str
-    id: int
-    votes: int
-    addresses: tuple[str, ...]
-
-
 @dataclass
 class Settings:
     """cluster: further keys of x-lab.cluster. quorum_device: None without one."""
 
     name: str = ""
-    nodes: list[Listed] = field(default_factory=list)
+    nodes: list[NodelistEntry] = field(default_factory=list)
     cluster: dict[str, int] = field(default_factory=dict)
     quorum: dict[str, str] = field(default_factory=dict)
     totem: dict[str, int] = field(default_factory=dict)
@@ -53,10 +44,8 @@ class Settings:
 
 def read(text: str, report: Report) -> Settings:
     """Raises BadFile."""
-    lines = [line.strip() for line in text.splitlines() if not line.lstrip().startswith("#")]
-    balanced = sum(line.endswith("{") for line in lines) == lines.count("}")
-    sections = list(conf_sections(text)) if balanced and len(lines) <= MAX_LINES else []
-    if "totem" not in dict(sections):
+    conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
+    if not (conf.is_complete and conf.has("totem")):
         raise BadFile(
             Text("The corosync.conf is incomplete, or it is another kind of file."),
             details=Text(
@@ -65,12 +54,12 @@ def read(text: str, report: Report) -> Settings:
             fix=Text("Copy /etc/corosync/corosync.conf from a cluster node."),
             code="import.invalid_corosync_conf",
         )
-    settings = Settings()
-    if any(path == "quorum.device" and values.get("model") == "net" for path, values in sections):
+    nodes = [replace(node, votes=1) if node.votes > MAX_VOTES else node for node in conf.nodelist]
+    settings = Settings(nodes=nodes)
+    if conf.value("quorum.device", "model") == "net":
         settings.quorum_device = {}
-    for path, values in sections:
+    for path, values in conf.sections:
         if path == "nodelist.node":
-            settings.nodes.append(_listed(values))
             continue
         for key, value in values.items():
             if not _keep(settings, path, key, value) and (f"{path}.{key}", value) not in SAME:
@@ -80,7 +69,7 @@ def read(text: str, report: Report) -> Settings:
 
 
 def _keep(settings: Settings, path: str, key: str, value: str) -> bool:
-    number, device = _number(value), settings.quorum_device
+    number, device = unsigned(value), settings.quorum_device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value
     elif path == "totem" and key in TOKEN and TOKEN[key][1] <= number <= TOKEN[key][2]:
@@ -97,19 +86,3 @@ def _keep(settings: Settings, path: str, key: str, value: str) -> bool:
     else:
         return False
     return True
-
-
-def _listed(values: dict[str, str]) -> Listed:
-    rings = sorted(key for key in values if re.fullmatch(r"ring\d_addr", key))
-    votes = _number(values.get("quorum_votes", ""))
-    return Listed(
-        name=values.get("name", ""),
-        id=max(_number(values.get("nodeid", "")), 0),
-        votes=votes if 0 <= votes <= 1000 else 1,
-        addresses=tuple(values[key] for key in rings),
-    )
-
-
-def _number(value: str) -> int:
-    """An unsigned number of 32 bits; -1 for anything else."""
-    return int(value) if re.fullmatch(r"[0-9]{1,10}", value) and int(value) < 2**32 else -1

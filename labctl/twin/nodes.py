@@ -13,8 +13,9 @@ from labctl.cibfile.elements import REMOTE_AGENT, Configuration
 from labctl.description.sections import MAX_NODES, MIN_NODES
 from labctl.description.values import COROSYNC_NAME, MAX_NODE_ID
 from labctl.errors import BadFile
+from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.text import Joined, Text, printable
-from labctl.twin.corosync import Listed, Settings
+from labctl.twin.corosync import Settings
 from labctl.twin.report import Report
 
 LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
@@ -93,14 +94,17 @@ def machines(configuration: Configuration, corosync: Settings, report: Report) -
 
 
 def _members(
-    configuration: Configuration, nodes: Sequence[ET.Element], nodelist: Sequence[Listed], report: Report
-) -> dict[ET.Element, Listed | None]:
+    configuration: Configuration,
+    nodes: Sequence[ET.Element],
+    nodelist: Sequence[NodelistEntry],
+    report: Report,
+) -> dict[ET.Element, NodelistEntry | None]:
     """corosync's nodelist decides who is a member: a CIB also remembers removed nodes, or has none yet."""
     if not nodelist:
         return dict.fromkeys(nodes)
     by_id = {node.get("id"): node for node in nodes}
     by_name = {node.get("uname", "").lower(): node for node in nodes}
-    found: dict[ET.Element, Listed | None] = {}
+    found: dict[ET.Element, NodelistEntry | None] = {}
     for entry in nodelist:
         name = entry.name or "".join(entry.addresses[:1])
         node = by_name.get(name.lower(), None if entry.name else by_id.get(str(entry.id)))

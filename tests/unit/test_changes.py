@@ -20,6 +20,7 @@ from labctl.lab.options import Options, settled
 from labctl.lab.plan import Do, Until
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
@@ -131,7 +132,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     made = secrets.load_or_make(paths.secrets, "x")
     conf = corosync_conf(before, cluster_uuid=made.cluster_uuid, logfile="/log").encode()
     for node in ("node1", "node2"):
-        engine.node(node).put([File(amend.COROSYNC, conf)])
+        engine.node(node).put([File(COROSYNC_CONF, conf)])
     monkeypatch.setattr(amend, "prepare", lambda *_: None)
     monkeypatch.setattr(amend.daemon, "renew", lambda *_: None)
     context = SimpleNamespace(
@@ -152,12 +153,12 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
         "stonith-enabled",
     ]
     assert b"node1 db" in engine.node("node2").get("/etc/hosts")
-    assert b"ring1_addr" in engine.node("node2").get(amend.COROSYNC)
-    engine.node("node2").put([File(amend.COROSYNC, b"by hand")])
+    assert b"ring1_addr" in engine.node("node2").get(COROSYNC_CONF)
+    engine.node("node2").put([File(COROSYNC_CONF, b"by hand")])
     notes: list[str] = []
     left = amend.amend(now.changes, context, before, notes.append)
     assert "x-lab.cluster.token_ms" in notes[0]
-    assert engine.node("node2").get(amend.COROSYNC) == b"by hand"
+    assert engine.node("node2").get(COROSYNC_CONF) == b"by hand"
     assert now.without(change(BASE, nodes=2), left).lab.cluster.token_ms is None
 
 

@@ -9,7 +9,6 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.cluster import secrets
-from labctl.cluster.boot_gate import member_states
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import base_files, chrony_conf, cluster_files
@@ -18,6 +17,7 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File
 from labctl.errors import BadFile
+from labctl.probe.facts.corosync import member_states
 from tests.rig.errors import raises_code
 
 EMPTY = (

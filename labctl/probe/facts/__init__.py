@@ -22,11 +22,11 @@ from labctl.probe.facts.configuration import (
     parse_cib,
     parse_configuration,
 )
-from labctl.probe.facts.corosync import Corosync, Link, parse_corosync
+from labctl.probe.facts.corosync import Corosync, CorosyncLink, parse_corosync
 from labctl.probe.facts.disks import DataTestFacts, DiskFacts, StorageFacts, TargetFacts
 from labctl.probe.facts.elements import PROMOTED, UNPROMOTED
 from labctl.probe.facts.history import OF_NODES, Event, history
-from labctl.probe.facts.membership import Connection, Listed, Membership, parse_connections, parse_hosts
+from labctl.probe.facts.membership import Connection, Membership, parse_connections, parse_hosts
 from labctl.probe.facts.node import (
     FORMAT,
     TIMED_OUT,
@@ -53,6 +53,7 @@ __all__ = [
     "Configuration",
     "Connection",
     "Corosync",
+    "CorosyncLink",
     "DataTestFacts",
     "Dependency",
     "DiskFacts",
@@ -63,8 +64,6 @@ __all__ = [
     "FenceDevice",
     "FenceSetup",
     "Fencing",
-    "Link",
-    "Listed",
     "Location",
     "Membership",
     "Nic",

@@ -6,9 +6,11 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from labctl.pacemaker.corosync_conf import nodelist_entry
+
 
 @dataclass(frozen=True)
-class Link:
+class CorosyncLink:
     """One link: its number, the node's own address or name, and the state of each peer by node id.
 
     States are corosync's words: "localhost", "connected", "disconnected".
@@ -30,7 +32,7 @@ class Corosync:
     id: this node's.  votes: the sum of the nodelist's quorum_votes.
     """
 
-    links: tuple[Link, ...] = ()
+    links: tuple[CorosyncLink, ...] = ()
     quorate: bool | None = None
     expected_votes: int = 0
     total_votes: int = 0
@@ -53,17 +55,17 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
     """None when not one of the three tools got an answer from the daemon."""
     if not (links.strip() or "Node ID:" in quorum or cmap.strip()):
         return None
-    values = dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", cmap, re.MULTILINE))
-    nodelist = _nodelist(values)
+    values = _cmap_values(cmap)
+    entries = [nodelist_entry(node) for node in _numbered(values, "nodelist.node")]
+    nodelist = {node.id: (node.name or "".join(node.addresses[:1]), node.addresses) for node in entries}
     fields = dict(re.findall(r"^([A-Z][\w ]+): +(.*?) *$", quorum, re.MULTILINE))
-    own, found = _number(fields.get("Node ID", "")), _links(links)
+    own, own_links = _number(fields.get("Node ID", "")), _links(links)
     if re.search(r"transport udpu?$", links, re.MULTILINE):
         # These report a peer's address as their link's (exec/totemudpu.c, totemudpu_nodestatus_get).
         rings = nodelist.get(own, ("", ()))[1]
-        found = tuple(replace(link, address=rings[0] if rings else "") for link in found)
-    weights = [_number(value) for key, value in values.items() if key.endswith(".quorum_votes")]
+        own_links = tuple(replace(link, address=rings[0] if rings else "") for link in own_links)
     return Corosync(
-        links=found,
+        links=own_links,
         quorate={"Yes": True, "No": False}.get(fields.get("Quorate", "")),
         expected_votes=_number(fields.get("Expected votes", "")),
         total_votes=_number(fields.get("Total votes", "")),
@@ -74,19 +76,46 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
         flags=frozenset(fields.get("Flags", "").split()),
         device=values.get("quorum.device.model", ""),
         id=own,
-        votes=sum(weights) + len(nodelist) - len(weights),
+        votes=sum(node.votes for node in entries),
     )
 
 
-def _links(text: str) -> tuple[Link, ...]:
-    found = []
+def member_states(cmap: str) -> dict[str, bool]:
+    """Addresses of the nodes that are or were members, and whether they are now.
+
+    From `corosync-cmapctl runtime.members.`, whose lines look like
+    `runtime.members.2.ip (str) = r(0) ip(192.168.90.120)` and
+    `runtime.members.2.status (str) = joined` (cmap_keys(7)).
+    """
+    states: dict[str, bool] = {}
+    for member in _numbered(_cmap_values(cmap), "runtime.members"):
+        for address in re.findall(r"\bip\((\S+)\)", member.get("ip", "")):
+            states[address] = member.get("status") == "joined" or states.get(address, False)
+    return states
+
+
+def _cmap_values(cmap: str) -> dict[str, str]:
+    return dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", cmap, re.MULTILINE))
+
+
+def _numbered(values: Mapping[str, str], prefix: str) -> list[dict[str, str]]:
+    """The keys PREFIX.NUMBER.KEY as one dictionary for each number, in their order."""
+    groups: dict[int, dict[str, str]] = {}
+    for path, value in values.items():
+        if parts := re.fullmatch(rf"{re.escape(prefix)}\.(\d+)\.(.+)", path):
+            groups.setdefault(int(parts[1]), {})[parts[2]] = value
+    return [groups[number] for number in sorted(groups)]
+
+
+def _links(text: str) -> tuple[CorosyncLink, ...]:
+    links = []
     # "LINK ID 0 udp" starts a link; older releases leave the transport out.
     for part in re.split(r"^LINK ID ", text, flags=re.MULTILINE)[1:]:
         address = re.search(r"addr\s*=\s*(\S+)", part)
         rows = re.findall(r"nodeid:\s*(\d+):\s*([a-z ]+?)\s*$", part, re.MULTILINE)
         peers = {int(node): state for node, state in rows}
-        found.append(Link(_number(part), address[1] if address else "", peers))
-    return tuple(found)
+        links.append(CorosyncLink(_number(part), address[1] if address else "", peers))
+    return tuple(links)
 
 
 def _members(quorum: str) -> dict[int, str]:
@@ -99,17 +128,6 @@ def _members(quorum: str) -> dict[int, str]:
     more = r"(?: \[.*\])?(?: \(local\))?"
     rows = re.findall(rf"^ +(\d+) +\d+ +{device}(\S+){more}\s*$", table, re.MULTILINE)
     return {int(number): name for number, name in rows if number != "0"}
-
-
-def _nodelist(values: Mapping[str, str]) -> dict[int, tuple[str, tuple[str, ...]]]:
-    paths = sorted({int(key.split(".")[2]) for key in values if re.match(r"nodelist\.node\.\d+\.", key)})
-    found = {}
-    for place in paths:
-        here = f"nodelist.node.{place}."
-        rings = sorted(key for key in values if re.fullmatch(re.escape(here) + r"ring\d_addr", key))
-        name = values.get(here + "name", values.get(here + "ring0_addr", ""))
-        found[_number(values.get(here + "nodeid", "0"))] = (name, tuple(values[key] for key in rings))
-    return found
 
 
 def _number(text: str) -> int:

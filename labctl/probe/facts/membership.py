@@ -2,22 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from labctl.cibfile.elements import REMOTE_AGENT
+from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf
 from labctl.probe.facts.cluster import ClusterView
 from labctl.probe.facts.corosync import Corosync
 from labctl.probe.facts.elements import read_configuration
-
-
-@dataclass(frozen=True)
-class Listed:
-    """An entry of corosync's nodelist. name: "" and id: 0 if it has none. addresses: or names, by link."""
-
-    name: str
-    id: int
-    addresses: tuple[str, ...]
 
 
 @dataclass(frozen=True)
@@ -47,27 +39,25 @@ class Membership:
     @property
     def cluster_name(self) -> str:
         running = self.corosync.cluster_name if self.corosync else ""
-        named = (
-            values.get("cluster_name", "") for path, values in conf_sections(self.conf) if path == "totem"
-        )
-        return running or next(named, "")
+        return running or parse_corosync_conf(self.conf).value("totem", "cluster_name")
 
     @property
-    def nodelist(self) -> tuple[Listed, ...]:
+    def nodelist(self) -> tuple[NodelistEntry, ...]:
         """That of the running corosync, which may not have read the file again; else that of the file."""
         if self.corosync and self.corosync.nodelist:
-            return tuple(Listed(name, id_, rings) for id_, (name, rings) in self.corosync.nodelist.items())
-        return tuple(_listed(values) for path, values in conf_sections(self.conf) if path == "nodelist.node")
+            running = self.corosync.nodelist.items()
+            return tuple(NodelistEntry(name, id_, addresses) for id_, (name, addresses) in running)
+        return parse_corosync_conf(self.conf).nodelist
 
 
 def parse_hosts(text: str) -> dict[str, str]:
     """Each name's first address, which is the one that the resolver returns first."""
-    found: dict[str, str] = {}
+    addresses: dict[str, str] = {}
     for line in text.splitlines():
         address, *names = line.partition("#")[0].split() or [""]
         for name in names:
-            found.setdefault(name.lower(), address)
-    return found
+            addresses.setdefault(name.lower(), address)
+    return addresses
 
 
 def parse_connections(cib: str) -> tuple[Connection, ...]:
@@ -87,27 +77,3 @@ def parse_connections(cib: str) -> tuple[Connection, ...]:
         elif guest := meta.get("remote-node"):
             connections.append(Connection(guest, meta.get("remote-addr") or guest, guest=True))
     return tuple(connections)
-
-
-def _listed(values: Mapping[str, str]) -> Listed:
-    rings = sorted(key for key in values if key.startswith("ring") and key.endswith("_addr"))
-    number = values.get("nodeid", "")
-    return Listed(
-        values.get("name", ""), int(number) if number.isdecimal() else 0, tuple(values[key] for key in rings)
-    )
-
-
-def conf_sections(conf: str) -> Iterator[tuple[str, dict[str, str]]]:
-    """Each section's dotted path and own values. corosync reads one brace or value per line."""
-    opened: list[tuple[str, dict[str, str]]] = []
-    for line in map(str.strip, conf.splitlines()):
-        key, colon, value = line.partition(":")
-        if line.startswith("#"):
-            continue
-        if line.endswith("{"):
-            opened.append((line[:-1].strip(), {}))
-        elif line == "}" and opened:
-            yield ".".join(name for name, _ in opened), opened[-1][1]
-            opened.pop()
-        elif colon and opened:
-            opened[-1][1][key.strip()] = value.strip()

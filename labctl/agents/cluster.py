@@ -14,6 +14,7 @@ from labctl.agents.observation import Observation, observe
 from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
 from labctl.cluster.removal import removal_command
 from labctl.errors import ActionFailed, TimedOut
+from labctl.pacemaker.commands import COROSYNC_TOOLS
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.corosync import parse_corosync
 from labctl.run import Result
@@ -148,7 +149,7 @@ class Cluster:
 
     def survives_a_loss(self) -> bool:
         """Whether the cluster keeps its quorum without one more node (corosync-quorumtool(8))."""
-        corosync = parse_corosync("", self.run("corosync-quorumtool", "-s", check=False).stdout, "")
+        corosync = parse_corosync("", self.run(*COROSYNC_TOOLS["quorum"], check=False).stdout, "")
         return corosync is None or corosync.total_votes > corosync.needed
 
     def declare(self) -> None:

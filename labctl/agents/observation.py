@@ -16,6 +16,7 @@ from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.resource import CLONE_ID, ID, Configuration, is_ours
 from labctl.engine.base import Engine
 from labctl.errors import LabError
+from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.elements import PROMOTED, parse
@@ -23,7 +24,7 @@ from labctl.probe.facts.elements import PROMOTED, parse
 QUERY_SECONDS: Final = 15.0
 PENDING: Final = -1  # the call id of an unfinished action
 SEPARATOR: Final = "<!-- CIB -->"
-QUERY: Final = f"crm_mon --output-as=xml --inactive && echo '{SEPARATOR}' && cibadmin --query"
+QUERY: Final = f"{CRM_MON_SHELL} && echo '{SEPARATOR}' && cibadmin --query"
 SCHEDULE_SEPARATOR: Final = "<!-- status -->"
 # First, so that the status is not older than the scheduler's verdict.
 SCHEDULE: Final = f"crm_simulate --live-check --run --output-as=xml && echo '{SCHEDULE_SEPARATOR}' && "
@@ -176,8 +177,8 @@ def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> 
     for name in names:
         with contextlib.suppress(LabError):
             answer = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS)
-            if found := parse_observation(name, answer.stdout):
-                return found
+            if state := parse_observation(name, answer.stdout):
+                return state
     return None
 
 

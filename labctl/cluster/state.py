@@ -10,6 +10,8 @@ from dataclasses import dataclass, field, replace
 
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import ActionFailed, LabError
+from labctl.pacemaker.commands import CRM_MON_SHELL
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from labctl.probe.facts import (
     ClusterView,
     Membership,
@@ -47,9 +49,9 @@ JOBS
     [ -n "$early" ] || case $(systemctl is-system-running) in running|degraded|starting) break ;; esac
   fi
 """
-FORMED = r"""
+FORMED = rf"""
   systemctl -q is-active pacemaker || break
-  seen=$(crm_mon --output-as=xml 2>/dev/null)
+  seen=$({CRM_MON_SHELL} 2>/dev/null)
   printf '%s\n' "$seen" | grep -q 'with_quorum="true"' &&
     ! printf '%s\n' "$seen" | grep '<node ' | grep -v 'type="remote"' |
       grep -qE '(online="false"|pending="true"|unclean="true")' &&
@@ -60,10 +62,10 @@ FORMED = r"""
 FENCING = r"""! printf '%s\n' "$seen" | grep 'agent="stonith:' | grep -qE '(role="Stopped"|pending="[^M])'"""
 
 # corosync.conf, /etc/hosts, crm_mon's XML, and the resources if some of them are remote nodes.
-MEMBERSHIP = r"""
-[ -e /etc/corosync/corosync.conf ] || exit 0
-sed 's/^/conf /' /etc/corosync/corosync.conf; echo; sed 's/^/hosts /' /etc/hosts; echo
-seen=$(crm_mon --output-as=xml --inactive 2>/dev/null)
+MEMBERSHIP = rf"""
+[ -e {COROSYNC_CONF} ] || exit 0
+sed 's/^/conf /' {COROSYNC_CONF}; echo; sed 's/^/hosts /' /etc/hosts; echo
+seen=$({CRM_MON_SHELL} 2>/dev/null)
 printf 'xml\n%s\n' "$seen"
 case $seen in *'type="remote"'*) echo cib; cibadmin --query --scope=resources 2>/dev/null ;; esac
 exit 0

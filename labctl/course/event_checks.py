@@ -12,7 +12,7 @@ from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import Observation, silent
-from labctl.course.journal import Record
+from labctl.course.journal import ExerciseEvent
 from labctl.course.scheduler import primitives_of
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
@@ -76,7 +76,7 @@ def _resolver(env: ExerciseEnv, check: EventsCheck, members: Sequence[str]) -> R
 
 
 def differences(
-    records: Sequence[Record],
+    records: Sequence[ExerciseEvent],
     happened: Sequence[EventPattern],
     never: Sequence[EventPattern],
     resolve: Resolver,
@@ -99,7 +99,7 @@ def differences(
             yield _sentence(forbidden[0])
 
 
-def _fits(record: Record, pattern: EventPattern, resolve: Resolver) -> bool:
+def _fits(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
     return (
         _same_kind(record, pattern, resolve)
         and (not pattern.node or record.node in pattern.node)
@@ -108,7 +108,7 @@ def _fits(record: Record, pattern: EventPattern, resolve: Resolver) -> bool:
     )
 
 
-def _same_kind(record: Record, pattern: EventPattern, resolve: Resolver) -> bool:
+def _same_kind(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
     event = record.event
     return (
         event.kind == pattern.event
@@ -118,7 +118,7 @@ def _same_kind(record: Record, pattern: EventPattern, resolve: Resolver) -> bool
 
 
 def _missing(
-    records: Sequence[Record], pattern: EventPattern, previous: EventPattern | None, resolve: Resolver
+    records: Sequence[ExerciseEvent], pattern: EventPattern, previous: EventPattern | None, resolve: Resolver
 ) -> str:
     text = (
         Text("no {event} after the {previous}", event=_noun(pattern), previous=_noun(previous))
@@ -157,7 +157,7 @@ def _noun(pattern: EventPattern) -> str:
     return text
 
 
-def _sentence(record: Record) -> str:
+def _sentence(record: ExerciseEvent) -> str:
     event = record.event
     if event.kind != "logged":
         return sentence(event)

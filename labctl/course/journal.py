@@ -18,7 +18,17 @@ from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.errors import LabError
-from labctl.probe.facts.history import LINE, OF_NODES, RESULT, Event, merged, read
+from labctl.pacemaker.commands import JOURNAL
+from labctl.probe.facts.history import (
+    EVENT_MARKERS,
+    OF_NODES,
+    PLACEMENT_MARKERS,
+    Event,
+    merged,
+    read_events,
+    read_messages,
+    read_placements,
+)
 from labctl.threads import ThreadPool
 
 log = logging.getLogger(__name__)
@@ -29,23 +39,15 @@ STARTED = re.compile(r"Exercise \S+ started")
 TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
 # The sync keeps the line if a virtual machine loses power right afterwards.
 WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
-CLUSTER_PROGRAMS = ("corosync", "pacemaker-controld", "pacemaker-schedulerd")
-CLUSTER_LINES = (
-    r"Result of | was terminated | will be fenced| is unclean: |Actions: "
-    r"|QUORUM. Members|primary component|starting up"
-)
-# $0 selects the lines; grep exits with 1 if there are none.
-READ = 'set -o pipefail; journalctl --no-pager -q -o short-unix "$@" | { grep -aE "$0" || [ $? = 1 ]; }'
-# The scheduler's summary of a transition (lib/pacemaker/pcmk_output.c, rsc_action_item()).
-LEAVES = re.compile(r"Actions: (?:Move|Stop|Recover) +([^\s:]+)\S* +\( *(?:[A-Z][a-z]+ )?(\S+)")
-ACTIVE = frozenset({"ok", "promoted", "master"})  # results of a probe
+# $0 has the markers, one on each line; grep exits with 1 if it selects nothing.
+READ = 'set -o pipefail; "$@" | { grep -aF "$0" || [ $? = 1 ]; }'
 
 
 @dataclass(frozen=True)
-class Record:
+class ExerciseEvent:
     """An event and its circumstances.
 
-    event: its kind may also be "logged"; then `about` is the program and `reason` the message.
+    event: its kind may also be "logged" (read_messages).
     node: the lab's name of the node on which it happened, or which it is about.
     running: the resources that were active on that node just before.
     """
@@ -98,9 +100,8 @@ def _write(env: ExerciseEnv, exercise: Exercise, line: str) -> None:
 def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:
     """A node's cluster events, and all lines of these programs. Raises LabError."""
     wanted = (TAG, *programs)
-    selected = "|".join([CLUSTER_LINES, *(rf" {name}\[" for name in wanted)])
-    identifiers = [f"--identifier={name}" for name in dict.fromkeys((*CLUSTER_PROGRAMS, *wanted))]
-    argv = ["bash", "-c", READ, selected, *identifiers]
+    markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in wanted)])
+    argv = ["bash", "-c", READ, markers, *JOURNAL, *(f"--identifier={name}" for name in wanted)]
     return env.node(node).run(argv, timeout=SECONDS).stdout.splitlines()
 
 
@@ -108,50 +109,42 @@ def records(
     journals: Mapping[str, list[str]],
     members: Mapping[str, Mapping[int, str]],
     programs: Collection[str] = (),
-) -> list[Record]:
+) -> list[ExerciseEvent]:
     """The events since the exercise's start, oldest first, without those that proofs caused.
 
     journals: lines by node.  members: for each node, the names of its cluster's nodes by corosync's id.
     programs: those whose lines become "logged" events.
     """
-    found = [
+    reports = [
         (event, node)
         for node, lines in journals.items()
-        for event in (*read(lines, members.get(node, {})), *_other_events(node, lines, {TAG, *programs}))
+        for event in (
+            *read_events(lines, members.get(node, {})),
+            *read_messages(node, lines, {TAG, *programs}),
+            *read_placements(lines),
+        )
     ]
-    marks = [event for event, _ in found if (event.kind, event.about) == ("logged", TAG)]
+    marks = [event for event, _ in reports if (event.kind, event.about) == ("logged", TAG)]
     start = max((mark.at for mark in marks if STARTED.fullmatch(mark.reason)), default=0.0)
     tests = [(float(since[1]), mark.at) for mark in marks if (since := TESTED.fullmatch(mark.reason))]
     return [
         record
-        for record in _with_running(starmap(_record, merged(found)))
+        for record in _with_running(starmap(_record, merged(reports)))
         if record.event.at > start and not any(begin <= record.event.at <= end for begin, end in tests)
     ]
 
 
-def _other_events(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[Event]:
-    """The lines of these programs, and what probes and the scheduler report about where resources are."""
-    for line in filter(None, map(LINE.match, lines)):
-        at, words = float(line["at"]), line["words"]
-        if line["program"] in programs:
-            yield Event(at, "logged", line["program"], node, reason=line[0].partition("]: ")[2].strip())
-        if (result := RESULT.match(words)) and result[1] == "probe":
-            yield Event(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
-        elif leaves := LEAVES.match(words):
-            yield Event(at, "leaves", leaves[1], leaves[2])
-
-
-def _record(event: Event, reporter: str) -> Record:
+def _record(event: Event, reporter: str) -> ExerciseEvent:
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
-        return Record(replace(event, about=reporter), reporter)
-    return Record(event, _short(event.about if event.kind in OF_NODES else event.node))
+        return ExerciseEvent(replace(event, about=reporter), reporter)
+    return ExerciseEvent(event, _short(event.about if event.kind in OF_NODES else event.node))
 
 
-def _with_running(found: Iterable[Record]) -> Iterator[Record]:
+def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
     """Follow the resources from node to node, and drop the events that serve only that."""
     running: dict[str, set[str]] = {}
     unclean: set[str] = set()
-    for record in found:
+    for record in ordered:
         kind, resource = record.event.kind, record.event.about
         here = running.setdefault(record.node, set())
         if kind not in ("active", "inactive", "leaves", "to-fence"):

@@ -14,6 +14,7 @@ from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
 from labctl.lab.observe import current_rosters
+from labctl.pacemaker.commands import CRM_MON
 from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView, parse_crm_mon
 from labctl.run import Result
@@ -74,7 +75,7 @@ class Members:
 
     def view(self) -> ClusterView | None:
         """Return the cluster state. Raises ActionFailed if no Pacemaker responds."""
-        return parse_crm_mon(self.run("crm_mon", "--output-as=xml").stdout)
+        return parse_crm_mon(self.run(*CRM_MON).stdout)
 
     def await_cluster(self) -> None:
         """Wait until the cluster has quorum and a DC. Raises TimedOut."""

@@ -19,6 +19,7 @@ from labctl.engine.base import UNITS, WANTS, File, at_boot
 from labctl.engine.pace import Pace
 from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
+from labctl.pacemaker.commands import CRM_MON
 from labctl.storage import saveconfig
 from labctl.storage.base import NONE
 from labctl.text import Text
@@ -49,7 +50,9 @@ Nice=-5
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     """Copy the programs to all nodes and start the tracers, which also start at boot."""
     pace = members.engine.pace
-    data = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
+    data = json.dumps(
+        {"until": time.time() + MAX_SECONDS * pace, "pace": pace, "crm_mon": CRM_MON, "evidence": evidence}
+    )
     files = [
         File(f"{DIRECTORY}/log", scripts.source("drill_agent.sh").encode(), 0o755),
         File(f"{DIRECTORY}/drill_log.py", scripts.source("drill_log.py").encode()),

@@ -13,7 +13,9 @@ from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
 from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
+from labctl.pacemaker.commands import FOR_GUEST
 from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
+from labctl.probe.facts.history import EVENT_MARKERS
 from labctl.text import Joined, Text
 from labctl.threads import ThreadPool
 
@@ -119,6 +121,8 @@ def request(
     names = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
     own = {nic.network for nic in node.interfaces}
     return {
+        **FOR_GUEST,
+        "markers": EVENT_MARKERS,
         "member": node.is_member,
         "units": [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])],
         "names": names,

@@ -17,6 +17,7 @@ from labctl.drills import ledger
 from labctl.drills.ledger import Answer, Run
 from labctl.drills.trace import parse
 from labctl.guest.scripts import drill_log, drill_watch
+from labctl.pacemaker.commands import CRM_MON
 from labctl.run import run, spawn
 from labctl.wait import wait_until
 
@@ -150,7 +151,9 @@ def test_what_crm_mon_says_in_short() -> None:
 def test_a_witness_writes_down_its_last_moment(tmp_path) -> None:
     configuration, record = tmp_path / "watch.json", tmp_path / "seen"
     configuration.write_text(
-        json.dumps({"until": 1e12, "pace": 1.0, "evidence": {"home": ["address", "127.0.0.1"]}})
+        json.dumps(
+            {"until": 1e12, "pace": 1.0, "crm_mon": CRM_MON, "evidence": {"home": ["address", "127.0.0.1"]}}
+        )
     )
     argv = [sys.executable, "-IS", str(SCRIPTS / "drill_watch.py"), str(configuration), str(record)]
 
@@ -176,7 +179,9 @@ def test_a_witness_on_a_slow_node_is_not_taken_for_a_frozen_one(tmp_path, monkey
 
     monkeypatch.setattr(drill_watch, "running", slowly)
     record = tmp_path / "seen"
-    drill_watch.watch({"until": time.time() + 5, "pace": 3.0, "evidence": {}}, str(record))
+    drill_watch.watch(
+        {"until": time.time() + 5, "pace": 3.0, "crm_mon": CRM_MON, "evidence": {}}, str(record)
+    )
     [period] = parse("node1", record.read_text(), {}).periods
     assert period.end - period.begin > 1.2
 
@@ -200,7 +205,6 @@ def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
     assert not drill_watch.unit_runs("other", [str(tmp_path)])
 
 
-def test_the_status_of_a_large_cluster_is_not_cut_short(monkeypatch) -> None:
-    monkeypatch.setattr(drill_watch, "CRM_MON", ("head", "-c", "20000000", "/dev/zero"))
-    asked = drill_watch.Asked(pace=10)
+def test_the_status_of_a_large_cluster_is_not_cut_short() -> None:
+    asked = drill_watch.Asked(("head", "-c", "20000000", "/dev/zero"), pace=10)
     assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000

@@ -1,7 +1,7 @@
 """Writes down what a node runs during a drill, and how it sees the cluster; the drill reads the file later.
 
-drill_watch.py CONFIGURATION FILE    JSON: {"until", "pace", "evidence": {resource: [kind, value]}}
-                                     pace: how many times slower than others this node is
+drill_watch.py CONFIGURATION FILE    JSON: {"until", "pace", "crm_mon", "evidence": {resource: [kind, value]}}
+                                     pace: how many times slower than others this node is; crm_mon: its argv
 
 The file begins with the time when we last looked, rewritten at each look: a node that dies leaves its last
 moment.  A line of JSON follows for each change: {"at", "before", "runs": [resource]}, where before is the
@@ -35,7 +35,6 @@ BLIND_SECONDS = 1.0  # longer between two looks: we were frozen, and nobody know
 VIEW_SECONDS, VIEW_TIMEOUT = 1.0, 10.0
 # An agent at work is below these; the controller asks it for meta-data. The kernel cuts names to 15 bytes.
 DAEMONS = (b"pacemaker-execd", b"pacemaker-remot", b"pacemaker-contr", b"lrmd", b"crmd")
-CRM_MON = ("crm_mon", "--output-as=xml")
 PROMOTED = ("Promoted", "Master")
 ACTIVE = ("Started", "Unpromoted", "Slave", *PROMOTED)
 PROMOTED_SUFFIX = "/promoted"  # no id contains a slash
@@ -183,7 +182,8 @@ def view(xml: bytes) -> dict[str, Any] | None:
 class Asked:
     """crm_mon, asked again and again, and never waited for. since: when its last call began."""
 
-    def __init__(self, pace: float) -> None:
+    def __init__(self, argv: Sequence[str], pace: float) -> None:
+        self._argv = argv
         self._every, self._longest = VIEW_SECONDS * pace, VIEW_TIMEOUT * pace
         self._began = self.since = 0.0
         self._process: subprocess.Popen[bytes] | None = None
@@ -199,7 +199,7 @@ class Asked:
                 self._began, self.since = now, time.time()
                 with contextlib.suppress(OSError):
                     self._process = subprocess.Popen(
-                        CRM_MON, stdin=subprocess.DEVNULL, stdout=self._out, stderr=subprocess.DEVNULL
+                        self._argv, stdin=subprocess.DEVNULL, stdout=self._out, stderr=subprocess.DEVNULL
                     )
             return None
         if self._process.poll() is None:
@@ -237,7 +237,7 @@ class Record:
 
 def watch(configuration: Mapping[str, Any], path: str) -> None:
     pace = configuration["pace"]
-    record, asked = Record(path), Asked(pace)
+    record, asked = Record(path), Asked(configuration["crm_mon"], pace)
     afresh: list[bool] = []
     signal.signal(signal.SIGUSR1, lambda *_: afresh.append(True))
     runs: list[str] | None = None

@@ -36,16 +36,10 @@ QNETD_PORT = 5403  # corosync-qnetd(8), -p
 QNETD_TIMEOUT = 2.0
 ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 UNIT_PROPERTIES = "Id,LoadState,ActiveState,SubState,UnitFileState,ActiveEnterTimestampMonotonic"
-JOURNALS = ("corosync", "pacemaker-controld", "pacemaker-schedulerd")
-EVENTS = (
-    "Result of ", " was terminated", " was not terminated", " will be fenced", " is unclean: ",
-    "[QUORUM] Members", "primary component", "starting up",
-)  # fmt: skip
 # Where the cluster's daemons write, if that is a file system of its own.
 WRITTEN = (
     "/run", "/var", "/var/lib", "/var/lib/corosync", "/var/lib/pacemaker", "/var/lib/pcsd", "/var/log",
 )  # fmt: skip
-CMAP_KEYS = ("nodelist.", "totem.cluster", "quorum.")  # prefixes; each key costs corosync two requests
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
 OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
 
@@ -53,7 +47,7 @@ OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
 def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
     """The programs to run: name → argv."""
     pace = request.get("pace", 1.0)
-    found = {
+    programs = {
         "units": ["systemctl", "show", f"--property={UNIT_PROPERTIES}", *request["units"]],
         "jobs": ["systemctl", "list-jobs", "--plain", "--no-legend"],
         "failed": ["systemctl", "list-units", "--failed", "--plain", "--no-legend"],
@@ -63,31 +57,27 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         "routes": ["ip", "-j", "-4", "route"],
         "tracking": ["chronyc", "-c", "tracking"],
         "sources": ["chronyc", "-c", "-n", "sources"],
-        "links": ["corosync-cfgtool", "-s"],
-        "quorum": ["corosync-quorumtool", "-s"],
-        "cmap": ["corosync-cmapctl", *CMAP_KEYS],
-        "crm_mon": ["crm_mon", "--output-as=xml", "-r"],
+        **request["corosync_tools"],
+        "crm_mon": request["crm_mon"],
         "cib": ["cibadmin", "--query", "--scope=configuration"],
         "controller": controller(f"--timeout={2 * pace:.0f}s"),
     }
     if request.get("resources_only"):
-        found = {name: found[name] for name in OF_RESOURCES}
-        found["cib"] = ["cibadmin", "--query"]  # with the status section
+        programs = {name: programs[name] for name in OF_RESOURCES}
+        programs["cib"] = ["cibadmin", "--query"]  # with the status section
     if request.get("blocks"):  # with more columns, lsblk would read from every disk
-        found["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
+        programs["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
     if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):  # noqa: PTH110
-        found = {name: words for name, words in found.items() if name not in OF_MEMBERS}
+        programs = {name: words for name, words in programs.items() if name not in OF_MEMBERS}
     elif request.get("since"):  # seconds ago: what has happened since, and what the scheduler thinks now
-        programs = [word for name in JOURNALS for word in ("-t", name)]
-        found["journal"] = ["journalctl", "--no-pager", "-q", "-o", "short-unix", *programs]
-        found["journal"] += ["--since", f"-{request['since']:.0f}s"]
-        found["scores"] = ["crm_simulate", "-sL", "--output-as=xml"]
+        programs["journal"] = [*request["journalctl"], "--since", f"-{request['since']:.0f}s"]
+        programs["scores"] = ["crm_simulate", "-sL", "--output-as=xml"]
     if request.get("question"):
-        found["question"] = ["sh", "-c", request["question"]]
+        programs["question"] = ["sh", "-c", request["question"]]
     for disk in request["disks"]:
         if os.path.exists(f"/dev/{disk}"):  # noqa: PTH110 - pathlib is slow to import
             # Bypass all caches: a disk whose target is unreachable must not look healthy.
-            found[f"read:{disk}"] = [
+            programs[f"read:{disk}"] = [
                 "dd",
                 f"if=/dev/{disk}",
                 "of=/dev/null",
@@ -98,8 +88,8 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
     for bmc in request["bmcs"]:
         where = ["-I", "lanplus", "-H", bmc["address"], "-p", str(bmc["port"]), "-U", bmc["user"], "-E"]
         timeout = ["-N", f"{pace:.0f}", "-R", "2"]
-        found[f"bmc:{bmc['node']}"] = ["ipmitool", *where, *timeout, "chassis", "power", "status"]
-    return found
+        programs[f"bmc:{bmc['node']}"] = ["ipmitool", *where, *timeout, "chassis", "power", "status"]
+    return programs
 
 
 def controller(timeout: str, conf: str = COROSYNC_CONF) -> list[str]:
@@ -346,9 +336,8 @@ def collect(request: Mapping[str, Any]) -> dict[str, Any]:
     environment = {**ENVIRONMENT, "IPMI_PASSWORD": bmc_password}
     outputs = run_all(commands(request), environment, COMMAND_TIMEOUT * pace, POLL * pace)
     if "journal" in outputs:
-        events = [
-            line for line in outputs["journal"]["out"].splitlines() if any(map(line.__contains__, EVENTS))
-        ]
+        lines = outputs["journal"]["out"].splitlines()
+        events = [line for line in lines if any(map(line.__contains__, request["markers"]))]
         outputs["journal"]["out"] = "\n".join(events)
     root = os.statvfs("/")
     document = {

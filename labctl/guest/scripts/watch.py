@@ -1,6 +1,7 @@
 """Reports a node's state whenever it changes, until standard input closes or falls silent.
 
-Argument: JSON, {"pace", "history": seconds of journal to begin with, "refresh": seconds, "once": bool}.
+Argument: JSON, {"pace", "history": seconds of journal to begin with, "refresh": seconds, "once": bool,
+"markers": of the journal lines to report}, and the commands of labctl.pacemaker.commands.FOR_GUEST.
 Input: "L" asks for Pacemaker's status at every change, "F" at most every few seconds. One node of a partition
 is enough for the former.
 Output: a JSON line at each change and at least every second, with "time" and the keys that changed.
@@ -33,21 +34,6 @@ IN_MODIFY = 2  # inotify(7)
 # Every CIB update logs its diff (cib_perform_op() in lib/cib/cib_utils.c). Fencing history is not in the CIB.
 CHANGE = re.compile(rb"Diff: |pacemaker-fenced.*(?:notice|warning|error):")
 DAEMON_SOCKET = re.compile(r"[@/](cmap|cib_ro)\b")
-JOURNAL = ("journalctl", "--no-pager", "-q", "-o", "short-unix")
-PROGRAMS = ("-t", "corosync", "-t", "pacemaker-controld", "-t", "pacemaker-schedulerd")
-EVENTS = (
-    "Result of ", " was terminated", " was not terminated", " will be fenced", " is unclean: ",
-    "[QUORUM] Members", "primary component", "starting up", "S_IDLE",
-)  # fmt: skip
-TOOLS: dict[str, dict[str, Sequence[str]]] = {
-    "corosync": {
-        "links": ("corosync-cfgtool", "-s"),
-        "quorum": ("corosync-quorumtool", "-s"),
-        "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),
-    },
-    "pacemaker": {"crm_mon": ("crm_mon", "--output-as=xml", "-r")},
-    "network": {"addresses": ("ip", "-j", "-4", "address")},
-}
 CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they differ in every call
 ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 MAX_JOURNAL_LINES = 500
@@ -133,8 +119,14 @@ class Watcher:
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         self._pace, self._refresh = request["pace"], request["refresh"]
-        self._due = dict.fromkeys(TOOLS, 0.0)  # monotonic time, by group of tools
-        self._ran = dict.fromkeys(TOOLS, 0.0)
+        self._markers = request["markers"]
+        self._tools = {
+            "corosync": request["corosync_tools"],
+            "pacemaker": {"crm_mon": request["crm_mon"]},
+            "network": {"addresses": ("ip", "-j", "-4", "address")},
+        }
+        self._due = dict.fromkeys(self._tools, 0.0)  # monotonic time, by group of tools
+        self._ran = dict.fromkeys(self._tools, 0.0)
         self._signs: dict[str, object] = {}
         self._state: dict[str, Any] = {}
         self._sent: dict[str, object] = {}
@@ -144,7 +136,7 @@ class Watcher:
     def report(self, journal: Sequence[str], *, heartbeat: bool = False) -> None:
         changed = {key: value for key, value in self._state.items() if self._sent.get(key) != value}
         self._sent.update(changed)
-        if events := [line for line in journal if any(word in line for word in EVENTS)]:
+        if events := [line for line in journal if any(marker in line for marker in self._markers)]:
             changed["journal"] = events[-MAX_JOURNAL_LINES:]
         if changed or heartbeat:
             sys.stdout.write(json.dumps({"time": time.time(), **changed}) + "\n")
@@ -172,7 +164,7 @@ class Watcher:
     def run_due_tools(self) -> None:
         now = time.monotonic()
         groups = [group for group, due in self._due.items() if due <= now]
-        tools = {name: argv for group in groups for name, argv in TOOLS[group].items()}
+        tools = {name: argv for group in groups for name, argv in self._tools[group].items()}
         self._state.update(run_tools(tools, TOOL_SECONDS * self._pace))
         self._stale &= "pacemaker" not in groups
         for group in groups:
@@ -234,15 +226,15 @@ class Watcher:
 
 
 def main(request: Mapping[str, Any]) -> None:
-    watcher, began = Watcher(request), time.time()
+    watcher, journalctl, began = Watcher(request), request["journalctl"], time.time()
     watcher.read_files()
     watcher.run_due_tools()
-    past = (*JOURNAL, *PROGRAMS, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
+    past = (*journalctl, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
     watcher.report(run_tools({"past": past}, TOOL_SECONDS * request["pace"])["past"].splitlines())
     if request["once"]:
         return
     # The host drops the lines that it gets twice.
-    with _start((*JOURNAL, *PROGRAMS, "--follow", "--lines=all", f"--since=@{began:.0f}")) as journal:
+    with _start((*journalctl, "--follow", "--lines=all", f"--since=@{began:.0f}")) as journal:
         try:
             watcher.follow(journal.stdout.fileno() if journal.stdout else -1)
         finally:

@@ -22,8 +22,10 @@ from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.lab.channel import Channel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
+from labctl.pacemaker.commands import FOR_GUEST
 from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
 from labctl.probe.facts.elements import parse
+from labctl.probe.facts.history import EVENT_MARKERS, TRANSITION_MARKERS
 from labctl.threads import ThreadPool
 
 if TYPE_CHECKING:
@@ -137,6 +139,8 @@ class Feed:
 
     def _command(self, *, once: bool) -> list[str]:
         request = {
+            **FOR_GUEST,
+            "markers": (*EVENT_MARKERS, *TRANSITION_MARKERS),
             "pace": self._engine.pace,
             "history": HISTORY_SECONDS,
             "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),

@@ -7,17 +7,32 @@ lib/pengine/unpack.c) and of corosync 3 (exec/vsf_quorum.c).
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-# What the probe keeps of the journals (labctl.guest.scripts.probe).
-LINE = re.compile(r"(?P<at>\d+\.\d+) (?P<host>\S+) (?P<program>[\w-]+)\[\d+\]:\s+(?:\w+: )?(?P<words>.*)")
+# A node sends only the lines that contain one of the markers of the function that is to read them.
+EVENT_MARKERS = (
+    "Result of ", " was terminated", " was not terminated", " will be fenced", " is unclean: ",
+    "[QUORUM] Members", "primary component", "starting up",
+)  # fmt: skip
+PLACEMENT_MARKERS = ("Result of probe", "Actions: ")
+TRANSITION_MARKERS = ("S_IDLE",)
+
+# The format of labctl.pacemaker.commands.JOURNAL. words: the message without its severity.
+LINE = re.compile(
+    r"(?P<at>\d+\.\d+) (?P<host>\S+) (?P<program>[\w-]+)\[\d+\]:\s+(?P<message>(?:\w+: )?(?P<words>.*))"
+)
 RESULT = re.compile(r"Result of (\w+) operation for (\S+) on (\S+): (.*?)(?: \| .*)?$")
 DECIDED = re.compile(r"Cluster node (\S+) (will be fenced|is unclean): (.*)")
 FENCED = re.compile(
     r"Peer (\S+) was( not)? terminated \((\w+)\) by (\S+) on behalf of ([^@:]+)(?:@\S+)?: (.*)"
 )
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:([ \d]*)")
+# The scheduler's summary of a transition (lib/pacemaker/pcmk_output.c, rsc_action_item()).
+LEAVES = re.compile(r"Actions: (?:Move|Stop|Recover) +([^\s:]+)\S* +\( *(?:[A-Z][a-z]+ )?(\S+)")
+# The DC's controller logs these around each transition (do_state_transition() in controld_fsa.c).
+TRANSITIONS = {"-> S_IDLE": "idle", "S_IDLE ->": "busy"}
+ACTIVE = frozenset({"ok", "promoted", "master"})  # results of a probe
 STARTS = "starting up"
 NO_QUORUM, HAS_QUORUM = "within the non-primary component", "within the primary component"
 TOGETHER = 15.0  # seconds within which several nodes log the same event
@@ -32,7 +47,7 @@ OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "no
 class Event:
     """Something that happened, at so many seconds since 1970.
 
-    kind: one of OF_NODES, or started, stopped, promoted, demoted, failed.
+    kind: one of OF_NODES, or started, stopped, promoted, demoted, failed; other readers name their own.
     about: the resource, or the node's host name.  node: where it happened, or which one fenced.
     task: the action that failed, or the kind of fencing.
     reason: in Pacemaker's words; of a fencing who asked for it, "" for the cluster itself.
@@ -51,7 +66,7 @@ DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": 
 
 def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[Event, ...]:
     """The events of all nodes' journals, oldest first. names: corosync's node ids → host names."""
-    reports = ((event, node) for node, lines in journals.items() for event in read(lines, names))
+    reports = ((event, node) for node, lines in journals.items() for event in read_events(lines, names))
     return tuple(event for event, _ in merged(reports))
 
 
@@ -79,16 +94,13 @@ def merged(reports: Iterable[tuple[Event, str]]) -> Iterator[tuple[Event, str]]:
             yield event, reporter
 
 
-def read(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:
-    """The events of one journal (journalctl(1), -o short-unix)."""
+def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:
+    """The events of one journal, from its lines with EVENT_MARKERS."""
     members: frozenset[str] | None = None
     lost = False  # a node without quorum has left the others, not they it
-    for line in lines:
-        found = LINE.match(line)
-        if found is None:
-            continue
-        at, words = float(found["at"]), found["words"]
-        if found["program"] != "corosync":
+    for line in _parsed(lines):
+        at, words = float(line["at"]), line["words"]
+        if line["program"] != "corosync":
             yield from _of_pacemaker(at, words)
         elif STARTS in words:
             members = None  # whom a node meets when it starts has not joined just now
@@ -96,15 +108,53 @@ def read(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:
             lost = False
         elif NO_QUORUM in words:
             lost = True
-            yield Event(at, "quorum-lost", found["host"], found["host"])
+            yield Event(at, "quorum-lost", line["host"], line["host"])
         elif listed := MEMBERS.search(words):
-            now = frozenset(names.get(int(number), f"node {number}") for number in listed[1].split())
-            if members is None and len(now) < 2:
+            present = frozenset(names.get(int(number), f"node {number}") for number in listed[1].split())
+            if members is None and len(present) < 2:
                 continue  # it has found nobody yet
             if members is not None and not lost:
-                yield from (Event(at, "left", name) for name in sorted(members - now))
-                yield from (Event(at, "joined", name) for name in sorted(now - members))
-            members = now
+                yield from (Event(at, "left", name) for name in sorted(members - present))
+                yield from (Event(at, "joined", name) for name in sorted(present - members))
+            members = present
+
+
+def read_placements(lines: Iterable[str]) -> Iterator[Event]:
+    """Where resources are, from the lines with PLACEMENT_MARKERS.
+
+    The kinds: "active" and "inactive" as a probe found it, and "leaves" as the scheduler decided.
+    """
+    for line in _parsed(lines):
+        at, words = float(line["at"]), line["words"]
+        if (result := RESULT.match(words)) and result[1] == "probe":
+            yield Event(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
+        elif leaves := LEAVES.match(words):
+            yield Event(at, "leaves", leaves[1], leaves[2])
+
+
+def read_transitions(node: str, lines: Iterable[str]) -> Iterator[Event]:
+    """When the node, as DC, became "busy" and "idle", from its lines with TRANSITION_MARKERS."""
+    for line in _parsed(lines):
+        for states, kind in TRANSITIONS.items():
+            if states in line["words"] and "State transition" in line["words"]:
+                yield Event(float(line["at"]), kind, node, node)
+
+
+def read_messages(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[Event]:
+    """Each line of these programs as the kind "logged": `about` is the program, and `reason` the message."""
+    for line in _parsed(lines):
+        if line["program"] in programs:
+            yield Event(float(line["at"]), "logged", line["program"], node, reason=line["message"].strip())
+
+
+def shifted(line: str, seconds: float) -> str:
+    """The line with so many seconds added to its time; "" if it is not a journal line."""
+    parts = LINE.match(line)
+    return f"{float(parts['at']) + seconds:.6f}{line[parts.end('at') :]}" if parts else ""
+
+
+def _parsed(lines: Iterable[str]) -> Iterator[re.Match[str]]:
+    return filter(None, map(LINE.match, lines))
 
 
 def _of_pacemaker(at: float, words: str) -> Iterator[Event]:

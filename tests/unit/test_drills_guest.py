@@ -127,12 +127,12 @@ def test_a_service_answers_what_is_on_the_disk(disk, tmp_path) -> None:
 def test_a_witness_finds_a_resource_by_its_process(tmp_path) -> None:
     """An agent's daemon has the resource's id in its environment."""
     evidence = {
-        "web": ["process", "web"],
+        "web": ["process", tmp_path.name],  # the host also sees the processes of running labs
         "home": ["address", "127.0.0.1"],
         "other": ["address", "192.0.2.1"],
     }
     assert drill_watch.running(evidence) == ["home"]
-    daemon = spawn(["sleep", "60"], log_file=tmp_path / "log", env={"OCF_RESOURCE_INSTANCE": "web"})
+    daemon = spawn(["sleep", "60"], log_file=tmp_path / "log", env={"OCF_RESOURCE_INSTANCE": tmp_path.name})
     try:
         assert drill_watch.running(evidence) == ["home", "web"]
     finally:

@@ -20,6 +20,7 @@ from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.elements import PROMOTED, parse
+from labctl.scheduler.decision import parse_changes
 
 QUERY_SECONDS: Final = 15.0
 PENDING: Final = -1  # the call id of an unfinished action
@@ -192,10 +193,6 @@ def parse_observation(source: str, text: str) -> Observation | None:
 
 
 def _scheduled(simulation: str) -> tuple[str, ...]:
-    """The format is that of rsc_action_item_xml() in lib/pacemaker/pcmk_output.c."""
     root = parse(simulation.strip())
-    return tuple(
-        action.get("action", "")
-        for action in (root.findall("actions/rsc_action") if root is not None else ())
-        if is_ours(action.get("resource", "")) and action.get("blocked") != "true"
-    )
+    changes = () if root is None else parse_changes(root)
+    return tuple(change.action for change in changes if is_ours(change.subject))

@@ -154,8 +154,8 @@ def _side(roster: Roster, side: Partition, report: NodeReport) -> results.Side:
             **{key: getattr(one, key) for key in ("id", "agent", "role", "pending")},
             **{key: getattr(one, key) for key in ("managed", "failed", "disabled", "blocked")},
             nodes=[machine(name) for name in one.nodes],
-            group=next((name for name in one.parents if name in report.groups), None),
-            clone=next((name for name in one.parents if name not in report.groups), None),
+            group=next((name for name in one.parents if name in side.view.groups), None),
+            clone=next((name for name in one.parents if name not in side.view.groups), None),
             fence_device=one.fences,
         )
 

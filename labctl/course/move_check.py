@@ -11,7 +11,9 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.scheduler import FAILURES, forget, resource_of
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
+from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
+from labctl.probe.facts import parse_crm_mon
 from labctl.scheduler.simulation import live_cib, simulate
 from labctl.text import Joined, ProgressCallback, Text
 
@@ -106,14 +108,13 @@ def _located(node: Node, resource: str) -> str:
 
 def _failures(node: Node) -> Iterator[str]:
     """The failed actions that the cluster has recorded."""
-    said = node.run(["crm_mon", "--output-as=xml", "--include=none,failures"], timeout=SECONDS, check=False)
-    for one in ET.fromstring(said.stdout).iterfind("failures/failure"):  # noqa: S314 - our own nodes' Pacemaker
-        reason = one.get("exitreason") or one.get("exitstatus")
+    view = parse_crm_mon(node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
+    for failure in view.failures if view else ():
         yield Text(
             "{action} on {node} failed: {reason}",
-            action=one.get("op_key"),
-            node=_short(one.get("node", "")),
-            reason=reason,
+            action=failure.key,
+            node=_short(failure.node),
+            reason=failure.reason or failure.status,
         )
 
 

@@ -72,7 +72,7 @@ def decide(runner: Runner, cib: ET.Element) -> Decision:
             code="scheduler.failed",
         )
     scores = parse_scores(result.stdout.partition(SEPARATOR)[0])
-    return Decision(upgraded, view, scores, placement.after(view, graph), _changes(output))
+    return Decision(upgraded, view, scores, placement.after(view, graph), parse_changes(output))
 
 
 def placements(runner: Runner, cibs: Sequence[ET.Element]) -> list[Placement | None]:
@@ -97,7 +97,8 @@ def _view(output: ET.Element) -> ClusterView | None:
     return parse_crm_mon(status)
 
 
-def _changes(output: ET.Element) -> tuple[Change, ...]:
+def parse_changes(output: ET.Element) -> tuple[Change, ...]:
+    """The summary of a transition (rsc_action_item_xml() in lib/pacemaker/pcmk_output.c)."""
     nodes = [
         Change(one.get("node", "").partition(" ")[0], "fence", one.get("reason", ""))
         for one in output.iterfind("actions/node_action")

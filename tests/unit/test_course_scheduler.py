@@ -227,7 +227,7 @@ def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]
     engine.script(["crm_resource"], lambda *_: Result((), 0, next(seen), ""))
     engine.script(["crm_simulate"], Result((), 0, answer({"vip": then}), ""))
     failure = "<failure op_key='web_start_0' node='node3.example.com' exitreason='port taken'/>"
-    engine.script(["crm_mon"], Result((), 0, f"<x><failures>{failure}</failures></x>", ""))
+    engine.script(["crm_mon"], Result((), 0, f"<x><summary/><failures>{failure}</failures></x>", ""))
     env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
     judged = iter([[], ["the page does not answer"], []])
     return list(move_through_nodes(env, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))

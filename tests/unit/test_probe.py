@@ -239,3 +239,9 @@ def test_a_whole_cib_with_a_host_map_and_two_levels() -> None:
     assert not cib.enabled
     assert [(device.id, device.hosts) for device in cib.devices] == [("f", ("a", "b"))]
     assert cib.topology == {"a": (("f",), ("g", "h"))}
+
+
+def test_groups_are_told_from_clones_also_inside_one() -> None:
+    resources = '<group id="site"/><clone id="locking-clone"><group id="locking:0"/></clone>'
+    view = parse_crm_mon(f"<x><summary/><resources>{resources}</resources></x>")
+    assert view.groups == {"site", "locking"}

@@ -24,7 +24,6 @@ from labctl.lab.channel import Channel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
-from labctl.probe.facts.elements import parse
 from labctl.probe.facts.history import EVENT_MARKERS, TRANSITION_MARKERS
 from labctl.threads import ThreadPool
 
@@ -45,13 +44,12 @@ CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
 class NodeReport:
     """What a node's watcher last reported.
 
-    groups: the ids of resource groups.  interfaces: the addresses of each interface that is up.
+    interfaces: the addresses of each interface that is up.
     disks: the mount points of each disk, by its path in /dev/disk/by-id.
     used: changes when a user works in the node.  status: crm_mon's output.
     """
 
     membership: Membership
-    groups: frozenset[str] = frozenset()
     interfaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     disks: Mapping[str, list[str]] = field(default_factory=dict)
     used: float = 0.0
@@ -60,7 +58,6 @@ class NodeReport:
 
 def parse_report(raw: Mapping[str, Any]) -> NodeReport:
     """Raises ValueError, KeyError or TypeError if it is not the watcher's document."""
-    root = parse(raw["crm_mon"])
     interfaces = {
         str(item["ifname"]): tuple(address["local"] for address in item["addr_info"])
         for item in json.loads(raw["addresses"] or "[]")
@@ -69,14 +66,12 @@ def parse_report(raw: Mapping[str, Any]) -> NodeReport:
     membership = Membership(
         conf=raw["conf"],
         hosts=parse_hosts(raw["hosts"]),
-        addresses=tuple(one for name, own in interfaces.items() if name != "lo" for one in own),
+        addresses=tuple(address for name, own in interfaces.items() if name != "lo" for address in own),
         corosync=parse_corosync(raw["links"], raw["quorum"], raw["cmap"]),
-        view=None if root is None else parse_crm_mon(root),
+        view=parse_crm_mon(raw["crm_mon"]),
         connections=parse_connections(raw["cib"]),
     )
-    groups = () if root is None else root.iter("group")
-    ids = frozenset(group.get("id", "").partition(":")[0] for group in groups)
-    return NodeReport(membership, ids, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
+    return NodeReport(membership, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
 
 
 @functools.lru_cache

@@ -91,7 +91,10 @@ class Resource:
 
 @dataclass(frozen=True)
 class FailedAction:
-    """An action in crm_mon's list of failures; reason may be empty.  at: seconds since 1970, 0 if unknown."""
+    """An action in crm_mon's list of failures; reason may be empty.
+
+    at: seconds since 1970, 0 if unknown.  key: Pacemaker's name of the action, such as web_start_0.
+    """
 
     resource: str
     task: str
@@ -99,6 +102,7 @@ class FailedAction:
     status: str
     reason: str
     at: float = 0.0
+    key: str = ""
 
 
 @dataclass(frozen=True)
@@ -139,7 +143,7 @@ class ClusterView:
     dc: the coordinator's name, "" when there is none yet.  stonith: None if not reported.
     being_fenced: targets of fence actions that are under way.
     no_quorum: the property no-quorum-policy.  stops_all: the property stop-all-resources.
-    tickets: those that this cluster has, and may use.
+    tickets: those that this cluster has, and may use.  groups: the ids of the resource groups.
     busy: the node is the coordinator, and at work: what is stopped may be about to start.
     """
 
@@ -157,6 +161,7 @@ class ClusterView:
     stops_all: bool = False
     tickets: frozenset[str] = frozenset()
     busy: bool = False
+    groups: frozenset[str] = frozenset()
 
     @property
     def online(self) -> tuple[str, ...]:
@@ -176,14 +181,15 @@ class ClusterView:
 
     def has_failed(self, resource: str) -> bool:
         """Whether the resource has a failure that a cleanup would remove."""
-        failed = {one.resource for one in self.failures} | {one.resource for one in self.counts}
+        failed = {action.resource for action in self.failures} | {count.resource for count in self.counts}
         return resource in failed
 
     @property
     def stopped_devices(self) -> tuple[str, ...]:
         """The fence devices that should be started and are not yet; of a clone, one instance is enough."""
-        started = {one.id for one in self.resources if one.is_started or one.disabled}
-        return tuple(dict.fromkeys(one.id for one in self.resources if one.fences and one.id not in started))
+        devices = [resource for resource in self.resources if resource.fences]
+        started = {device.id for device in devices if device.is_started or device.disabled}
+        return tuple(dict.fromkeys(device.id for device in devices if device.id not in started))
 
 
 def authoritative_node(views: Mapping[str, ClusterView]) -> str | None:
@@ -232,6 +238,7 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
             for item in root.findall("tickets/ticket")
             if item.get("status") == "granted" and not yes(item, "standby")
         ),
+        groups=frozenset(item.get("id", "").partition(":")[0] for item in root.iter("group")),
     )
 
 
@@ -301,14 +308,15 @@ def _fencing(item: ET.Element) -> Fencing:
 
 def _failure(item: ET.Element) -> FailedAction:
     key = item.get("op_key", item.get("id", ""))
-    found = OPERATION.fullmatch(key)
+    parts = OPERATION.fullmatch(key)
     return FailedAction(
-        resource=found["resource"] if found else key,
-        task=item.get("task", found["task"] if found else ""),
+        resource=parts["resource"] if parts else key,
+        task=item.get("task", parts["task"] if parts else ""),
         node=item.get("node", ""),
         status=item.get("exitstatus", item.get("status", "")),
         reason=item.get("exitreason", ""),
         at=_when(item.get("last-rc-change", "")),
+        key=key,
     )
 
 
@@ -320,7 +328,7 @@ def _number(text: str) -> int:
 def _when(text: str) -> float:
     """'2026-12-20 05:15:11Z', later '2026-12-20 05:15:11 +01:00', as seconds since 1970."""
     try:
-        found = datetime.fromisoformat(text.replace("Z", "+00:00").replace(" +", "+").replace(" -", "-"))
+        moment = datetime.fromisoformat(text.replace("Z", "+00:00").replace(" +", "+").replace(" -", "-"))
     except ValueError:
         return 0.0
-    return (found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp()
+    return (moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp()

@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import starmap
 
+from labctl.checks.resource_state import short
 from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -137,7 +138,7 @@ def records(
 def _record(event: Event, reporter: str) -> ExerciseEvent:
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)
-    return ExerciseEvent(event, _short(event.about if event.kind in OF_NODES else event.node))
+    return ExerciseEvent(event, short(event.about if event.kind in OF_NODES else event.node))
 
 
 def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
@@ -159,7 +160,3 @@ def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
         elif kind == "fenced":
             unclean.discard(record.node)
             here.clear()
-
-
-def _short(hostname: str) -> str:
-    return hostname.partition(".")[0]

@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.checks.resource_state import short
 from labctl.course.environment import ExerciseEnv
 from labctl.course.scheduler import FAILURES, forget, resource_of
 from labctl.engine.base import Node
@@ -45,21 +46,21 @@ def move_through_nodes(
         if not at:
             yield Text("{resource} is not running on any node", resource=resource)
         while at:
-            say(Text("test: moving {resource} away from {node}", resource=resource, node=_short(at)))
+            say(Text("test: moving {resource} away from {node}", resource=resource, node=short(at)))
             left.append(at)
             _leave(env, node, resource, at)
             now = _located(node, resource)
             if now == at:
                 yield Text(
                     "{resource} stayed on {node} although the node was in standby",
-                    node=_short(at),
+                    node=short(at),
                     resource=resource,
                 )
                 return
             at = now
             if not at and not _wanted(node, resource):
                 return  # it has run on every eligible node
-            where = Text("on {node}", node=_short(at)) if at else Text("after the move")
+            where = Text("on {node}", node=short(at)) if at else Text("after the move")
             found = judged() if at else [Text("{resource} is not running on any node", resource=resource)]
             for problem in [*found, *(_failures(node) if found else ())]:
                 yield Joined(": ", [where, problem])
@@ -113,10 +114,6 @@ def _failures(node: Node) -> Iterator[str]:
         yield Text(
             "{action} on {node} failed: {reason}",
             action=failure.key,
-            node=_short(failure.node),
+            node=short(failure.node),
             reason=failure.reason or failure.status,
         )
-
-
-def _short(hostname: str) -> str:
-    return hostname.partition(".")[0]

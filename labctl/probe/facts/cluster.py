@@ -216,6 +216,7 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
     stonith = None
     if options is not None:  # Pacemaker 3.0.2 and later print both
         stonith = options.get("fencing-enabled", options.get("stonith-enabled"))
+    fencings = tuple(_fencing(item) for item in root.findall("fence_history/fence_event"))
     return ClusterView(
         dc=dc.get("name", "") if dc is not None and yes(dc, "present") else "",
         quorate=dc is not None and yes(dc, "with_quorum"),
@@ -224,13 +225,9 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
         nodes=tuple(_node(item) for item in root.findall("nodes/node")),
         resources=tuple(_resources(root.find("resources"), ())),
         failures=tuple(_failure(item) for item in root.findall("failures/failure")),
-        being_fenced=tuple(
-            item.get("target", "")
-            for item in root.findall("fence_history/fence_event")
-            if item.get("status") == "pending"
-        ),
+        being_fenced=tuple(fencing.target for fencing in fencings if fencing.status == "pending"),
         counts=tuple(_counts(root)),
-        fencings=tuple(_fencing(item) for item in root.findall("fence_history/fence_event")),
+        fencings=fencings,
         no_quorum=options.get("no-quorum-policy", "stop") if options is not None else "stop",
         stops_all=options is not None and yes(options, "stop-all-resources"),
         tickets=frozenset(

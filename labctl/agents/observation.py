@@ -16,14 +16,16 @@ from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.resource import CLONE_ID, ID, Configuration, is_ours
 from labctl.engine.base import Engine
 from labctl.errors import LabError
+from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.elements import PROMOTED, parse
+from labctl.scheduler.decision import parse_changes
 
 QUERY_SECONDS: Final = 15.0
 PENDING: Final = -1  # the call id of an unfinished action
 SEPARATOR: Final = "<!-- CIB -->"
-QUERY: Final = f"crm_mon --output-as=xml --inactive && echo '{SEPARATOR}' && cibadmin --query"
+QUERY: Final = f"{CRM_MON_SHELL} && echo '{SEPARATOR}' && cibadmin --query"
 SCHEDULE_SEPARATOR: Final = "<!-- status -->"
 # First, so that the status is not older than the scheduler's verdict.
 SCHEDULE: Final = f"crm_simulate --live-check --run --output-as=xml && echo '{SCHEDULE_SEPARATOR}' && "
@@ -176,8 +178,8 @@ def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> 
     for name in names:
         with contextlib.suppress(LabError):
             answer = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS)
-            if found := parse_observation(name, answer.stdout):
-                return found
+            if state := parse_observation(name, answer.stdout):
+                return state
     return None
 
 
@@ -191,10 +193,6 @@ def parse_observation(source: str, text: str) -> Observation | None:
 
 
 def _scheduled(simulation: str) -> tuple[str, ...]:
-    """The format is that of rsc_action_item_xml() in lib/pacemaker/pcmk_output.c."""
     root = parse(simulation.strip())
-    return tuple(
-        action.get("action", "")
-        for action in (root.findall("actions/rsc_action") if root is not None else ())
-        if is_ours(action.get("resource", "")) and action.get("blocked") != "true"
-    )
+    changes = () if root is None else parse_changes(root)
+    return tuple(change.action for change in changes if is_ours(change.subject))

@@ -7,11 +7,14 @@ import shlex
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
-from labctl.course.cluster_idle import wait_until_idle
+from labctl.checks.resource_state import short
 from labctl.course.environment import ExerciseEnv
 from labctl.course.scheduler import FAILURES, forget, resource_of
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
+from labctl.pacemaker.commands import CRM_MON
+from labctl.pacemaker.idle import wait_until_idle
+from labctl.probe.facts import parse_crm_mon
 from labctl.scheduler.simulation import live_cib, simulate
 from labctl.text import Joined, ProgressCallback, Text
 
@@ -43,21 +46,21 @@ def move_through_nodes(
         if not at:
             yield Text("{resource} is not running on any node", resource=resource)
         while at:
-            say(Text("test: moving {resource} away from {node}", resource=resource, node=_short(at)))
+            say(Text("test: moving {resource} away from {node}", resource=resource, node=short(at)))
             left.append(at)
             _leave(env, node, resource, at)
             now = _located(node, resource)
             if now == at:
                 yield Text(
                     "{resource} stayed on {node} although the node was in standby",
-                    node=_short(at),
+                    node=short(at),
                     resource=resource,
                 )
                 return
             at = now
             if not at and not _wanted(node, resource):
                 return  # it has run on every eligible node
-            where = Text("on {node}", node=_short(at)) if at else Text("after the move")
+            where = Text("on {node}", node=short(at)) if at else Text("after the move")
             found = judged() if at else [Text("{resource} is not running on any node", resource=resource)]
             for problem in [*found, *(_failures(node) if found else ())]:
                 yield Joined(": ", [where, problem])
@@ -106,16 +109,11 @@ def _located(node: Node, resource: str) -> str:
 
 def _failures(node: Node) -> Iterator[str]:
     """The failed actions that the cluster has recorded."""
-    said = node.run(["crm_mon", "--output-as=xml", "--include=none,failures"], timeout=SECONDS, check=False)
-    for one in ET.fromstring(said.stdout).iterfind("failures/failure"):  # noqa: S314 - our own nodes' Pacemaker
-        reason = one.get("exitreason") or one.get("exitstatus")
+    view = parse_crm_mon(node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
+    for failure in view.failures if view else ():
         yield Text(
             "{action} on {node} failed: {reason}",
-            action=one.get("op_key"),
-            node=_short(one.get("node", "")),
-            reason=reason,
+            action=failure.key,
+            node=short(failure.node),
+            reason=failure.reason or failure.status,
         )
-
-
-def _short(hostname: str) -> str:
-    return hostname.partition(".")[0]

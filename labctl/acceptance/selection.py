@@ -14,7 +14,7 @@ from labctl.image.build import BuiltImage, attempt_notice, find_image, has_faile
 from labctl.image.family import AUTO, auto_families
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, settled
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, mode_of
 from labctl.lab.resolve import node_image
@@ -76,7 +76,7 @@ def preferred_family(family: str | None) -> str:
     """For `auto`, the family whose stored image `up` would try first; `auto` if there is no such image."""
     if family and family != AUTO:
         return family
-    lab = Options().describe(temporary_lab.NAME)
+    lab = LabOptions().describe(temporary_lab.NAME)
     first = Selection(lab, Request(lab.name), Progress(lambda _: None)).candidates()[0]
     return first.family if first.image else AUTO
 
@@ -106,12 +106,12 @@ class Selection:
         Images in the store come first, because they need no network. Known failures come last.
         """
         families, vm_image = auto_families() if self._lab.family == AUTO else [self._lab.family], ""
-        if self._request.vm_image and not self._request.dry_run:
+        if self._request.options.vm_image and not self._request.dry_run:
             from labctl.image.prepare import prepared
 
             with self._progress.during(Text("machines")):
                 say = self._progress.say
-                base = prepared(self._request.vm_image, self._lab.family, store=self._store, say=say)
+                base = prepared(self._request.options.vm_image, self._lab.family, store=self._store, say=say)
             families, vm_image = [base.family], base.id
         self._images = {family: find_image(family, store=self._store) for family in families}
         found = [
@@ -121,7 +121,7 @@ class Selection:
                 driver=driver,
                 mode=mode_of(self._lab),
                 vm_image=vm_image,
-                libvirt_uri=self._request.libvirt_uri or "",
+                libvirt_uri=self._request.options.libvirt_uri or "",
             )
             for family, image in self._images.items()
             for driver in self._drivers

@@ -20,7 +20,7 @@ from labctl.image.family import load_family
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
-from labctl.lab.options import Mode, Options, Storage
+from labctl.lab.options import Mode, Storage, UpOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import MIXED, Request
 from labctl.lab.snapshots import capture
@@ -93,18 +93,17 @@ class AcceptanceTest:
     def _boot(self) -> None:
         wanted, here = self._combination, Path(__file__).parent
         mixed = wanted.mode == MIXED
-        options = Options(
+        options = UpOptions(
             scenario="two-node",
             overrides=(here / "lab.yaml", *([here / "mixed.yaml"] if mixed else [])),
             family=wanted.family,
             storage=cast("Storage", wanted.driver),
             mode=None if mixed else cast("Mode", wanted.mode),
+            vm_image=self._request.options.vm_image,
+            libvirt_uri=self._request.options.libvirt_uri,
+            snapshot=False,
         )
-        user = self._request
-        request = Request(
-            NAME, options, vm_image=user.vm_image, libvirt_uri=user.libvirt_uri, take_snapshot=False
-        )
-        bring_up(request, self._progress())
+        bring_up(Request(NAME, options), self._progress())
 
     def _contents(self) -> None:
         family, machines = self._combination.family, self._combination.mode != "container"

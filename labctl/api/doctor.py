@@ -20,7 +20,7 @@ from labctl.host import capacity, doctor, vm_needs
 from labctl.host.needs import Finding
 from labctl.image.family import auto_families, families, load_family
 from labctl.lab import trial_container
-from labctl.lab.options import Mode, Options, Storage
+from labctl.lab.options import LabOptions, Mode, Storage
 from labctl.paths import labs_root, require_output_path, state_root
 from labctl.storage import choose, lio_host
 from labctl.text import Text
@@ -125,7 +125,7 @@ def _acceptance(
     from labctl.lab.progress import Progress
     from labctl.lab.request import Request
 
-    lab = Options(family=family, storage=storage, mode=mode).describe(NAME)
+    lab = LabOptions(family=family, storage=storage, mode=mode).describe(NAME)
     progress = Progress(context.say, context.stage)
     try:
         chosen = Selection(lab, Request(NAME), progress, retest=True).first_accepted()

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from labctl.image.family import AUTO, families, load_family
+from labctl.image.family import AUTO, families, valid_family
+
+__all__ = ["family_names", "valid_family"]
 
 
 def family_names() -> list[str]:
     return [AUTO, *families()]
-
-
-def valid_family(name: str) -> str:
-    """The family's canonical name, or "auto". Raises UsageError."""
-    return AUTO if name.lower() == AUTO else load_family(name.lower()).name

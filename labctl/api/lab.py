@@ -27,11 +27,11 @@ if TYPE_CHECKING:
     from labctl.api.snapshots import SnapshotCreated, SnapshotList, SnapshotRestored, SnapshotsDeleted
     from labctl.api.ssh_access import Inventory, SshConfig
     from labctl.api.status import Status
-    from labctl.api.up import UntilName, UpResult
+    from labctl.api.up import UpResult
     from labctl.api.validate import Validation
     from labctl.api.waits import NodeState, NodeWaited, ResourceState, ResourceWaited, Waited
     from labctl.api.why import Explanation
-    from labctl.lab.options import Mode, Storage
+    from labctl.lab.options import UpKeywords
 
 EXIT_LOCK_SECONDS = 60.0
 
@@ -49,47 +49,18 @@ class Lab(LabHandle):
 
     @classmethod
     def up(
-        cls,
-        name: str = DEFAULT_LAB,
-        *,
-        nodes: int | None = None,
-        scenario: str | None = None,
-        file: str | Path | None = None,
-        overrides: Sequence[str | Path] = (),
-        family: str | None = None,
-        mode: Mode | None = None,
-        storage: Storage | None = None,
-        until: UntilName | None = None,
-        vm_image: str | Path | None = None,
-        libvirt_uri: str | None = None,
-        snapshot: bool = True,
-        keep_on_error: bool = False,
-        lock_timeout: float = 0,
-        context: Context | None = None,
+        cls, name: str = DEFAULT_LAB, *, context: Context | None = None, **options: Unpack[UpKeywords]
     ) -> Self:
-        """Create the lab, or repair it if it exists. The arguments are the options of `labctl up`.
+        """Create the lab, or repair it if it exists. The keywords are the options of `labctl up`.
 
+        `overrides` is a list of files for --override, and `lock_timeout` is --wait.
         A new lab that fails to start is removed unless `keep_on_error` is set.
         """
         from labctl.api.up import up
 
         lab = cls(name, context)
-        lab.up_result = up(
-            lab,
-            nodes=nodes,
-            scenario=scenario,
-            file=file,
-            overrides=overrides,
-            family=family,
-            mode=mode,
-            storage=storage,
-            until=until,
-            vm_image=vm_image,
-            libvirt_uri=libvirt_uri,
-            snapshot=snapshot,
-            keep_on_error=keep_on_error,
-            lock_timeout=lock_timeout,
-        )
+        options.setdefault("keep_on_error", False)
+        lab.up_result = up(lab, dry_run=False, **options)
         return lab
 
     @classmethod

@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Sequence
-from pathlib import Path
-from typing import Literal, get_args
+from typing import Unpack
 
 from pydantic import Field
 
-from labctl.api.families import valid_family
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.context import Interrupted
 from labctl.description.model import Lab as Description
-from labctl.errors import BadFile, HostLacks, LabError, unknown
+from labctl.errors import BadFile, HostLacks, LabError
 from labctl.host import packages
 from labctl.lab import defaults, down, resolved, storage
-from labctl.lab.options import Mode, Options, Storage
+from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
@@ -25,9 +22,10 @@ from labctl.lab.request import Request
 from labctl.lab.up import bring_up
 from labctl.text import Text
 
-log = logging.getLogger(__name__)
+# Front ends import only the API, so they get the models of the options here.
+__all__ = ["BasicLabOptions", "LabOptions", "UpOptions", "UpResult", "up"]
 
-UntilName = Literal["nodes", "cluster", "storage", "all"]
+log = logging.getLogger(__name__)
 
 
 class Stage(Result):
@@ -71,57 +69,17 @@ class UpResult(Result):
 
 
 @operation
-def up(
-    lab: LabHandle,
-    *,
-    nodes: int | None = None,
-    scenario: str | None = None,
-    file: str | Path | None = None,
-    overrides: Sequence[str | Path] = (),
-    family: str | None = None,
-    mode: Mode | None = None,
-    storage: Storage | None = None,
-    until: UntilName | None = None,
-    vm_image: str | Path | None = None,
-    libvirt_uri: str | None = None,
-    snapshot: bool = True,
-    keep_on_error: bool = True,
-    dry_run: bool = False,
-    lock_timeout: float = 0,
-) -> UpResult:
+def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords]) -> UpResult:
     """Create or repair the lab. The arguments are the options of `labctl up`.
 
     During an exercise it builds no more than the exercise's starting state and repairs nothing, because the
     missing or broken part may be the student's task.
     """
-    for kind, value, choices in (
-        (Text("mode"), mode, Mode),
-        (Text("storage driver"), storage, Storage),
-        (Text("stage"), until, UntilName),
-    ):
-        if value is not None and value not in get_args(choices):
-            raise unknown(kind, str(value), get_args(choices), code="up.invalid_choice")
+    options = UpOptions.checked(**keywords)
     exercise = active_exercise(lab)
+    until = Until(options.until) if options.until else _default_until(lab, exercise)
     request = Request(
-        lab.name,
-        Options(
-            file=Path(file).absolute() if file else None,
-            overrides=tuple(Path(path).absolute() for path in overrides),
-            scenario=scenario,
-            nodes=nodes,
-            family=family and valid_family(family),
-            mode=mode,
-            storage=storage,
-        ),
-        vm_image=Path(vm_image) if vm_image else None,
-        libvirt_uri=libvirt_uri,
-        until=Until(until) if until else _default_until(lab, exercise),
-        dry_run=dry_run,
-        take_snapshot=snapshot,
-        check=True,
-        repair=not exercise,
-        lock_timeout=lock_timeout,
-        select=_select,
+        lab.name, options, until=until, dry_run=dry_run, check=True, repair=not exercise, select=_select
     )
     _require_programs()
     progress = Progress(lab.context.say, lab.context.stage)
@@ -130,27 +88,16 @@ def up(
         outcome = bring_up(request, progress)
         _clean_up_drill(lab, dry_run=dry_run)  # on the nodes that were off
     except (LabError, Interrupted):
-        if progress.fresh and not keep_on_error and not dry_run:
+        if progress.fresh and not options.keep_on_error and not dry_run:
             down.take_down(lab.name, say=lab.context.say)
         raise
-    return _result(outcome, progress, request.until, exercise)
+    return _result(outcome, progress, until, exercise)
 
 
 @operation
-def set_defaults(
-    lab: LabHandle,
-    *,
-    file: Path | None,
-    scenario: str | None,
-    nodes: int | None,
-    family: str | None,
-    storage: Storage | None,
-) -> None:
+def set_defaults(lab: LabHandle, options: BasicLabOptions) -> None:
     """Store the options with which any later `up` creates this lab, unless it is given others."""
-    family = family and valid_family(family)
-    defaults.save(
-        lab.name, Options(file=file, scenario=scenario, nodes=nodes, family=family, storage=storage)
-    )
+    defaults.save(lab.name, LabOptions.checked(**dict(options)))
 
 
 @operation
@@ -159,9 +106,9 @@ def remove_defaults(lab: LabHandle) -> None:
 
 
 @operation
-def count_nodes(lab: LabHandle, *, nodes: int | None, scenario: str | None, file: Path | None) -> int:
+def count_nodes(lab: LabHandle, options: BasicLabOptions) -> int:
     """The nodes of the lab that these options describe. Raises BadFile, UsageError."""
-    return len(Options(file=file, scenario=scenario, nodes=nodes).describe(lab.name).nodes)
+    return len(LabOptions.checked(**dict(options)).describe(lab.name).nodes)
 
 
 def _select(description: Description, request: Request, progress: Progress) -> Description:

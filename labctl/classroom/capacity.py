@@ -17,7 +17,7 @@ HOST_MEMORY, HOST_DISK = 1 * GIB, 3 * GIB  # the gateway or Incus, and the image
 
 def nodes(record: ClassRecord) -> int:
     """Raises BadFile, UsageError."""
-    return count_nodes(Lab(), nodes=record.lab.nodes, scenario=record.lab.scenario, file=record.lab.file)
+    return count_nodes(Lab(), record.lab)
 
 
 def require_memory(count: int, each: float, free: Sequence[int]) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from pydantic import Field
+from pydantic import BaseModel, Field
 
 from labctl.classroom import roster
 from labctl.classroom.record import NAME, GatewaySettings, IncusSettings, LabSettings, Model
@@ -50,6 +50,6 @@ def read(path: Path) -> Description:
     return Description(file.name, roster.read(directory / file.roster), given)
 
 
-def _anchored(section: Model, directory: Path) -> Model:
+def _anchored(section: BaseModel, directory: Path) -> BaseModel:
     paths = {key: directory / value for key, value in section if isinstance(value, Path)}
     return section.model_copy(update=paths)

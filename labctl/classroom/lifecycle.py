@@ -6,7 +6,6 @@ import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.api.lab import Lab
 from labctl.classroom import capacity, class_file, process
@@ -92,8 +91,6 @@ def _check(before: ClassRecord, record: ClassRecord, context: Context) -> None:
             code="class.other_place",
         )
     process.require_valid(record.gateway)
-    if record.lab.family:
-        valid_family(record.lab.family)
     capacity.nodes(record)
     if record.courses:
         Lab(context=context).course(record.courses).exercises()

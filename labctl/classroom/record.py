@@ -12,6 +12,7 @@ from typing import Annotated, Final, Literal
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
 
 from labctl import files
+from labctl.api.up import BasicLabOptions
 from labctl.classroom.roster import MAX_STUDENTS, Entry, plain_number
 from labctl.classroom.spreadsheet import clean
 from labctl.errors import BadFile, UsageError, unknown
@@ -41,13 +42,9 @@ class Model(BaseModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
 
-class LabSettings(Model):
+class LabSettings(BasicLabOptions):
     """The options of `labctl up` for every student's lab."""
 
-    file: Path | None = None
-    scenario: str | None = None
-    nodes: int | None = Field(default=None, strict=True)
-    family: str | None = None
     storage: Literal["userspace", "none"] = "userspace"  # only one lab of a host can have lio
 
 

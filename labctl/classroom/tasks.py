@@ -41,7 +41,7 @@ class LabSpec(Model):
 
     def set_defaults(self, lab: Lab) -> None:
         """Make every `up` that creates this lab use the class's settings, whoever runs it."""
-        set_defaults(lab, **dict(self.settings))
+        set_defaults(lab, self.settings)
 
 
 class Start(Model):

@@ -36,7 +36,7 @@ def register(app: typer.Typer) -> None:
 def up(
     lab: LabOption = DEFAULT_LAB,
     file: FileOption = None,
-    override: Annotated[
+    overrides: Annotated[
         list[Path] | None,
         typer.Option(
             "--override", "-o", metavar="FILE", help="Merge this file into the lab file, as Compose does."
@@ -84,29 +84,14 @@ def up(
         bool, typer.Option("--snapshot/--no-snapshot", help="Save a new lab as the snapshot `fresh`.")
     ] = True,
     as_json: JsonOption = False,
-    wait: WaitOption = 0,
+    lock_timeout: WaitOption = 0,
 ) -> int:
     """Create the lab and start its cluster, or repair an existing lab."""
+    options = {name: value for name, value in locals().items() if name not in ("lab", "as_json")}
     from labctl.api.up import up as bring_up
 
     with showing_progress(Text("{command}, lab {lab}", command="labctl up", lab=lab)) as context:
-        result = bring_up(
-            open_lab(lab, context),
-            nodes=nodes,
-            scenario=scenario,
-            file=file,
-            overrides=override or (),
-            family=family,
-            mode=mode,
-            storage=storage,
-            until=until,
-            vm_image=vm_image,
-            libvirt_uri=libvirt_uri,
-            snapshot=snapshot,
-            keep_on_error=keep_on_error,
-            dry_run=dry_run,
-            lock_timeout=wait,
-        )
+        result = bring_up(open_lab(lab, context), **options)
     if as_json:
         console.document(result.document())
         return OK

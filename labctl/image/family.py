@@ -103,6 +103,11 @@ def load_family(name: str) -> Family:
     return _load(name, _search_path())
 
 
+def valid_family(name: str) -> str:
+    """The family's canonical name, or "auto". Raises UsageError."""
+    return AUTO if name.lower() == AUTO else load_family(name.lower()).name
+
+
 def _search_path() -> str:
     return os.environ.get(PATH_VARIABLE, "")
 

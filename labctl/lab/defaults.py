@@ -11,23 +11,23 @@ from pydantic import ValidationError
 from labctl import files
 from labctl.description.sections import Frozen
 from labctl.errors import BadFile
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.paths import state_root
 from labctl.text import Text
 
 
 class _Stored(Frozen):
     format: Literal[1] = 1
-    options: Options
+    options: LabOptions
 
 
-def load(lab: str) -> Options:
+def load(lab: str) -> LabOptions:
     """Raises BadFile."""
     path = _path(lab)
     try:
         return _Stored.model_validate_json(path.read_bytes()).options
     except FileNotFoundError:
-        return Options()
+        return LabOptions()
     except ValidationError:
         raise BadFile(
             Text("{path} is damaged, or was written by a newer version of labctl.", path=path),
@@ -36,7 +36,7 @@ def load(lab: str) -> Options:
         ) from None
 
 
-def save(lab: str, options: Options) -> None:
+def save(lab: str, options: LabOptions) -> None:
     """Writes nothing if they are unchanged, so that a full disk does not matter then."""
     with contextlib.suppress(BadFile):
         if load(lab) == options:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.lab.machines import fitted
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, settled
 
 MACHINES = "machines.json"  # what the machines are made of
 
@@ -18,7 +18,7 @@ def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
     Raises BadFile or UsageError for the lab file; ValueError, TypeError or KeyError for damaged state.
     """
     asked = {key: raw[key] or None for key in ("file", "scenario", "nodes", "mode")}
-    options = Options.model_validate({**asked, "overrides": raw["overrides"]})
+    options = LabOptions.model_validate({**asked, "overrides": raw["overrides"]})
     described = options.describe(lab)
     found = settled(described, raw["family"], raw["storage"])
     machines = None

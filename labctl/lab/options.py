@@ -1,53 +1,101 @@
-"""The options of `up` that describe a lab, and loading the lab file with them."""
+"""The options of `up`: their types, defaults, validation and command line, and the lab that they describe.
+
+A new option is a field of one of the models here, and a parameter of the same name in labctl.cli.up.
+"""
 
 from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Literal
+from typing import Annotated, Final, Literal, Self, TypedDict, get_args
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
 from labctl.description.model import Lab
 from labctl.description.sections import Frozen
+from labctl.errors import unknown
+from labctl.image.family import valid_family
 from labctl.text import ProgressCallback, Text
 
 Mode = Literal["container", "vm"]
 Storage = Literal["auto", "lio", "userspace", "none"]
+UntilName = Literal["nodes", "cluster", "storage", "all"]
+AnyPath = Annotated[
+    Path, BeforeValidator(lambda path: os.fspath(path) if isinstance(path, os.PathLike) else path)
+]
+_CHOICES: Final = (
+    ("mode", Text("mode"), Mode),
+    ("storage", Text("storage driver"), Storage),
+    ("until", Text("stage"), UntilName),
+)
 
 
-class Options(Frozen):
-    """The options of `up` that describe a lab; unset ones come from the lab file. Paths are absolute.
+class BasicLabOptions(Frozen):
+    """The options that a class file can set, too. Unset ones come from the lab file."""
+
+    file: AnyPath | None = None
+    scenario: str | None = None
+    nodes: StrictInt | None = None
+    family: str | None = None
+    storage: Storage | None = None
+
+
+class LabOptions(BasicLabOptions):
+    """The options that describe a lab. They are stored with it, and apply to every later `up`.
 
     variables: environment variables of earlier calls, used by the files if they are no longer set.
     """
 
-    file: Path | None = None
-    overrides: tuple[Path, ...] = ()
-    scenario: str | None = None
-    nodes: int | None = None
-    family: str | None = None
     mode: Mode | None = None
-    storage: Storage | None = None
+    overrides: tuple[AnyPath, ...] = ()
     variables: Mapping[str, str] = Field(default_factory=dict)
 
-    def over(self, before: Options) -> Options:
-        """These options, with unset ones taken from earlier calls.
+    @classmethod
+    def keywords(cls) -> list[str]:
+        """The names of the options that a caller can give."""
+        return [name for name in cls.model_fields if name != "variables"]
+
+    @classmethod
+    def checked(cls, absolute: Callable[[Path], Path] = Path.absolute, /, **given: object) -> Self:
+        """A caller's options, with absolute lab files and the family's canonical name. None means unset.
+
+        Stored options do not pass through here, so they stay readable when a family is removed.
+        Raises UsageError for an unknown choice or family, TypeError for a wrong keyword or type.
+        """
+        if unexpected := sorted(given.keys() - cls.keywords()):
+            raise TypeError(f"unexpected keyword argument {unexpected[0]!r}")
+        for name, kind, choices in _CHOICES:
+            if given.get(name) not in (None, *get_args(choices)):
+                raise unknown(kind, str(given[name]), get_args(choices), code="up.invalid_choice")
+        try:
+            options = cls.model_validate(
+                {name: given[name] for name in given if given[name] not in (None, "")}
+            )
+        except ValidationError as error:
+            name = str(error.errors()[0]["loc"][0])
+            raise TypeError(f"the argument {name} cannot be {given[name]!r}") from None
+        normalized = {
+            "file": options.file and absolute(options.file),
+            "overrides": tuple(map(absolute, options.overrides)),
+            "family": options.family and valid_family(options.family),
+        }
+        return options.model_copy(update=normalized)
+
+    def over(self, before: LabOptions) -> LabOptions:
+        """The options to store: these, with unset ones taken from earlier calls.
 
         Another file or scenario brings its own number of nodes.
         """
-        given = {name: value for name, value in self if value}
+        given = self.model_dump(include=set(LabOptions.model_fields), exclude_defaults=True)
         return before.model_copy(update={"nodes": None, **given} if self.redescribes else given)
 
     def words(self) -> str:
-        """The options as a command line, each preceded by a space."""
-        single = {"file": self.file, "scenario": self.scenario, "nodes": self.nodes, "family": self.family,
-                  "mode": self.mode, "storage": self.storage}  # fmt: skip
-        pairs = [(name, value) for name, value in single.items() if value]
-        pairs += [("override", path) for path in self.overrides]
-        return "".join(f" --{name} {shlex.quote(str(value))}" for name, value in pairs)
+        """The options that describe the lab as a command line, each preceded by a space."""
+        single = self.model_dump(include={*LabOptions.keywords()} - {"overrides"}, exclude_defaults=True)
+        pairs = [*single.items(), *(("override", path) for path in self.overrides)]
+        return "".join(f" --{name.replace('_', '-')} {shlex.quote(str(value))}" for name, value in pairs)
 
     @property
     def redescribes(self) -> bool:
@@ -58,13 +106,13 @@ class Options(Frozen):
         """Read the files. say: see load_lab.  Raises BadFile, UsageError."""
         return self.described(lab, say)[1]
 
-    def described(self, lab: str, say: ProgressCallback) -> tuple[Options, Lab]:
+    def described(self, lab: str, say: ProgressCallback) -> tuple[LabOptions, Lab]:
         """These options with the environment variables that the files use, and the lab."""
         from labctl.description.file.variables import Variables, of_process
         from labctl.description.load import load_lab, project
 
         variables = Variables(of_process(os.environ), project(self.file, self.overrides), self.variables)
-        found = load_lab(
+        described = load_lab(
             lab,
             file=self.file,
             overrides=self.overrides,
@@ -74,10 +122,45 @@ class Options(Frozen):
             say=say,
         )
         if self.mode:
-            found = found.with_mode(self.mode)
-        found = _without_extras(found, say)
-        found = settled(found, self.family or found.family, self.storage or found.storage.driver)
-        return self.model_copy(update={"variables": variables.used}), found
+            described = described.with_mode(self.mode)
+        described = _without_extras(described, say)
+        described = settled(
+            described, self.family or described.family, self.storage or described.storage.driver
+        )
+        return self.model_copy(update={"variables": variables.used}), described
+
+
+class UpOptions(LabOptions):
+    """All options. Those added here apply to one call only.
+
+    vm_image: a distribution's cloud image to make the machines of.  libvirt_uri: another libvirtd for them.
+    snapshot: save a new lab as `fresh`.  keep_on_error: keep a new lab that fails to start.
+    """
+
+    until: UntilName | None = None
+    vm_image: AnyPath | None = None
+    libvirt_uri: str | None = None
+    snapshot: bool = True
+    keep_on_error: bool = True
+    lock_timeout: float = 0
+
+
+class UpKeywords(TypedDict, total=False):
+    """UpOptions as the keywords of `Lab.up`. Only type checkers use it: they cannot derive it."""
+
+    file: str | Path | None
+    scenario: str | None
+    nodes: int | None
+    family: str | None
+    storage: Storage | None
+    mode: Mode | None
+    overrides: Sequence[str | Path]
+    until: UntilName | None
+    vm_image: str | Path | None
+    libvirt_uri: str | None
+    snapshot: bool
+    keep_on_error: bool
+    lock_timeout: float
 
 
 def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:

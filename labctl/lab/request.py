@@ -5,7 +5,6 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 
 from labctl.description.model import Lab, resized
 from labctl.engine.hypervisor import Hypervisor
@@ -14,7 +13,7 @@ from labctl.engine.pace import configured_pace
 from labctl.errors import UsageError
 from labctl.lab import defaults, machines
 from labctl.lab.changes import Changes, compare
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.resolved import ResolvedLab
@@ -28,9 +27,8 @@ MIXED = "mixed"
 class Request:
     """How `up` was called.
 
-    options: None leaves the lab as it is, ignoring changes to its file.
-    vm_image: a distribution's cloud image to make the machines of.  libvirt_uri: another libvirtd for them.
-    take_snapshot: take a snapshot of a lab that was made from nothing.
+    reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file.
+    until: the stage of the options, or else the default for this lab.
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
     check: run the checks of `validate`.  repair: fix the problems that they find.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
@@ -38,16 +36,13 @@ class Request:
     """
 
     lab: str
-    options: Options | None = Options()  # noqa: RUF009 (frozen)
-    vm_image: Path | None = None
-    libvirt_uri: str | None = None
+    options: UpOptions = UpOptions()  # noqa: RUF009 (frozen)
+    reread: bool = True
     until: Until = Until.ALL
     dry_run: bool = False
-    take_snapshot: bool = True
     fencing: bool = True
     check: bool = False
     repair: bool = True
-    lock_timeout: float = 0.0
     replaces: bool = False
     select: Callable[[Lab, Request, Progress], Lab] | None = None
 
@@ -64,14 +59,13 @@ def asked_for(
     one.  hypervisor: where its machines are.  note: receives remarks about the file.
     Raises BadFile, UsageError.
     """
-    if before and request.options is None:
+    if before and not request.reread:
         return before.model_copy(update={"until": request.until})
-    options = request.options or Options()
     if before:
-        _require_unchanged(request, options, before, hypervisor)
-    options = options.over(before.options if before else defaults.load(request.lab))
+        _require_unchanged(request.options, before, hypervisor)
+    options = request.options.over(before.options if before else defaults.load(request.lab))
     options, described = options.described(request.lab, note)
-    _require_machines(described, request)
+    _require_machines(described, request.options)
     if before is None:
         pace = configured_pace()
         # The timeouts of VMs are set by machines.choose(), which may measure a higher pace.
@@ -79,7 +73,7 @@ def asked_for(
         return ResolvedLab(
             options=options, described=described, lab=lab, until=request.until, container_pace=pace
         )
-    redescribed = bool(request.options and request.options.redescribes)
+    redescribed = request.options.redescribes
     changes = compare(before.described, described, made=before.lab, whole=redescribed)
     _require_same_twin(before.described, described, changes, options)
     described = changes.described
@@ -97,7 +91,7 @@ def asked_for(
     return before.model_copy(update=new)
 
 
-def _require_same_twin(before: Lab, now: Lab, changes: Changes, options: Options) -> None:
+def _require_same_twin(before: Lab, now: Lab, changes: Changes, options: LabOptions) -> None:
     """A CIB must never be loaded into a lab that is not the one that its file describes."""
     same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
     if (
@@ -137,11 +131,9 @@ def mode_of(lab: Lab) -> str:
     return modes.pop() if len(modes) == 1 else MIXED
 
 
-def _require_unchanged(
-    request: Request, options: Options, before: ResolvedLab, hypervisor: Hypervisor
-) -> None:
+def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hypervisor) -> None:
     """Raises UsageError for an option that would require recreating the lab."""
-    lab, image, uri = before.lab, request.vm_image, request.libvirt_uri
+    lab, image, uri = before.lab, options.vm_image, options.libvirt_uri
     if uri:
         require_usable(uri)
     for option, wanted, has in (
@@ -165,18 +157,18 @@ def _require_unchanged(
         )
 
 
-def _require_machines(lab: Lab, request: Request) -> None:
+def _require_machines(lab: Lab, options: UpOptions) -> None:
     """Raises UsageError for an option that the lab's nodes cannot have."""
-    if request.libvirt_uri:
-        require_usable(request.libvirt_uri)
-    for option, value in (("vm-image", request.vm_image), ("libvirt-uri", request.libvirt_uri)):
+    if options.libvirt_uri:
+        require_usable(options.libvirt_uri)
+    for option, value in (("vm-image", options.vm_image), ("libvirt-uri", options.libvirt_uri)):
         if value and not lab.has_machines:
             raise UsageError(
                 Text("--{option} requires virtual machines, but this lab has none.", option=option),
                 fix=f"labctl up --lab {lab.name} --mode vm --{option} '{value}'",
                 code="lab.no_vms",
             )
-    if request.libvirt_uri and lab.has_containers:
+    if options.libvirt_uri and lab.has_containers:
         raise UsageError(
             Text("--libvirt-uri requires all nodes to be virtual machines, but this lab has containers."),
             details=Text("Without this option, the VMs run in the lab's own libvirt."),

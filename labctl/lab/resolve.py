@@ -54,7 +54,7 @@ def hypervisor_for(asked: ResolvedLab, request: Request, paths: LabPaths, progre
     """The lab's hypervisor; for a new lab, after checking that it is usable. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
         return hypervisor_of(paths)
-    hypervisor = new_hypervisor(paths, request.libvirt_uri)
+    hypervisor = new_hypervisor(paths, request.options.libvirt_uri)
     hypervisor.require(progress.say)
     return hypervisor
 
@@ -96,10 +96,10 @@ def resolve(
     if new_machines:
         with progress.during(Text("machines")):
             machines.require_host(lab, hypervisor)
-            if request.vm_image:
+            if request.options.vm_image:
                 from labctl.image.prepare import prepared
 
-                base = prepared(request.vm_image, lab.family, store=store, say=progress.say)
+                base = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base.family, lab.storage.driver)
     image = kept_image(asked, store) or node_image(lab.family, store, progress)
     with progress.during(Text("image")):

@@ -19,7 +19,7 @@ from labctl.engine.domain import Hardware
 from labctl.errors import BadFile, Busy
 from labctl.lab import lock, migrate_v1
 from labctl.lab.changes import Changes, merged
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
 from labctl.paths import LabPaths
 from labctl.text import Text
@@ -38,7 +38,7 @@ class ResolvedLab(Frozen):
 
     format: Literal[2] = 2
     version: str = labctl.__version__
-    options: Options
+    options: LabOptions
     described: Lab
     lab: Lab
     until: Until = Until.ALL
@@ -84,8 +84,8 @@ def known(paths: LabPaths) -> ResolvedLab:
     """Like load(), but returns the built-in lab description if `up` has not saved a state yet."""
     found = load(paths)
     if found is None:
-        lab = Options().describe(paths.lab)
-        found = ResolvedLab(options=Options(), described=lab, lab=lab)
+        lab = LabOptions().describe(paths.lab)
+        found = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
     return found
 
 

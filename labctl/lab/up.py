@@ -43,7 +43,10 @@ def bring_up(request: Request, progress: Progress) -> Outcome:
     Raises LabError. Completed steps are kept, and the next call continues from there.
     """
     with lock.held(
-        request.lab, f"labctl up --lab {request.lab}", lock_timeout=request.lock_timeout, on_wait=progress.say
+        request.lab,
+        f"labctl up --lab {request.lab}",
+        lock_timeout=request.options.lock_timeout,
+        on_wait=progress.say,
     ):
         progress.fresh = not lab_paths(request.lab).root.exists()
         return bring_up_locked(request, progress)
@@ -103,7 +106,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
     actions += remotes.connect(context, progress, observed, actions, repair=request.check)
-    if request.take_snapshot and is_new and made == {node.name for node in lab.nodes}:
+    if request.options.snapshot and is_new and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
@@ -139,10 +142,10 @@ def _dry_run(
     asked: ResolvedLab, request: Request, paths: LabPaths, store: ImageStore, progress: Progress
 ) -> tuple[Lab, list[Action], tuple[CheckResult, ...]]:
     """The actions of `up`, and the failed checks that it would leave. Builds and starts nothing."""
-    if request.vm_image and asked.machines is None:
+    if request.options.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
 
-        inspect(request.vm_image)
+        inspect(request.options.vm_image)
     image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
     family = image.family if image else asked.lab.family
     lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))

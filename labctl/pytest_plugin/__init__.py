@@ -78,7 +78,8 @@ def lab(request: pytest.FixtureRequest, _lab_provider: LabProvider) -> Iterator[
     from labctl.pytest_plugin.marker import read_markers
     from labctl.pytest_plugin.report import errors_as_failures
 
-    wanted = read_markers(request.node)
+    with errors_as_failures(request.config):
+        wanted = read_markers(request.node)
     request.node.stash[LAB_OF_TEST] = _lab_provider.lab  # so that a failed start gets the journals, too
     with errors_as_failures(request.config):
         provided = _lab_provider.acquire(wanted)

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from labctl.engine.hypervisors import hypervisor_of
-from labctl.lab.options import Options
+from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
 from labctl.paths import lab_paths, state_root, students_root
 from labctl.wait import wait_until
@@ -114,5 +114,5 @@ def certificate_for(host, directory):
 def new_lab(context, name, **options):
     """The node count, family and storage driver with which `up` would create this lab."""
     with context.active():
-        lab = asked_for(Request(name, Options(**options)), None, hypervisor_of(lab_paths(name))).lab
+        lab = asked_for(Request(name, UpOptions(**options)), None, hypervisor_of(lab_paths(name))).lab
     return len(lab.nodes), lab.family, lab.storage.driver

@@ -53,7 +53,9 @@ def in_containers(day: str) -> list[Any]:
 
 @contextmanager
 def open_tester(journals: Path, directories: Sequence[Path] = (), **options: Any) -> Iterator[ExerciseTester]:
-    choice = LabChoice(family=FAMILY, **{"storage": os.environ.get("LABCTL_STORAGE"), **options})
+    choice = LabChoice.checked(
+        family=FAMILY, **{"storage": os.environ.get("LABCTL_STORAGE") or None, **options}
+    )
     with ExerciseTester(Context(), choice, journals, directories, prefix="t-exercise") as tester:
         yield tester
 

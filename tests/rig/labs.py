@@ -12,7 +12,7 @@ import pytest
 from labctl.acceptance.selection import select
 from labctl.errors import LabError
 from labctl.image.build import node_tag
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.paths import state_root
@@ -95,7 +95,7 @@ def pytest_unconfigure(config: pytest.Config) -> None:
 @pytest.fixture(scope="session")
 def image() -> str:
     """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
-    lab = Options(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
+    lab = LabOptions(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
     try:
         family = select(lab, Request(lab.name), Progress(print)).family
     except LabError as error:

@@ -12,7 +12,7 @@ from labctl.bubble import start
 from labctl.course import student
 from labctl.description.load import load_lab
 from labctl.lab import engine, resolved
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.paths import LabPaths
 from tests.fakes.engine import FakeEngine
 
@@ -44,7 +44,7 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
 def running_lab(paths, monkeypatch):
     """Lab x with two nodes, as the API sees a running lab. Returns its fake engine."""
     lab = load_lab("x", nodes=2, environment={})
-    resolved.save(paths, resolved.ResolvedLab(options=Options(), described=lab, lab=lab))
+    resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=lab, lab=lab))
     fake = FakeEngine(on=["node1", "node2", "target"])
     bubble = SimpleNamespace(pid=1, enter=lambda *namespaces: ["nsenter", *namespaces])
     monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)

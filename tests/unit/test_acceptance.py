@@ -9,7 +9,7 @@ from labctl.acceptance.selection import is_transient
 from labctl.cluster import secrets
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.lab import resolved, verdicts
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.verdicts import Combination, Verdict
 from labctl.paths import lab_paths
 
@@ -80,7 +80,7 @@ def test_only_a_lasting_failure_is_a_verdict(check, error, load, transient):
 def paths(tmp_path, monkeypatch):
     (tmp_path / "lab.yaml").write_text(LAB_FILE)
     monkeypatch.setenv("HIDDEN", "from-the-shell")
-    options, lab = Options(overrides=(tmp_path / "lab.yaml",), family="centos").described("x", print)
+    options, lab = LabOptions(overrides=(tmp_path / "lab.yaml",), family="centos").described("x", print)
     paths = lab_paths("x")
     paths.logs.mkdir(parents=True)
     resolved.save(paths, resolved.ResolvedLab(options=options, described=lab, lab=lab))

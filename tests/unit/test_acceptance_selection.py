@@ -12,7 +12,7 @@ from labctl.image.build import BuiltImage
 from labctl.image.family import families, load_family
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.lab.verdicts import Combination, Verdict
@@ -42,7 +42,7 @@ def stored(tmp_path_factory, monkeypatch):
 def select(family="auto"):
     said = []
     progress = Progress(said.append)
-    lab = selection.select(Options(family=family).describe("a"), Request("a"), progress)
+    lab = selection.select(LabOptions(family=family).describe("a"), Request("a"), progress)
     return lab.family, said, progress.notes
 
 

@@ -1,20 +1,24 @@
 """The rules that `up` applies before and after it changes a lab."""
 
+import inspect
 from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 from pydantic import ValidationError
 
 from labctl import Cancellation, Context, Lab
 from labctl.cli.main import run
+from labctl.cli.up import up as up_command
 from labctl.course import progress
 from labctl.description.load import load_lab
-from labctl.errors import FAILED, OK, ActionFailed
+from labctl.errors import FAILED, OK, ActionFailed, UsageError
 from labctl.host import packages
 from labctl.lab import down, lock, resolved, up
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions, UpKeywords, UpOptions
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
+from labctl.lab.request import Request, asked_for
 from labctl.paths import lab_paths
 from labctl.wait import wait_until
 from tests.rig.errors import raises_code
@@ -121,4 +125,61 @@ def test_an_invalid_choice_is_refused(requests, option):
 
 def test_options_refuse_an_unknown_mode():
     with pytest.raises(ValidationError):
-        Options(mode="VM")
+        LabOptions(mode="VM")
+
+
+@pytest.mark.parametrize(
+    "option",
+    [
+        {"nodes": "3"},
+        {"nodes": True},
+        {"overrides": "a.yaml"},
+        {"ndoes": 3},
+        {"variables": {}},
+        {"dry_run": True},
+    ],
+)
+def test_a_wrong_keyword_or_type_is_refused(requests, option):
+    with pytest.raises(TypeError, match=next(iter(option))):
+        Lab.up("x", **option)
+    assert requests == []
+
+
+def test_the_command_and_the_python_api_have_the_options_of_the_model():
+    parameters = inspect.signature(up_command).parameters.keys() - {"lab", "as_json", "dry_run"}
+    assert parameters == UpKeywords.__annotations__.keys() == set(UpOptions.keywords())
+
+
+def test_the_command_and_the_python_api_ask_for_the_same_lab(requests, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    words = "-f a.yaml -o b.yaml -n 3 --family Debian --mode vm --vm-image c --no-snapshot --clear-on-error"
+    assert run(["up", "--lab", "x", *words.split(), "--wait", "2"]) == OK
+    Lab.up(
+        "x", file="a.yaml", overrides=[Path("b.yaml")], nodes=3, family="Debian", mode="vm", vm_image="c",
+        snapshot=False, lock_timeout=2,
+    )  # fmt: skip
+    command, python = (request.options for request in requests)
+    assert command == python
+    assert (python.vm_image, python.snapshot, python.lock_timeout) == (Path("c"), False, 2)
+    assert python.words() == (
+        f" --file {tmp_path}/a.yaml --nodes 3 --family debian --mode vm --override {tmp_path}/b.yaml"
+    )
+
+
+def test_zero_nodes_are_refused_as_in_a_class_file():
+    with raises_code("lab.invalid_node_count"):
+        asked_for(Request("x", UpOptions.checked(nodes=0)), None, None)
+
+
+def test_options_of_one_call_are_not_stored():
+    options = UpOptions.checked(nodes=3, until="nodes", snapshot=False, lock_timeout=5)
+    assert asked_for(Request("x", options), None, None).options.model_dump(exclude={"variables"}) == {
+        "file": None, "scenario": None, "nodes": 3, "family": None, "storage": None, "mode": None,
+        "overrides": (),
+    }  # fmt: skip
+
+
+def test_stored_options_may_name_a_family_that_is_gone():
+    assert LabOptions.model_validate_json('{"family": "gone"}').family == "gone"
+    with pytest.raises(UsageError):
+        LabOptions.checked(family="gone")

@@ -16,7 +16,7 @@ from labctl.engine.base import File
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab import amend
 from labctl.lab.changes import Component, compare, differences
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Do, Until
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
@@ -33,7 +33,7 @@ def change(tmp_path: Path, paths):
 
     def change(new: str, old: str = BASE, *, said=None, **more) -> ResolvedLab:
         file.write_text(old)
-        options = Options(overrides=(file,), **more)
+        options = LabOptions(overrides=(file,), **more)
         described = options.describe("x")
         lab = settled(described, "debian", "none")
         before = ResolvedLab(options=options, described=described, lab=lab)
@@ -93,7 +93,7 @@ def test_what_only_a_new_lab_can_have_stays_and_is_named(change, new, held) -> N
     assert set(held) <= set(now.changes.held)
     assert "labctl down --lab x && labctl up --lab x --override" in said[-1]
     assert now.lab.cluster.token_ms == (5000 if "token_ms" in new else None)
-    again = compare(now.described, Options(overrides=now.options.overrides).describe("x"), made=now.lab)
+    again = compare(now.described, LabOptions(overrides=now.options.overrides).describe("x"), made=now.lab)
     assert set(held) <= set(again.held), "the next call names it again"
 
 

@@ -7,7 +7,7 @@ from labctl.checks.failovers import failovers
 from labctl.checks.partitions import partitions
 from labctl.checks.roster import rosters_from
 from labctl.description.load import load_lab
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import Observation
@@ -115,7 +115,7 @@ def test_each_site_has_its_own_view_although_node_ids_repeat():
             reports[node.name] = NodeReport(Membership(corosync=corosync, view=view))
     known = {name: report.membership for name, report in reports.items()}
     clusters = tuple((roster, partitions(roster, known)) for roster in rosters_from(lab, known))
-    resolved = ResolvedLab(options=Options(), described=lab, lab=lab)
+    resolved = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
     state = live_state("x", Observation(running=True, known=resolved, reports=reports, clusters=clusters))
     found = [(one.name, side.observers, side.dc) for one in state.clusters for side in one.sides]
     assert len(found) == 2

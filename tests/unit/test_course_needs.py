@@ -12,7 +12,7 @@ from labctl.course import catalog, needs
 from labctl.errors import UsageError
 from labctl.image.family import families
 from labctl.lab import resolved
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.language import load
 from labctl.paths import lab_paths
 from labctl.text import translate
@@ -22,7 +22,7 @@ APACHE, DRBD, LVM = (COURSE.find(name) for name in ("apache", "drbd", "ha-lvm"))
 
 
 def lab_with(lab="first", **options):
-    return Options(**options).describe(lab)
+    return LabOptions(**options).describe(lab)
 
 
 def advised(exercise, lab, existing=needs.NO_LABS):

@@ -9,7 +9,7 @@ import pytest
 
 from labctl.description.load import load_lab
 from labctl.lab import examine
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.run import Result
@@ -36,6 +36,6 @@ def test_the_probe_does_not_wait_for_the_hosts_dns(monkeypatch, host_problem, st
 
         engine.script(("python3",), probe, node=node)
     monkeypatch.setattr(examine, "why_no_outside", slow_dns)
-    known = ResolvedLab(options=Options(), described=lab, lab=lab, until=Until.CLUSTER)
+    known = ResolvedLab(options=LabOptions(), described=lab, lab=lab, until=Until.CLUSTER)
     results = examine.examine(engine, known, active_tests=True).results
     assert {result.status for result in results if result.id == "network.outside"} == {status}

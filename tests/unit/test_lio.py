@@ -16,7 +16,7 @@ from labctl import run
 from labctl.engine.base import Engine
 from labctl.errors import ActionFailed
 from labctl.guest.scripts import lio_target
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, settled
 from labctl.run import Result
 from labctl.storage import lio_host, lio_kernel, lio_node
 from labctl.storage.lio import Lio
@@ -553,7 +553,7 @@ def test_udev_is_told_to_leave_the_disks_of_this_portal_alone(tmp_path: Path) ->
 @pytest.mark.parametrize("family", ["centos", "debian", "debian13"])
 def test_nodes_without_the_labs_disks_are_the_same_with_both_drivers(family: str) -> None:
     """The iSCSI exercises start from these, so what passes with one driver passes with the other."""
-    lio, userspace = (settled(Options().describe("a"), family, driver) for driver in ("lio", "userspace"))
+    lio, userspace = (settled(LabOptions().describe("a"), family, driver) for driver in ("lio", "userspace"))
     files = Lio().node_files(lio, lio.nodes[0], login=False)
     assert files == Userspace().node_files(userspace, userspace.nodes[0], login=False)
     assert {"targetcli", "iscsiadm"} <= {Path(file.path).name for file in files}

@@ -13,7 +13,7 @@ from labctl.description.file.interpolation import interpolate
 from labctl.description.file.properties import KNOWN, replaced_values
 from labctl.description.load import load_lab, read_files
 from labctl.errors import BadFile, UsageError
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.packaged import data_file
 from labctl.text import Text
 from tests.rig.errors import raises_code
@@ -107,7 +107,7 @@ def test_what_a_node_gets_beyond_its_image(write, tmp_path) -> None:
     assert extras.build == str(tmp_path / "image" / "Dockerfile")
     assert "agents does not exist" in said[0]
     assert lab.nodes[1].spec_hash(lab) != load_lab("x").nodes[1].spec_hash(lab)
-    machines = Options(overrides=(tmp_path / "lab.yaml",), mode="vm").describe("x", said.append)
+    machines = LabOptions(overrides=(tmp_path / "lab.yaml",), mode="vm").describe("x", said.append)
     assert machines.nodes[0].extras == extras.for_machine().model_copy(update={"environment": {"APP": "one"}})
     assert any("volumes, packages, build" in words for words in said)
 
@@ -117,7 +117,7 @@ def test_variables_from_files(write, tmp_path) -> None:
     (tmp_path / "a.env").write_text("A=${WORD}\nB='two'\nC=3\n")
     (tmp_path / "b.env").write_text("B=$x\n# a remark\n")
     files = "[a.env, {path: b.env, format: raw}, {path: none.env, required: false}]"
-    options = Options(
+    options = LabOptions(
         overrides=(write(f"services: {{node1: {{env_file: {files}, environment: {{C: 4}}}}}}"),)
     )
     with pytest.MonkeyPatch.context() as patch:
@@ -266,7 +266,7 @@ def test_a_dotenv_matters_only_to_a_file_with_variables(write) -> None:
 
 
 def test_variables_of_the_environment_hold_for_later_calls(write, monkeypatch) -> None:
-    options = Options(overrides=(write("x-lab: {cluster: {name: '${CLUSTER:-other}'}}"),))
+    options = LabOptions(overrides=(write("x-lab: {cluster: {name: '${CLUSTER:-other}'}}"),))
     monkeypatch.setenv("CLUSTER", "shop")
     kept, lab = options.described("x", print)
     monkeypatch.delenv("CLUSTER")

@@ -17,7 +17,7 @@ from labctl.errors import HostLacks, UsageError
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
 from labctl.lab import machines, resolve
-from labctl.lab.options import Options
+from labctl.lab.options import UpOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.paths import LabPaths
@@ -118,7 +118,7 @@ def test_kvm_gets_the_higher_of_the_measured_and_the_given_timeout_factor(
     monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", str(given))
     a_host(monkeypatch, 15 * 1024)
-    request, hypervisor = Request(paths.lab, Options(mode="vm", nodes=2)), Hypervisor(paths)
+    request, hypervisor = Request(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
     asked = asked_for(request, None, hypervisor)
     lab, _ = resolve.resolve(asked, request, hypervisor, None, Progress(lambda _: None))
     assert factors == [given]
@@ -129,7 +129,7 @@ def test_vms_created_for_kvm_do_not_start_without_it(
     paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def start(kind: str) -> None:
-        request, hypervisor = Request(paths.lab, Options(mode="vm", nodes=2)), Hypervisor(paths)
+        request, hypervisor = Request(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
         lab = asked_for(request, None, hypervisor).model_copy(
             update={"machines": replace(HARDWARE, kind=kind)}
         )

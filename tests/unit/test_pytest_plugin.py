@@ -109,6 +109,9 @@ def test_paths_start_at_the_test_file():
         (pytest.mark.lab(nodes="3"), "'3'"),
         (pytest.mark.lab(overrides="a.yaml"), "'a.yaml'"),
         (pytest.mark.lab(overrides=[7]), "7"),
+        (pytest.mark.lab(nodes=True), "True"),
+        (pytest.mark.lab(snapshot=False), "'snapshot'"),
+        (pytest.mark.lab(readonly="yes"), "'yes'"),
         (pytest.mark.lab(setup="install"), "'install'"),
     ],
 )

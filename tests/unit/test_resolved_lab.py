@@ -18,7 +18,7 @@ from labctl.engine.hypervisors import hypervisor_of
 from labctl.errors import BadFile, UsageError
 from labctl.lab import lock, machines, migrate_v1, resolved
 from labctl.lab.changes import differences
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
 from labctl.lab.request import Request, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
@@ -33,7 +33,7 @@ HARDWARE = Hardware(
 COMPOSE = Path(__file__).parents[2] / "compose.yaml"
 
 
-def of(options: Options, **more: object) -> ResolvedLab:
+def of(options: LabOptions, **more: object) -> ResolvedLab:
     """A lab x as `up` leaves it."""
     described = options.describe("x")
     lab = settled(described, "debian", "userspace")
@@ -42,12 +42,12 @@ def of(options: Options, **more: object) -> ResolvedLab:
 
 def virtual(**changes: object) -> ResolvedLab:
     """The same of emulated machines, which got less memory than they were to have."""
-    made = of(Options(mode="vm", nodes=2), machines=HARDWARE)
+    made = of(LabOptions(mode="vm", nodes=2), machines=HARDWARE)
     lab = machines.fitted(made.lab, HARDWARE.pace, {"node1": (1280, 1), "node2": (1280, 1)})
     return made.model_copy(update={"lab": lab, **changes})
 
 
-@pytest.mark.parametrize("lab", [of(Options(nodes=3)), virtual()], ids=["containers", "machines"])
+@pytest.mark.parametrize("lab", [of(LabOptions(nodes=3)), virtual()], ids=["containers", "machines"])
 def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
     assert resolved.load(paths) is None
     resolved.save(paths, lab)
@@ -85,7 +85,7 @@ def test_a_lab_needs_its_file_for_up_alone(
 ) -> None:
     file = tmp_path / "mine.yaml"
     shutil.copy(COMPOSE, file)
-    lab = of(Options(file=file, nodes=2))
+    lab = of(LabOptions(file=file, nodes=2))
     resolved.save(paths, lab)
     for edit in (lambda: file.write_text("services: {}"), file.unlink):
         edit()
@@ -94,13 +94,15 @@ def test_a_lab_needs_its_file_for_up_alone(
         assert [node["name"] for node in json.loads(capsys.readouterr().out)["nodes"]] == ["node1", "node2"]
         with pytest.raises(BadFile):
             asked_for(Request("x"), lab, hypervisor_of(paths))
-        assert asked_for(Request("x", None, until=Until.NODES), lab, hypervisor_of(paths)).lab == lab.lab
+        assert (
+            asked_for(Request("x", reread=False, until=Until.NODES), lab, hypervisor_of(paths)).lab == lab.lab
+        )
 
 
 def test_what_has_changed_in_the_file_is_told_by_key(paths: LabPaths, tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     shutil.copy(COMPOSE, file)
-    before = of(Options(file=file))
+    before = of(LabOptions(file=file))
     text = file.read_text()
     for old, new in (
         ("{name: sdb, size: 2GiB}", "{name: sdb, size: 3GiB}"),
@@ -129,10 +131,10 @@ def test_a_node_that_came_or_went_is_told_by_key() -> None:
 
 
 def test_earlier_options_hold_until_another_file_brings_its_own_nodes() -> None:
-    first = Options(nodes=3, scenario="two-node", overrides=(Path("/a"),))
-    assert Options().over(first) == first
-    assert Options(nodes=2).over(first).nodes == 2
-    assert Options(scenario="mixed").over(first) == first.model_copy(
+    first = LabOptions(nodes=3, scenario="two-node", overrides=(Path("/a"),))
+    assert LabOptions().over(first) == first
+    assert LabOptions(nodes=2).over(first).nodes == 2
+    assert LabOptions(scenario="mixed").over(first) == first.model_copy(
         update={"nodes": None, "scenario": "mixed"}
     )
 
@@ -148,12 +150,12 @@ def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
 @pytest.mark.parametrize(
     ("request_", "option"),
     [
-        (Request("x", Options(family="centos")), "family debian"),
-        (Request("x", Options(mode="container")), "mode vm"),
-        (Request("x", Options(nodes=3)), "nodes 2"),
-        (Request("x", Options(storage="lio")), "storage userspace"),
-        (Request("x", vm_image=Path("/images/b")), "vm-image /images/a"),
-        (Request("x", libvirt_uri="qemu+unix:///system"), "libvirt-uri qemu:///system"),
+        (Request("x", UpOptions(family="centos")), "family debian"),
+        (Request("x", UpOptions(mode="container")), "mode vm"),
+        (Request("x", UpOptions(nodes=3)), "nodes 2"),
+        (Request("x", UpOptions(storage="lio")), "storage userspace"),
+        (Request("x", UpOptions(vm_image=Path("/images/b"))), "vm-image /images/a"),
+        (Request("x", UpOptions(libvirt_uri="qemu+unix:///system")), "libvirt-uri qemu:///system"),
     ],
 )
 def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Request, option: str) -> None:
@@ -164,24 +166,24 @@ def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Requ
 
 
 def test_what_it_has_already_is_not_refused(paths: LabPaths) -> None:
-    options = Options(family="debian", mode="vm", nodes=2, storage="auto")
+    options = UpOptions(family="debian", mode="vm", nodes=2, storage="auto")
     asked_for(Request("x", options), virtual(), hypervisor_of(paths))
     with raises_code("up.recreate_required", UsageError):
-        asked_for(Request("x", vm_image=Path("/b")), virtual(), hypervisor_of(paths))
+        asked_for(Request("x", UpOptions(vm_image=Path("/b"))), virtual(), hypervisor_of(paths))
     with raises_code("up.recreate_required", UsageError):
-        asked_for(Request("x", libvirt_uri="qemu:///system"), virtual(), hypervisor_of(paths))
+        asked_for(Request("x", UpOptions(libvirt_uri="qemu:///system")), virtual(), hypervisor_of(paths))
 
 
 @pytest.mark.parametrize("option", ["vm_image", "libvirt_uri"])
 def test_what_is_for_machines_is_refused_for_containers(paths: LabPaths, option: str) -> None:
     value = Path("/images/a") if option == "vm_image" else "qemu:///system"
     with raises_code("lab.no_vms", UsageError) as caught:
-        asked_for(Request("x", **{option: value}), None, hypervisor_of(paths))
+        asked_for(Request("x", UpOptions(**{option: value})), None, hypervisor_of(paths))
     assert f"--mode vm --{option.replace('_', '-')}" in caught.value.fix
 
 
 def test_another_libvirt_is_for_labs_of_machines_alone(paths: LabPaths) -> None:
-    request = Request("x", Options(scenario="mixed"), libvirt_uri="qemu:///system")
+    request = Request("x", UpOptions(scenario="mixed", libvirt_uri="qemu:///system"))
     with raises_code("up.libvirt_uri_with_containers", UsageError):
         asked_for(request, None, hypervisor_of(paths))
 

@@ -22,7 +22,7 @@ from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
 from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
 from labctl.lab import lock, resolved
-from labctl.lab.options import Options, settled
+from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
@@ -53,7 +53,7 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
         image.write(b"data")
     (found.logs / "podman.log").write_text("noise")
     lab = settled(load_lab(NAME), "debian", "userspace")
-    resolved.save(found, ResolvedLab(options=Options(), described=lab, lab=lab, image=IMAGE))
+    resolved.save(found, ResolvedLab(options=LabOptions(), described=lab, lab=lab, image=IMAGE))
     return found
 
 

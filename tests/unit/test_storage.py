@@ -17,7 +17,7 @@ from labctl.guest.initiator import protocol
 from labctl.lab import storage
 from labctl.lab.apply import Context, apply
 from labctl.lab.observe import observe
-from labctl.lab.options import Options
+from labctl.lab.options import LabOptions
 from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import LabPaths
@@ -224,7 +224,7 @@ def without_sdd(lab: Lab) -> Lab:
 def change_disks(engine: FakeEngine, lab: Lab, paths: LabPaths) -> None:
     """What `up` does with a running target when the lab's disks have changed."""
     nothing: Any = None
-    known = ResolvedLab(options=Options(), described=lab, lab=lab)
+    known = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
     context = Context(known, paths, nothing, nothing, engine, paths.root, lambda _: None, Userspace())
     apply([Action(Do.UPDATE_TARGET, "target")], context, {})
 

@@ -17,7 +17,7 @@ from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
 from labctl.errors import BadFile, HostLacks, UsageError
-from labctl.lab.options import Options
+from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
 from labctl.twin import output, passwords
 from labctl.twin.convert import convert
@@ -320,9 +320,9 @@ def test_a_twin_is_not_loaded_into_another_kind_of_lab(tmp_path, change):
     twin = example()
     lab_of(twin, tmp_path)
     (tmp_path / "other.yaml").write_text(twin.lab_file.replace(*change))
-    before = asked_for(Request("twin", Options(file=tmp_path / "other.yaml")), None, None)
+    before = asked_for(Request("twin", UpOptions(file=tmp_path / "other.yaml")), None, None)
     with raises_code("up.recreate_required"):
-        asked_for(Request("twin", Options(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri=""))
+        asked_for(Request("twin", UpOptions(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri=""))
 
 
 ME = (os.geteuid(), os.getegid())

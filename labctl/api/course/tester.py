@@ -6,7 +6,7 @@ import time
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
 
@@ -23,28 +23,29 @@ from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import Fingerprint
 from labctl.description.load import load_lab
+from labctl.description.model import Lab as Description
 from labctl.errors import Cancelled, LabError
-from labctl.lab.options import Mode, Storage
+from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
+from labctl.paths import DEFAULT_LAB
 from labctl.text import Text
 
 STUDENT: Final = "exercise-test"
 JOURNAL_LINES: Final = 5000  # of each node
 
 
-@dataclass(frozen=True)
-class LabChoice:
+class LabChoice(LabOptions):
     """The user's options of `up`. An exercise adds those that it needs."""
 
-    family: str | None = None
-    mode: Mode | None = None
-    storage: Storage | None = None
+    @cached_property
+    def _default_lab(self) -> Description:
+        return load_lab(DEFAULT_LAB)
 
     def options_for(self, exercise: Exercise) -> dict[str, Any]:
-        given = {name: value for name, value in vars(self).items() if value}
+        given = self.model_dump(exclude_defaults=True)
         if self.mode == "vm":
             given |= needs.MACHINES
-        return given | needs.options_for(exercise, load_lab("default"))
+        return given | needs.options_for(exercise, self._default_lab)
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:
         """Why the exercise cannot run with these options; "" if it can. family: what `auto` chose."""

@@ -14,7 +14,6 @@ from labctl.api.course.contract import Depth
 from labctl.api.course.environment import variable_names
 from labctl.api.course.tester import ExerciseTester, LabChoice
 from labctl.api.course.testing_results import ExerciseTested, ExerciseTestReport
-from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.context import Context
 from labctl.course import catalog
@@ -48,7 +47,7 @@ def run_tests(
     folders = [Path(directory) for directory in directories]
     if junit:
         require_output_path(Path(junit))
-    choice = LabChoice(family and valid_family(family), mode, storage)
+    choice = LabChoice.checked(family=family, mode=mode, storage=storage)
     exercises = _by_lab(select(list(names), folders), choice)
     target = _given_directory(Path(journals)) if journals else _default_directory()
     results = []

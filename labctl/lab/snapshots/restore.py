@@ -80,7 +80,7 @@ def restore(
             commit(paths, chosen.names, name)
             resolved.save(paths, record)
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
-        request = Request(paths.lab, options=None, until=record.until, fencing=fencing, replaces=was_running)
+        request = Request(paths.lab, reread=False, until=record.until, fencing=fencing, replaces=was_running)
         bring_up_locked(request, progress, memory_in=memory_directory)
         quorate = chosen.quorate  # `up` has waited for it, unless until is "nodes"
         if quorate and record.until == Until.NODES:

@@ -89,4 +89,4 @@ def _recreate(paths: LabPaths, until: Until, progress: Progress) -> None:
             "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
         ),
     ):
-        bring_up_locked(Request(paths.lab, options=None, until=until, replaces=was_running), progress)
+        bring_up_locked(Request(paths.lab, reread=False, until=until, replaces=was_running), progress)

@@ -37,7 +37,7 @@ def check_agent(
     junit: Path | str | None = None,
     lock_timeout: float = 0,
 ) -> AgentResult:
-    """Test an agent, which includes powering off a node. A faulty agent gives failed checks.
+    """Test an OCF resource agent, which includes powering off a node. `.ok` is the verdict.
 
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """

@@ -24,7 +24,10 @@ class DownResult(Result):
 
 @operation
 def down(lab: LabHandle, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
-    """Remove the lab. keep: only power it off. Raises Busy, ActionFailed."""
+    """Remove the lab, or with `keep` only power it off. Succeeds if there is none.
+
+    Raises Busy, ActionFailed.
+    """
     return _down(lab.context, [lab.name], keep=keep, lock_timeout=lock_timeout)
 
 

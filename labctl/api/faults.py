@@ -142,7 +142,10 @@ def list_faults(lab: LabHandle) -> FaultList:
 
 @operation
 def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]) -> FaultInjected:
-    """Inject a fault and wait until it takes effect. Raises UsageError, HostLacks, Busy, ActionFailed."""
+    """Inject a fault that stays until it is healed or its `duration` has passed.
+
+    Returns when it has taken effect. Raises UsageError, HostLacks, Busy, ActionFailed.
+    """
     fault = _specification(kind, nodes, options)
     lab.require_running()
     with lab.engine() as engine, client.fault_lock(lab.paths, engine.pace):
@@ -170,7 +173,7 @@ def heal(lab: LabHandle, *ids: str) -> FaultsHealed:
 def during(
     lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]
 ) -> Iterator[FaultInfo]:
-    """Keep a fault active during the block. It is healed even if the block fails or is cancelled."""
+    """Keep a fault active during a `with` block. It is healed even if the block fails or is cancelled."""
     fault = inject(lab, kind, *nodes, **options).fault
     try:
         yield fault

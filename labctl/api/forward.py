@@ -53,7 +53,10 @@ class Forward:
 
 @operation
 def forward(lab: LabHandle, address: str, port: int, host_port: int | None = None) -> Forward:
-    """Start forwarding to a node or an IPv4 address; by default from a free port. Raises HostLacks."""
+    """Forward a port of 127.0.0.1, by default a free one, to a node or an IPv4 address.
+
+    Use the result with `with`. Raises HostLacks.
+    """
     lab.require_running()
     if not all(0 < each < 65536 for each in (port, host_port) if each is not None):
         raise UsageError(Text("The port must be a number from 1 to 65535."), code="forward.invalid_port")

@@ -2,38 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
 
+from labctl import api
 from labctl.api.handle import LabHandle, require_root
 from labctl.context import Cancellation, Context
 from labctl.paths import DEFAULT_LAB
 
 if TYPE_CHECKING:
-    from contextlib import AbstractContextManager
     from typing import Unpack
 
-    from labctl.api.agents import AgentResult
     from labctl.api.course.session import Course
-    from labctl.api.down import DownResult
     from labctl.api.drill_result import DrillResult
     from labctl.api.drills import DrillName, DrillOptions
-    from labctl.api.faults import FaultInfo, FaultInjected, FaultList, FaultOptions, FaultsHealed, Named
-    from labctl.api.forward import Forward
-    from labctl.api.logs import Logs
     from labctl.api.node import Node
-    from labctl.api.power import PowerAction, PowerResult
-    from labctl.api.snapshots import SnapshotCreated, SnapshotList, SnapshotRestored, SnapshotsDeleted
-    from labctl.api.ssh_access import Inventory, SshConfig
-    from labctl.api.status import Status
     from labctl.api.up import UpResult
-    from labctl.api.validate import Validation
-    from labctl.api.waits import NodeState, NodeWaited, ResourceState, ResourceWaited, Waited
-    from labctl.api.why import Explanation
     from labctl.lab.options import UpKeywords
 
 EXIT_LOCK_SECONDS = 60.0
+
+Function = TypeVar("Function", bound=Callable[..., object])
+
+
+class _LazyMethod:
+    """Replaces itself on first use by the function that `load` returns."""
+
+    def __init__(self, load: Callable[[], Any]) -> None:
+        self._load = load
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        self._owner, self._name = owner, name
+
+    def __get__(self, instance: object, owner: type | None = None) -> Any:
+        function = self._load()
+        setattr(self._owner, self._name, function)
+        return function.__get__(instance, owner)
+
+
+def _method(load: Callable[[], Function]) -> Function:
+    """A function of a lab as a method, with its own signature and docstring."""
+    return cast("Function", _LazyMethod(load))
 
 
 class Lab(LabHandle):
@@ -76,12 +86,6 @@ class Lab(LabHandle):
         """Whether the `Lab.up()` call that returned this handle created the lab."""
         return self.up_result is not None and self.up_result.summary.created
 
-    def down(self, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
-        """Remove the lab, or with `keep` only power it off. Succeeds if there is none."""
-        from labctl.api.down import down
-
-        return down(self, keep=keep, lock_timeout=lock_timeout)
-
     def __enter__(self) -> Self:
         return self
 
@@ -89,70 +93,21 @@ class Lab(LabHandle):
         if self.created:
             self.with_context(cancel=Cancellation()).down(lock_timeout=EXIT_LOCK_SECONDS)
 
+    down = _method(lambda: api.down.down)
+
     # Inspection
 
-    def status(self, *, events: bool = False) -> Status:
-        """The state of nodes, cluster, resources and shared disks. events: add the recent history."""
-        from labctl.api.status import status
-
-        return status(self, events=events)
-
-    def validate(self, *, junit: str | Path | None = None) -> Validation:
-        """Run all health checks. A failed check is part of the result, not an error."""
-        from labctl.api.validate import validate
-
-        return validate(self, junit=junit)
-
-    def why(self, name: str) -> Explanation:
-        """Explain the state of a resource, group, clone or node."""
-        from labctl.api.why import why
-
-        return why(self, name)
-
-    def logs(self, *, unit: str | None = None, lines: int = 100) -> Logs:
-        """The last lines of every node's journal and of labctl's own logs."""
-        from labctl.api.logs import logs
-
-        return logs(self, unit=unit, lines=lines)
+    status = _method(lambda: api.status.status)
+    validate = _method(lambda: api.validate.validate)
+    why = _method(lambda: api.why.why)
+    logs = _method(lambda: api.logs.logs)
 
     # Waits. The default timeout is 120 s times the lab's timeout factor.
 
-    def wait_for_resource(
-        self,
-        resource: str,
-        *,
-        state: ResourceState = "started",
-        on: str | None = None,
-        not_on: str | None = None,
-        timeout: float | None = None,
-    ) -> ResourceWaited:
-        """Wait until a resource, group or clone is "started", "promoted" or "stopped". Raises TimedOut.
-
-        on: a node that must run it.  not_on: a node that must not. The result's `node` says where it runs.
-        """
-        from labctl.api.waits import wait_for_resource
-
-        return wait_for_resource(self, resource, state=state, on=on, not_on=not_on, timeout=timeout)
-
-    def wait_for_node(
-        self, node: str, *, state: NodeState = "online", timeout: float | None = None
-    ) -> NodeWaited:
-        """Wait until a node is "online", in "standby", "offline" or "booted". Raises TimedOut."""
-        from labctl.api.waits import wait_for_node
-
-        return wait_for_node(self, node, state=state, timeout=timeout)
-
-    def wait_for_quorum(self, *, timeout: float | None = None) -> Waited:
-        """Wait until every cluster of the lab has quorum and a DC. Raises TimedOut."""
-        from labctl.api.waits import wait_for_quorum
-
-        return wait_for_quorum(self, timeout=timeout)
-
-    def wait_for_idle(self, *, timeout: float | None = None) -> Waited:
-        """Wait until Pacemaker has no action left to run. Raises TimedOut."""
-        from labctl.api.waits import wait_for_idle
-
-        return wait_for_idle(self, timeout=timeout)
+    wait_for_resource = _method(lambda: api.waits.wait_for_resource)
+    wait_for_node = _method(lambda: api.waits.wait_for_node)
+    wait_for_quorum = _method(lambda: api.waits.wait_for_quorum)
+    wait_for_idle = _method(lambda: api.waits.wait_for_idle)
 
     # Nodes
 
@@ -171,83 +126,22 @@ class Lab(LabHandle):
         require_root()
         return [Node(self, spec) for spec in self.description().nodes]
 
-    def forward(self, address: str, port: int, *, host_port: int | None = None) -> Forward:
-        """Forward a port of 127.0.0.1, by default a free one, to a node or an address. Use it with `with`."""
-        from labctl.api.forward import forward
+    forward = _method(lambda: api.forward.forward)
+    ssh_config = _method(lambda: api.ssh_access.ssh_config)
+    inventory = _method(lambda: api.ssh_access.inventory)
+    power = _method(lambda: api.power.power)
 
-        return forward(self, address, port, host_port)
+    # Faults, snapshots and tests
 
-    def ssh_config(self) -> SshConfig:
-        """How to reach the nodes with ssh; the result's `text` is a file for `ssh -F`."""
-        from labctl.api.ssh_access import ssh_config
-
-        return ssh_config(self)
-
-    def inventory(self) -> Inventory:
-        """An Ansible dynamic inventory of the nodes."""
-        from labctl.api.ssh_access import inventory
-
-        return inventory(self)
-
-    def power(self, action: PowerAction, node: str) -> PowerResult:
-        """Switch a node "off" or "on", or "cycle" its power, as its BMC would."""
-        from labctl.api.power import power
-
-        return power(self, action, node)
-
-    # Faults, snapshots and drills
-
-    def fault(
-        self, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]
-    ) -> AbstractContextManager[FaultInfo]:
-        """Keep a fault active during a `with` block, e.g. `lab.fault("power-off", "node2")`."""
-        from labctl.api.faults import during
-
-        return during(self, kind, *nodes, **options)
-
-    def inject_fault(self, kind: str, *nodes: str | Named, **options: Unpack[FaultOptions]) -> FaultInjected:
-        """Inject a fault that stays until heal_faults() is called or its `duration` has passed."""
-        from labctl.api.faults import inject
-
-        return inject(self, kind, *nodes, **options)
-
-    def heal_faults(self, *ids: str) -> FaultsHealed:
-        """Heal the faults with these ids, or all faults."""
-        from labctl.api.faults import heal
-
-        return heal(self, *ids)
-
-    def list_faults(self) -> FaultList:
-        """List the active faults and all kinds of fault."""
-        from labctl.api.faults import list_faults
-
-        return list_faults(self)
-
-    def create_snapshot(
-        self, name: str | None = None, *, note: str = "", lock_timeout: float = 0
-    ) -> SnapshotCreated:
-        """Save the nodes, the cluster configuration and the shared disks."""
-        from labctl.api.snapshots import create
-
-        return create(self, name, note=note, lock_timeout=lock_timeout)
-
-    def restore_snapshot(self, name: str, *, lock_timeout: float = 0) -> SnapshotRestored:
-        """Discard the current state, including active faults, and start the lab from a snapshot."""
-        from labctl.api.snapshots import restore
-
-        return restore(self, name, lock_timeout=lock_timeout)
-
-    def list_snapshots(self) -> SnapshotList:
-        """List the snapshots, newest first."""
-        from labctl.api.snapshots import list_snapshots
-
-        return list_snapshots(self)
-
-    def delete_snapshot(self, *names: str, lock_timeout: float = 0) -> SnapshotsDeleted:
-        """Delete snapshots. If one name is unknown, none is deleted."""
-        from labctl.api.snapshots import delete
-
-        return delete(self, *names, lock_timeout=lock_timeout)
+    fault = _method(lambda: api.faults.during)
+    inject_fault = _method(lambda: api.faults.inject)
+    heal_faults = _method(lambda: api.faults.heal)
+    list_faults = _method(lambda: api.faults.list_faults)
+    create_snapshot = _method(lambda: api.snapshots.create)
+    restore_snapshot = _method(lambda: api.snapshots.restore)
+    list_snapshots = _method(lambda: api.snapshots.list_snapshots)
+    delete_snapshot = _method(lambda: api.snapshots.delete)
+    check_agent = _method(lambda: api.agents.check_agent)
 
     def drill(self, name: DrillName, **options: Unpack[DrillOptions]) -> DrillResult:
         """Inject faults under load and measure the recovery. `.ok` is the verdict."""
@@ -259,23 +153,6 @@ class Lab(LabHandle):
                 self.context.cancel.check()
             raise KeyboardInterrupt
         return result
-
-    def check_agent(
-        self,
-        file: Path | str,
-        parameters: Mapping[str, str] | None = None,
-        *,
-        mode: str | None = None,
-        meta: Mapping[str, str] | None = None,
-        junit: Path | str | None = None,
-        lock_timeout: float = 0,
-    ) -> AgentResult:
-        """Test an OCF resource agent, as `labctl agent test` does. `.ok` is the verdict."""
-        from labctl.api.agents import check_agent
-
-        return check_agent(
-            self, file, parameters, mode=mode, meta=meta, junit=junit, lock_timeout=lock_timeout
-        )
 
     # Course
 

@@ -25,7 +25,7 @@ class PowerResult(Result):
 
 @operation
 def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
-    """Cut a node's power, switch it on, or both. Raises UsageError, ActionFailed."""
+    """Switch a node "off" or "on", or "cycle" it, as its BMC would. Raises UsageError, ActionFailed."""
     from labctl.faults import active
 
     if action not in get_args(PowerAction):

@@ -114,7 +114,7 @@ def create(
 
 @operation
 def list_snapshots(lab: LabHandle) -> SnapshotList:
-    """List the lab's snapshots. Raises UsageError."""
+    """List the lab's snapshots, newest first. Raises UsageError."""
     paths = lab.require_exists()
     readable, damaged = [], []
     for name in snapshot.names(paths):

@@ -97,7 +97,10 @@ class Inventory(Result):
 
 @operation
 def ssh_config(lab: LabHandle) -> SshConfig:
-    """The key file is readable by the context's owner. Raises NotPermitted if the lab's ports refuse them."""
+    """How to reach the nodes with ssh; the result's `text` is a file for `ssh -F`.
+
+    The key file is readable by the context's owner. Raises NotPermitted if the lab's ports refuse them.
+    """
     lab.require_running()
     nodes, ports, user = lab.description().nodes, bubble.ssh_ports(lab.paths), callers.caller()
     restart = f"labctl down --keep{lab.flag} && labctl up{lab.flag}"
@@ -131,6 +134,7 @@ def ssh_config(lab: LabHandle) -> SshConfig:
 
 @operation
 def inventory(lab: LabHandle) -> Inventory:
+    """An Ansible dynamic inventory of the nodes."""
     config, description = ssh_config(lab), lab.description()
     options = shlex.join(word for name, value in config.options.items() for word in ("-o", f"{name}={value}"))
     hostvars = {

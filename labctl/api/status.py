@@ -136,7 +136,7 @@ class Status(Result):
 
 @operation
 def status(lab: LabHandle, *, events: bool = False) -> Status:
-    """Ask every node for its state. events: also read the last hours of their journals."""
+    """The state of nodes, cluster, resources and shared disks. events: add the last hours' history."""
     known = lab.resolved()
     if not lab.running:
         off = {node.name: Machine(node.name, State.OFF) for node in known.lab.nodes}

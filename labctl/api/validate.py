@@ -20,7 +20,7 @@ class Validation(CheckReport):
 
 @operation
 def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
-    """junit: also write the results to this file as JUnit XML."""
+    """Run all health checks. A failed check is part of the result, not an error. junit: a file for them."""
     if junit:
         require_output_path(Path(junit))
     results = validate_lab(lab.paths, lab.require_running())

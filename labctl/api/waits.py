@@ -77,7 +77,11 @@ def wait_for_resource(
     not_on: str | None = None,
     timeout: float | None = None,
 ) -> ResourceWaited:
-    """Wait until a resource, every member of a group, or an instance of a clone has this state."""
+    """Wait until a resource, every member of a group, or an instance of a clone has this state.
+
+    on: a node that must run it.  not_on: a node that must not. The result's `node` says where it runs.
+    Raises TimedOut.
+    """
     _require_choice(state, get_args(ResourceState))
     wanted, avoided = (name and _machine(lab, name).name for name in (on, not_on))
     if (state == "stopped" and (on or not_on)) or (wanted and wanted == avoided):

@@ -27,7 +27,7 @@ __all__ = ["Explanation", "why"]
 
 @operation
 def why(lab: LabHandle, name: str) -> Explanation:
-    """name: a resource, group, clone or node. Raises UsageError if there is none."""
+    """Explain the state of a resource, group, clone or node. Raises UsageError if there is none."""
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:

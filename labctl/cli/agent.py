@@ -9,7 +9,7 @@ import typer
 
 from labctl import console
 from labctl.cli.help import Group, add
-from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
+from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 from labctl.errors import FAILED, OK, UsageError
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
@@ -22,7 +22,6 @@ AS = typer.Option(
 META = typer.Option(
     "--meta", metavar="NAME=VALUE", help="Set a meta attribute or clone option, e.g. clone-max=2. Repeatable."
 )
-JUNIT = typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
 EXAMPLE = "labctl agent test ./my-agent -o port=8080"
 CLONE_EXAMPLE = "labctl agent test ./my-agent --as promotable --meta clone-max=2"
 
@@ -39,7 +38,7 @@ def check_agent(
     mode: Annotated[Literal["primitive", "clone", "promotable"] | None, AS] = None,
     meta: Annotated[list[str] | None, META] = None,
     lab: LabOption = DEFAULT_LAB,
-    junit: Annotated[Path | None, JUNIT] = None,
+    junit: JunitOption = None,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
 ) -> int:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -14,7 +13,7 @@ from labctl.cli import course_output
 from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
-from labctl.cli.options import JsonOption, LabOption, showing_progress
+from labctl.cli.options import JsonOption, JunitOption, LabOption, showing_progress
 from labctl.errors import FAILED, OK, UsageError
 from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
 from labctl.text import Text
@@ -40,9 +39,7 @@ def check(
         bool, typer.Option("--quick", help="Skip the checks that disturb the lab, such as a reboot.")
     ] = False,
     as_json: JsonOption = False,
-    junit: Annotated[
-        Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
-    ] = None,
+    junit: JunitOption = None,
     lang: LangOption = None,
     course: CourseOption = None,
 ) -> int:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import compress
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Unpack
 
 import typer
 
 from labctl import console
 from labctl.cli.help import Group, add
-from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
+from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 from labctl.errors import FAILED, INTERRUPTED, OK
 from labctl.paths import DEFAULT_LAB, lab_flag
 from labctl.text import Text
@@ -20,9 +19,6 @@ if TYPE_CHECKING:
     from labctl.api.drill_result import DrillFault
     from labctl.api.drills import DrillName, DrillOptions
 
-JunitOption = Annotated[
-    Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
-]
 ResourceOption = Annotated[
     str | None,
     typer.Option(

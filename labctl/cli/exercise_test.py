@@ -12,7 +12,7 @@ from labctl import console
 from labctl.cli import course_output
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
-from labctl.cli.options import FamilyOption, JsonOption, StorageOption, showing_progress
+from labctl.cli.options import FamilyOption, JsonOption, JunitOption, StorageOption, showing_progress
 from labctl.errors import FAILED, OK
 from labctl.text import Joined, Text
 
@@ -36,7 +36,6 @@ MODE = typer.Option(
 JOURNALS = typer.Option(
     "--journals", metavar="DIR", help="Directory for the nodes' journals. Default: in the state directory."
 )
-JUNIT = typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
 
 
 def register(group: typer.Typer) -> None:
@@ -57,7 +56,7 @@ def run(
     mode: Annotated[Literal["container", "vm"] | None, MODE] = None,
     storage: StorageOption = None,
     journals: Annotated[Path | None, JOURNALS] = None,
-    junit: Annotated[Path | None, JUNIT] = None,
+    junit: JunitOption = None,
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
 ) -> int:

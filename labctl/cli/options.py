@@ -63,6 +63,9 @@ LabOption = Annotated[
     ),
 ]
 JsonOption = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
+JunitOption = Annotated[
+    Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
+]
 FileOption = Annotated[
     Path | None,
     typer.Option("--file", "-f", metavar="FILE", help="Use this lab file instead of the built-in one."),

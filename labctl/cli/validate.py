@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -12,6 +11,7 @@ from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
 from labctl.cli.options import (
     JsonOption,
+    JunitOption,
     LabOption,
     open_lab,
 )
@@ -31,9 +31,7 @@ def validate(
     verbose: Annotated[
         bool, typer.Option("--verbose", "-v", help="Show each node's result, even if all are the same.")
     ] = False,
-    junit: Annotated[
-        Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
-    ] = None,
+    junit: JunitOption = None,
 ) -> int:
     """Check the lab's health, and exit with 1 if a check fails.
 

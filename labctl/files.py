@@ -89,3 +89,15 @@ def write(path: Path, text: str, *, mode: int = 0o644) -> None:
     """Write a text file atomically; see replacing(). Raises OSError, TimedOut."""
     with replacing(path, mode=mode) as file:
         file.write(text.encode())
+
+
+def tail(path: Path, max_bytes: int) -> str:
+    """The lines that begin within the last bytes of a log; empty if it cannot be read."""
+    try:
+        with path.open("rb") as file:
+            if (start := path.stat().st_size - max_bytes) > 0:
+                file.seek(start - 1)
+                file.readline()
+            return file.read(max_bytes).decode(errors="replace")
+    except OSError:
+        return ""

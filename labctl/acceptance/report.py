@@ -18,6 +18,7 @@ from labctl import revision
 from labctl.bubble import start as bubble
 from labctl.description.sections import Credentials
 from labctl.errors import LabError
+from labctl.files import tail
 from labctl.host.needs import Finding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
@@ -114,14 +115,7 @@ def _logs(directory: Path, pattern: str) -> dict[str, list[str]]:
 
 def _tail(path: Path) -> list[str]:
     """The complete lines in the last LOG_BYTES of a file: half of a secret would not be recognised."""
-    try:
-        with path.open("rb") as file:
-            if (start := path.stat().st_size - LOG_BYTES) > 0:
-                file.seek(start)
-                file.readline()
-            return file.read(LOG_BYTES).decode(errors="replace").splitlines()
-    except OSError:
-        return []
+    return tail(path, LOG_BYTES).splitlines()
 
 
 def _redacted(value: Any, secrets: Collection[str]) -> Any:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from labctl import run
+from labctl import files, run
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result
 from labctl.description.model import Lab as Description
@@ -16,6 +16,7 @@ from labctl.text import Text
 from labctl.threads import ThreadPool
 
 JOURNAL_SECONDS = 60.0
+LOG_BYTES = 64 * 1024 * 1024
 # Runs its arguments until they exit or standard input closes.
 UNTIL_END_OF_INPUT = 'exec 3<&0; { cat <&3; kill $$; } >/dev/null 2>&1 & exec "$@" 3<&-'
 
@@ -57,7 +58,7 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
     else:
         names = [each.name for each in description.nodes]
         found = [
-            Log(name=file.name, source="file", text=_tail(file.read_text(errors="replace"), lines))
+            Log(name=file.name, source="file", text=_last_lines(files.tail(file, LOG_BYTES), lines))
             for file in sorted(lab.paths.logs.glob("*.log"))
         ]
     journalctl = _journalctl(unit, lines) if has_journal else None
@@ -92,7 +93,7 @@ def _read(engine: Engine, name: str, journalctl: list[str] | None, lines: int) -
         except LabError as error:
             problem = error.message
     try:
-        return Log(name=name, source="console", text=_tail(engine.console(name), lines), error=problem)
+        return Log(name=name, source="console", text=_last_lines(engine.console(name), lines), error=problem)
     except LabError as error:
         return Log(name=name, source="unavailable", text="", error=problem or error.message)
 
@@ -101,7 +102,7 @@ def _journalctl(unit: str | None, lines: int) -> list[str]:
     return ["journalctl", "--no-pager", "-n", str(lines), *(["--unit", unit] if unit else [])]
 
 
-def _tail(text: str, lines: int) -> str:
+def _last_lines(text: str, lines: int) -> str:
     return "\n".join(text.rstrip().splitlines()[-lines:])
 
 

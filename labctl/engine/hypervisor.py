@@ -7,7 +7,6 @@ libvirtd and RemoteHypervisor is another host's, over SSH (docs/adr/0018-another
 from __future__ import annotations
 
 import contextlib
-import io
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
@@ -15,6 +14,7 @@ from typing import Any
 
 from labctl.engine import domain, libvirtd
 from labctl.errors import ActionFailed
+from labctl.files import tail
 from labctl.host import acceleration, capacity
 from labctl.host.acceleration import Acceleration
 from labctl.host.libvirt_binding import binding
@@ -30,16 +30,6 @@ def undefine(found: Any) -> None:
     """Undefine a stopped domain, including its managed save and snapshot metadata."""
     api = binding()
     found.undefineFlags(api.VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | api.VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA)
-
-
-def _tail(file: Path) -> str:
-    """The end of a log; empty if it cannot be read."""
-    try:
-        with file.open("rb") as log:
-            log.seek(max(0, log.seek(0, io.SEEK_END) - CONSOLE_BYTES))
-            return log.read().decode(errors="replace")
-    except OSError:
-        return ""
 
 
 class Hypervisor:
@@ -130,7 +120,7 @@ class Hypervisor:
 
     def _logged_errors(self) -> list[str]:
         """The last errors in libvirtd's log. It creates its socket before a driver can fail to start."""
-        lines = _tail(self.paths.logs / "libvirtd.log").splitlines()
+        lines = tail(self.paths.logs / "libvirtd.log", CONSOLE_BYTES).splitlines()
         return [line for line in lines if ": error : " in line][-LOGGED_ERRORS:]
 
     def title(self, machine: str) -> str:
@@ -171,7 +161,7 @@ class Hypervisor:
 
     def console(self, machine: str) -> str:
         """The end of a VM's console log."""
-        return _tail(self._console(machine))
+        return tail(self._console(machine), CONSOLE_BYTES)
 
     def add_to_console(self, machine: str, text: str) -> None:
         """Append to a VM's console log; write errors are ignored."""

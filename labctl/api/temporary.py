@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterator
-from contextlib import contextmanager
-from typing import Final
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from typing import Any, Final
 
 from labctl import run
 from labctl.api.down import down
 from labctl.api.handle import LabHandle
+from labctl.api.up import up
+from labctl.errors import LabError
 from labctl.paths import state_root
+from labctl.text import Text
 
 LOCK_SECONDS: Final = 60
 
@@ -31,3 +34,47 @@ def removed_on_exit(lab: LabHandle) -> Iterator[None]:
             yield
         finally:
             down(lab, lock_timeout=LOCK_SECONDS)
+
+
+class TemporaryLab:
+    """A lab that is replaced whenever other options are asked for.
+
+    guarded: a separate process removes the lab if this one is killed.
+    """
+
+    def __init__(self, lab: LabHandle, *, guarded: bool = True) -> None:
+        self._lab = lab
+        self._guarded = guarded
+        self._options: Mapping[str, Any] | None = None
+        self._failures: list[tuple[Mapping[str, Any], LabError]] = []
+        self._removal = ExitStack()
+
+    def provide(self, options: Mapping[str, Any], **at_creation: Any) -> bool:
+        """Make the lab one with these options of `up`. Returns whether it is new. Raises LabError.
+
+        at_creation: further options, for which an existing lab is not replaced.
+        A lab that fails to start is kept for its logs until it is replaced or removed.
+        """
+        if options == self._options and self._lab.exists:
+            return False
+        # A start can take minutes to fail, so each set of options gets one attempt.
+        for failed, earlier in self._failures:
+            if failed == options:
+                raise earlier
+        self.remove()
+        self._lab.context.say(Text("starting the temporary lab {lab}", lab=self._lab.name))
+        if self._guarded:
+            self._removal.enter_context(removed_on_exit(self._lab))
+        else:
+            self._removal.callback(down, self._lab, lock_timeout=LOCK_SECONDS)
+        try:
+            up(self._lab, **options, **at_creation)
+        except LabError as error:
+            self._failures.append((options, error))
+            raise
+        self._options = options
+        return True
+
+    def remove(self) -> None:
+        self._options = None
+        self._removal.close()

@@ -6,7 +6,6 @@ import abc
 import logging
 import secrets
 from collections.abc import Mapping
-from contextlib import ExitStack
 from typing import Any, Final
 
 import pytest
@@ -14,7 +13,7 @@ import pytest
 from labctl import events
 from labctl.api.handle import require_root
 from labctl.api.lab import Lab
-from labctl.api.temporary import LOCK_SECONDS, random_name, removed_on_exit
+from labctl.api.temporary import LOCK_SECONDS, TemporaryLab, random_name
 from labctl.context import Context
 from labctl.errors import LabError
 from labctl.pytest_plugin.marker import LabRequest, Setup
@@ -111,34 +110,14 @@ class OwnLab(LabProvider):
 
     def __init__(self, lab: Lab, *, guarded: bool) -> None:
         super().__init__(lab)
-        self._guarded = guarded
-        self._options: Mapping[str, Any] | None = None
-        self._failures: list[tuple[Mapping[str, Any], LabError]] = []
-        self._cleanup = ExitStack()
+        self._temporary = TemporaryLab(lab, guarded=guarded)
 
     def release(self) -> None:
-        self._options = None
-        self._snapshots.clear()
-        self._cleanup.close()
+        self._temporary.remove()
 
     def _start(self, options: Mapping[str, Any]) -> None:
-        if options == self._options and self.lab.exists:
-            return
-        # A start can take minutes to fail, so each set of options gets one attempt.
-        for failed, earlier in self._failures:
-            if failed == options:
-                raise earlier
-        self.release()
-        if self._guarded:
-            self._cleanup.enter_context(removed_on_exit(self.lab))
-        else:
-            self._cleanup.callback(self.lab.down, lock_timeout=LOCK_SECONDS)
-        try:
-            Lab.up(self.lab.name, context=self.lab.context, snapshot=False, keep_on_error=True, **options)
-        except LabError as error:
-            self._failures.append((options, error))
-            raise
-        self._options = options
+        if self._temporary.provide(options, snapshot=False):
+            self._snapshots.clear()
 
     def _cleanup_command(self) -> str:
         return f"labctl down{self.lab.flag}"

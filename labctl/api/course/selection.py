@@ -30,14 +30,21 @@ def student_of(lab: LabHandle) -> str:
     return progress.student_of(load_record(lab))
 
 
-def load_catalog(context: Context, directories: Sequence[Path], only: Iterable[str] = ()) -> catalog.Catalog:
-    """The exercises; a teacher's invalid files are skipped with a warning. only: see catalog.load()."""
+def load_catalog(
+    context: Context, directories: Sequence[Path], only: Iterable[str] = (), *, strict: bool = False
+) -> catalog.Catalog:
+    """The exercises. only: see catalog.load().
+
+    A teacher's invalid files are skipped with a warning; with `strict` they raise BadFile.
+    """
     names = None
     if directories:  # the tests check the variables of the built-in exercises
         from labctl.api.course.environment import variable_names
 
         names = variable_names()
     course = catalog.load(directories, variables=names, only=set(filter(None, only)))
+    if strict and course.broken:
+        raise catalog.bad_course(course.broken)
     for mistake in course.broken:
         context.warn(mistake.message)
     return course

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
-from contextlib import ExitStack
-from dataclasses import dataclass, field
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
@@ -16,8 +14,7 @@ from labctl.api.course.session import Course
 from labctl.api.course.testing_results import TestedExercise, TestedStep
 from labctl.api.handle import LabHandle, operation
 from labctl.api.logs import logs
-from labctl.api.temporary import random_name, removed_on_exit
-from labctl.api.up import up
+from labctl.api.temporary import TemporaryLab, random_name
 from labctl.context import Context
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
@@ -59,14 +56,6 @@ class LabChoice(LabOptions):
         return ""
 
 
-@dataclass
-class _TemporaryLab:
-    handle: LabHandle
-    options: dict[str, Any]
-    error: LabError | None = None  # a start can take minutes to fail, so it is not repeated
-    baselines: dict[str, Fingerprint] = field(default_factory=dict)
-
-
 class ExerciseTester:
     """A context manager that removes its lab on exit.
 
@@ -85,20 +74,34 @@ class ExerciseTester:
         self._choice = choice
         self._journals = journals
         self._directories = directories
-        self._prefix = prefix
-        self._lab: _TemporaryLab | None = None
-        self._removal = ExitStack()
+        lab = LabHandle(random_name(prefix), context)
+        # The record is among the lab's logs, so it survives a restore and is removed with the lab.
+        self._lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
+        self._temporary = TemporaryLab(self._lab)
+        self._baselines: dict[str, Fingerprint] = {}
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *error: Any) -> None:
-        self._removal.__exit__(*error)
+    def __exit__(self, *_: object) -> None:
+        self._temporary.remove()
 
     @operation
-    def provide_lab(self, exercise: Exercise) -> LabHandle:
-        """The lab for this exercise, started if necessary. Raises LabError."""
-        return self._provide(exercise).handle
+    def provide_lab(self, exercise: Exercise) -> None:
+        """Start the lab for this exercise if necessary. Raises LabError."""
+        options = self._choice.options_for(exercise)
+        try:
+            is_new = self._temporary.provide(options, until=STARTS[exercise.start].value)
+        except LabError as error:
+            if self._lab.name in error.fix:  # the lab will be gone when the user reads it
+                error.fix = ""
+            raise
+        if is_new:
+            self._baselines.clear()
+            progress.update(self._lab.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
+            if options.get("mode") == "vm" and (storage := self._choice.storage) in ("userspace", "none"):
+                note = Text("The virtual machines use --storage auto instead of {storage}.", storage=storage)
+                self.context.note(note)
 
     @operation
     def test(self, exercise: Exercise, depth: Depth = "solution") -> TestedExercise:
@@ -106,16 +109,15 @@ class ExerciseTester:
         if reason := self._choice.obstacle(exercise):
             return TestedExercise(id=exercise.word, status="skipped", message=reason)
         steps: list[TestedStep] = []
-        starting = Clause("lab", Text("preparing the lab"), partial(self._provide, exercise))
+        starting = Clause("lab", Text("preparing the lab"), partial(self.provide_lab, exercise))
         error = self._verify(exercise, starting, steps)
         result = TestedExercise(id=exercise.word, status="passed", message=exercise.title.text)
         if error is None:
-            lab = self._provide(exercise)
-            family = lab.handle.description().family
-            result = result.model_copy(update={"lab": lab.handle.name, "family": family})
+            family = self._lab.description().family
+            result = result.model_copy(update={"lab": self._lab.name, "family": family})
             if reason := self._choice.obstacle(exercise, family):
                 return result.model_copy(update={"status": "skipped", "message": reason})
-            contract = Contract(Course(lab.handle, self._directories), exercise, lab.baselines)
+            contract = Contract(Course(self._lab, self._directories), exercise, self._baselines)
             errors = (self._verify(exercise, clause, steps) for clause in contract.clauses(depth))
             error = next(filter(None, errors), None)
         seconds = round(sum(step.seconds for step in steps), 1)
@@ -138,32 +140,11 @@ class ExerciseTester:
         steps.append(TestedStep(id=clause.id, title=clause.title, status=status, seconds=seconds))
         return failure
 
-    def _provide(self, exercise: Exercise) -> _TemporaryLab:
-        options = self._choice.options_for(exercise)
-        if self._lab is None or self._lab.options != options:
-            self._removal.close()
-            handle = LabHandle(random_name(self._prefix), self.context)
-            # The record is among the lab's logs, so it survives a restore and is removed with the lab.
-            handle = handle.with_context(student=STUDENT, students_dir=handle.paths.logs / "students")
-            self._lab = _TemporaryLab(handle, options)
-            self.context.say(Text("starting the temporary lab {lab}", lab=handle.name))
-            self._removal.enter_context(removed_on_exit(handle))
-            try:
-                up(handle, **options, until=STARTS[exercise.start].value)
-                progress.update(handle.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
-            except LabError as error:
-                self._lab.error = error
-        if self._lab.error:
-            raise self._lab.error
-        return self._lab
-
     def _save_journals(self, exercise: Exercise) -> str | None:
         """Called after each exercise, because the next one resets the nodes."""
-        if self._lab is None:
-            return None
         path = self._journals / f"{exercise.word.replace('/', '-')}.log"
         try:
-            sections = logs(self._lab.handle, lines=JOURNAL_LINES).logs
+            sections = logs(self._lab, lines=JOURNAL_LINES).logs
             self._journals.mkdir(parents=True, exist_ok=True)
             files.write(path, "".join(f"== {log.name}\n{log.text}\n" for log in sections))
         except (LabError, OSError) as error:

@@ -11,12 +11,11 @@ from pathlib import Path
 from typing import Final
 
 from labctl.api.course.contract import Depth
-from labctl.api.course.environment import variable_names
+from labctl.api.course.selection import load_catalog
 from labctl.api.course.tester import ExerciseTester, LabChoice
 from labctl.api.course.testing_results import ExerciseTested, ExerciseTestReport
 from labctl.api.handle import operation
-from labctl.context import Context
-from labctl.course import catalog
+from labctl.context import Context, current
 from labctl.course.exercise import Exercise
 from labctl.errors import UsageError
 from labctl.lab.options import Mode, Storage
@@ -76,9 +75,7 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
 
     Without names: the exercises in the directories, or without those the built-in course.
     """
-    course = catalog.load(directories, variables=variable_names() if directories else None)
-    if course.broken:  # skipping a file would let a test pass that has not run
-        raise catalog.bad_course(course.broken)
+    course = load_catalog(current(), directories, strict=True)  # a skipped file would seem to have passed
     chosen: list[Exercise] = []
     for name in names:
         chosen += course.of_day(name) if course.is_day(name) else [course.find(name)]

@@ -8,8 +8,8 @@ from pathlib import Path
 from labctl.agents.agent import type_name
 from labctl.agents.resource import Mode, Request
 from labctl.agents.tester import AgentTest
-from labctl.api.check_report import CheckReport
 from labctl.api.handle import LabHandle, operation
+from labctl.api.result import CheckReport
 from labctl.checks.report import write_junit
 from labctl.errors import UsageError
 from labctl.lab import lock

@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 from statistics import median_high
-from typing import Self
+from typing import Self, TypeVar
 
 from pydantic import Field
 
-from labctl.api.check_report import CheckReport
-from labctl.api.result import Message, Result
+from labctl.api.result import CheckReport, Message, Result
+from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.rounds import Round
 from labctl.drills.verdict import DrillOutcome, verdict
 from labctl.drills.watchlist import resource_of
 from labctl.events import Event
+
+Timed = TypeVar("Timed", Promotion, PromotionExcess)
 
 
 class Statistic(Result):
@@ -41,23 +43,6 @@ class ResourceOverlap(Result):
 
     resource: str
     nodes: list[str]
-    seconds: float
-
-
-class Promotion(Result):
-    """An instance of a clone was promoted, `seconds` after the fault."""
-
-    clone: str
-    node: str
-    seconds: float
-
-
-class PromotionExcess(Result):
-    """A clone had more promoted instances than allowed, for `seconds`."""
-
-    clone: str
-    nodes: list[str] = Field(description="One per promoted instance.")
-    allowed: int = Field(description="promoted-max, or promoted-node-max if only that was exceeded.")
     seconds: float
 
 
@@ -96,10 +81,7 @@ class DrillFault(Result):
             fenced=list(measured.fenced),
             fencing=_rounded(measured.fencing),
             promoted=_rounded(measured.promoted),
-            promotions=[
-                Promotion(clone=one.clone, node=one.node, seconds=round(one.seconds, 2))
-                for one in measured.promotions
-            ],
+            promotions=_with_rounded_seconds(measured.promotions),
             gap=round(measured.gap, 2),
             recovered=_rounded(measured.recovered),
             whole=_rounded(measured.healthy_after),
@@ -108,12 +90,7 @@ class DrillFault(Result):
                 ResourceOverlap(resource=one.resource, nodes=list(one.nodes), seconds=round(one.seconds, 2))
                 for one in measured.overlaps
             ],
-            overpromoted=[
-                PromotionExcess(
-                    clone=one.clone, nodes=list(one.nodes), allowed=one.allowed, seconds=round(one.seconds, 2)
-                )
-                for one in measured.excesses
-            ],
+            overpromoted=_with_rounded_seconds(measured.excesses),
             missing=list(measured.missing),
             switched_on=list(measured.switched_on),
             stopped=list(dict.fromkeys(map(resource_of, measured.stopped))),
@@ -172,3 +149,7 @@ def _statistic(times: Iterable[float | None]) -> Statistic | None:
 
 def _rounded(seconds: float | None) -> float | None:
     return None if seconds is None else round(seconds, 2)
+
+
+def _with_rounded_seconds(results: Iterable[Timed]) -> list[Timed]:
+    return [result.model_copy(update={"seconds": round(result.seconds, 2)}) for result in results]

@@ -20,7 +20,8 @@ from labctl.image import build as builder
 from labctl.image.build import BuiltImage
 from labctl.image.family import AUTO, families
 from labctl.image.identity import published_tag
-from labctl.image.inventory import OURS, Kind, StoredImage, stored_images
+from labctl.image.inventory import ImageInfo as ImageInfo  # noqa: PLC0414 - for the command line
+from labctl.image.inventory import stored_images
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import images
@@ -76,30 +77,6 @@ class ImageTransferred(NodeImage):
     """An image that was pushed to or pulled from a registry."""
 
     reference: str
-
-
-class ImageInfo(Result):
-    """An image in the store."""
-
-    id: str
-    names: list[str]
-    family: str
-    kind: Kind
-    size: int = Field(description="Bytes, including shared layers.")
-    created: str
-    used_by: list[str] = Field(description="Labs as LAB, snapshots as LAB/SNAPSHOT.")
-
-    @classmethod
-    def of(cls, image: StoredImage) -> Self:
-        return cls.model_validate(image, from_attributes=True)
-
-    @property
-    def short_names(self) -> list[str]:
-        return [name.removeprefix(OURS) for name in self.names]
-
-    @property
-    def is_unused_cache(self) -> bool:
-        return self.kind == "cache" and not self.used_by
 
 
 class ImageList(Result):
@@ -181,7 +158,7 @@ def pull(context: Context, reference: str, family: str = AUTO) -> ImageTransferr
 def list_images(_context: Context, /) -> ImageList:
     """List the stored images, and the labs and snapshots that use them."""
     with _store() as store:
-        stored = map(ImageInfo.of, stored_images(store, images.image_users()))
+        stored = stored_images(store, images.image_users())
     return ImageList(
         images=[image for image in stored if not image.is_unused_cache],
         tags={family: published_tag(family) for family in families()},
@@ -193,7 +170,7 @@ def prune(context: Context, *, everything: bool = False, dry_run: bool = False) 
     """Remove outdated images, or with `everything` all unused ones. Raises Busy while a lab is changing."""
     with _store() as store:
         removed, freed = images.prune(store, context.say, everything=everything, dry_run=dry_run)
-    return ImagesPruned(removed=[ImageInfo.of(image) for image in removed], freed=freed, dry_run=dry_run)
+    return ImagesPruned(removed=removed, freed=freed, dry_run=dry_run)
 
 
 def _preferred(family: str) -> str:

@@ -63,14 +63,5 @@ def _timeline(seen: Observation) -> results.Timeline:
             )
             for one in shown[-MAX_EVENTS:]
         ],
-        failovers=[
-            results.Failover(
-                start=one.start,
-                cause=one.cause,
-                done=one.done,
-                seconds=max(phase.start if phase.end is None else phase.end for phase in one.phases),
-                phases=[results.Phase(**vars(phase)) for phase in one.phases],
-            )
-            for one in found[-MAX_FAILOVERS:]
-        ],
+        failovers=found[-MAX_FAILOVERS:],
     )

@@ -9,7 +9,7 @@ from pydantic import Field
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result
 from labctl.api.status import FailedAction
-from labctl.checks.failovers import PhaseKind
+from labctl.checks.failovers import Failover
 from labctl.lab.status import LabState
 
 Power = Literal["on", "off", "frozen", "missing"]
@@ -150,23 +150,6 @@ class TimelineEvent(Result):
     about: str
     node: str | None
     message: Message
-
-
-class Phase(Result):
-    """Times are seconds after the failover's start. `end` is null while the phase lasts."""
-
-    kind: PhaseKind
-    start: float
-    end: float | None
-    message: Message
-
-
-class Failover(Result):
-    start: float
-    cause: Message
-    done: bool
-    seconds: float = Field(description="Until the end of the last finished phase.")
-    phases: list[Phase]
 
 
 class Timeline(Result):

@@ -11,7 +11,7 @@ from pydantic import Field
 from labctl import cibfile
 from labctl.api.families import valid_family
 from labctl.api.handle import operation
-from labctl.api.result import Message, Result
+from labctl.api.result import Result
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.cibfile import schema
 from labctl.context import Context
@@ -20,30 +20,11 @@ from labctl.image.family import AUTO
 from labctl.twin import output as twin_output
 from labctl.twin.convert import checked, convert
 from labctl.twin.lab_file import CIB_NAME
-from labctl.twin.report import Kind, Report
+from labctl.twin.report import Report, Substitution, TwinWarning
 
 LAB_FILE = "compose.yaml"
 LIST_FILE = "substitutions.txt"
 COMMON_SCHEMA = schema.version(cibfile.ASSUMED_SCHEMA)
-
-
-class Substitution(Result):
-    """One difference between the cluster and its twin."""
-
-    kind: Kind
-    subject: str
-    before: str = Field(description="Empty if there was nothing, or if the value may be secret.")
-    after: str = Field(description="Empty if it was dropped.")
-
-    @property
-    def line(self) -> str:
-        change = " → ".join(filter(None, (self.before, self.after or "dropped")))
-        return f"{self.kind:<12}  {self.subject}: {change}"
-
-
-class TwinWarning(Result):
-    code: str
-    message: Message
 
 
 class ImportResult(Result):
@@ -82,13 +63,12 @@ def import_cluster(
     if schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
         family = sandbox.family
     twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)
-    substitutions = [Substitution(**vars(one)) for one in report.substitutions]
     account = caller_account()
     twin_output.write(
         directory,
         {
             CIB_NAME: twin.cib_text,
-            LIST_FILE: "".join(f"{one.line}\n" for one in substitutions),
+            LIST_FILE: "".join(f"{substitution.line}\n" for substitution in report.substitutions),
             LAB_FILE: twin.lab_file,
         },
         (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid()),
@@ -98,6 +78,6 @@ def import_cluster(
         cib=str(directory / CIB_NAME),
         nodes=[machine.name for machine in twin.machines if machine.role != "qnetd"],
         resources=twin.resources,
-        substitutions=substitutions,
-        warnings=[TwinWarning(code=code, message=message) for code, message in report.warnings],
+        substitutions=report.substitutions,
+        warnings=report.warnings,
     )

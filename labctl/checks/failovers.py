@@ -10,8 +10,11 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
+from pydantic import Field
+
 from labctl.checks.timeline import sentence
 from labctl.probe.facts import Event
+from labctl.result_model import Message, Result
 from labctl.text import Text
 
 PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
@@ -29,22 +32,21 @@ UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
 SAME_CAUSE_SECONDS = 5.0  # a fault and the loss of power that it brings about
 
 
-@dataclass(frozen=True)
-class Phase:
-    """Times are seconds after the failover's start. end: None while the phase lasts."""
+class Phase(Result):
+    """Times are seconds after the failover's start. `end` is null while the phase lasts."""
 
     kind: PhaseKind
     start: float
     end: float | None
-    message: str
+    message: Message
 
 
-@dataclass(frozen=True)
-class Failover:
+class Failover(Result):
     start: float
-    cause: str
+    cause: Message
     done: bool
-    phases: tuple[Phase, ...]
+    seconds: float = Field(description="Until the end of the last finished phase.")
+    phases: list[Phase]
 
 
 @dataclass
@@ -142,11 +144,15 @@ def _failover(episode: _Episode) -> Failover | None:
         ends["detect"] = detections[0]
     phases, reached = [], 0.0
     for kind, event in sorted(ends.items(), key=lambda pair: pair[1].at):
-        phases.append(Phase(kind, reached, round(event.at - start, 2), sentence(event)))
+        phases.append(
+            Phase(kind=kind, start=reached, end=round(event.at - start, 2), message=sentence(event))
+        )
         reached = round(event.at - start, 2)
     if not episode.done and (running := _running_phase(episode)):
-        phases.append(Phase(running[0], reached, None, running[1]))
-    return Failover(start, cause, episode.done, tuple(phases)) if phases else None
+        phases.append(Phase(kind=running[0], start=reached, end=None, message=running[1]))
+    if not phases:
+        return None
+    return Failover(start=start, cause=cause, done=episode.done, seconds=reached, phases=phases)
 
 
 def _moved(episode: _Episode) -> Event | None:

@@ -39,7 +39,7 @@ class Step(Frozen):
     timeout: Seconds = 120
 
 
-class SolutionStep(Step):
+class ExplainedStep(Step):
     """A step of the reference solution, with its explanation.
 
     graded: false if the exercise can be passed without it.
@@ -84,7 +84,7 @@ class Note(Frozen):
     text: Bilingual
 
 
-class Debrief(Frozen):
+class LessonTexts(Frozen):
     """Shown after success: a key point and a question. The answer is shown on request."""
 
     remember: Bilingual
@@ -98,7 +98,7 @@ class Case(Frozen):
     notes: tuple[Note, ...] = ()
     hints: tuple[Bilingual, ...] = ()
     prepare: tuple[Step, ...] = ()
-    solution: tuple[SolutionStep, ...] = ()
+    solution: tuple[ExplainedStep, ...] = ()
     at_start: tuple[CheckId, ...] = ()
     also_right: tuple[AlsoRight, ...] = ()
     near_miss: tuple[NearMiss, ...] = ()
@@ -125,13 +125,13 @@ class Exercise(Frozen):
     start: Start
     prepare: tuple[Step, ...] = ()
     keep: bool = False
-    solution: Annotated[tuple[SolutionStep, ...], Field(min_length=1)]
+    solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]
     checks: Annotated[tuple[Check, ...], Field(min_length=1)]
     at_start: Annotated[tuple[CheckId, ...], Field(min_length=1)]
     also_right: tuple[AlsoRight, ...] = ()
     near_miss: Annotated[tuple[NearMiss, ...], Field(min_length=1)]
     cleanup: tuple[Step, ...] = ()
-    debrief: Debrief | None = None
+    debrief: LessonTexts | None = None
     slide: NonEmpty
     links: Annotated[tuple[Manual, ...], Field(min_length=1)]
     cases: Mapping[CaseName, Case] = Field(default_factory=dict)

@@ -6,15 +6,18 @@ import datetime as dt
 from collections.abc import Collection, Mapping
 from typing import Annotated
 
-from pydantic import Field
+from pydantic import ConfigDict, Field
 
 from labctl.description.sections import Frozen
+from labctl.result_model import Result
 
 Count = Annotated[int, Field(ge=0)]
 
 
-class Failure(Frozen):
+class Failure(Result):
     """since: when the check was first seen failing, without a pass in between."""
+
+    model_config = ConfigDict(json_schema_serialization_defaults_required=True)
 
     since: str
     task: int | None = None

@@ -16,18 +16,18 @@ MINUTES_PER_DAY: Final = 210  # half of a seven-hour day
 
 
 @dataclass(frozen=True)
-class Day:
+class ScheduledDay:
     id: str
     core: tuple[Exercise, ...]
     optional: tuple[Exercise, ...]
 
 
-def days(course: Catalog) -> list[Day]:
+def days(course: Catalog) -> list[ScheduledDay]:
     """Every exercise once. An optional one stays on the day of its id."""
     core = load(Path(__file__).with_suffix(".yaml"), RootModel[dict[str, list[str]]]).root
     scheduled = {name for names in core.values() for name in names}
     return [
-        Day(
+        ScheduledDay(
             day,
             tuple(map(course.find, core.get(day, ()))),
             tuple(exercise for exercise in course.of_day(day) if exercise.id not in scheduled),

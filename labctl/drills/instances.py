@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
 from itertools import groupby
+
+from pydantic import Field
 
 from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, View, overlaps
 from labctl.drills.watchlist import Watchlist, promoted_key, resource_of
 from labctl.probe.facts import Clone
+from labctl.result_model import Result
 
 LAG_SECONDS = 0.5  # by which one node's copy of the CIB may be behind another's
 REJOIN_SECONDS = 2.0  # in which a returning Pacemaker may have acted before it was first sampled
 
 
-@dataclass(frozen=True)
-class Promotion:
+class Promotion(Result):
     """An instance of a clone was promoted, `seconds` after the fault."""
 
     clone: str
@@ -23,13 +24,12 @@ class Promotion:
     seconds: float
 
 
-@dataclass(frozen=True)
-class Excess:
-    """A clone had more promoted instances than allowed, for at least `seconds`. nodes: one per instance."""
+class PromotionExcess(Result):
+    """A clone had more promoted instances than allowed, for `seconds`."""
 
     clone: str
-    nodes: tuple[str, ...]
-    allowed: int
+    nodes: list[str] = Field(description="One per promoted instance.")
+    allowed: int = Field(description="promoted-max, or promoted-node-max if only that was exceeded.")
     seconds: float
 
 
@@ -86,11 +86,13 @@ def duplicates(traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew:
     return sorted(found, key=lambda overlap: overlap.at)
 
 
-def excesses(traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew: float) -> list[Excess]:
+def excesses(
+    traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew: float
+) -> list[PromotionExcess]:
     """Return all periods in which a clone exceeded promoted-max, or promoted-node-max on a node."""
-    found: list[Excess] = []
+    found: list[PromotionExcess] = []
     for clone in watchlist.promotable:
-        own: list[Excess] = []
+        own: list[PromotionExcess] = []
         for member in clone.members:
             promoted, uncertainty = periods(traces, promoted_key(member))
             least = clock_skew + uncertainty
@@ -102,7 +104,9 @@ def excesses(traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew: f
     return found
 
 
-def _beyond(clone: Clone, promoted: Iterable[ActivePeriod], allowed: int, least: float) -> Iterator[Excess]:
+def _beyond(
+    clone: Clone, promoted: Iterable[ActivePeriod], allowed: int, least: float
+) -> Iterator[PromotionExcess]:
     """Sweep over the periods' ends and beginnings. least: a shorter excess is within the uncertainty."""
     changes = sorted(
         (at, step, period.node)
@@ -123,7 +127,7 @@ def _beyond(clone: Clone, promoted: Iterable[ActivePeriod], allowed: int, least:
             most = max(most, sorted(active), key=len)
         elif most:
             if at - since > least:
-                yield Excess(clone.id, tuple(most), allowed, at - since)
+                yield PromotionExcess(clone=clone.id, nodes=list(most), allowed=allowed, seconds=at - since)
             most = []
 
 
@@ -136,7 +140,7 @@ def promotions(traces: Sequence[NodeTrace], watchlist: Watchlist, began: float) 
             own = sorted((each for each in promoted if each.node == trace.node), key=lambda each: each.begin)
             for previous, period in zip([None, *own], own, strict=False):
                 if period.begin > began and (not previous or _is_new(traces, previous, period)):
-                    found.append(Promotion(clone.id, trace.node, period.begin - began))
+                    found.append(Promotion(clone=clone.id, node=trace.node, seconds=period.begin - began))
     return sorted(found, key=lambda promotion: promotion.seconds)
 
 

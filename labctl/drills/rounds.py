@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from labctl.drills import instances
-from labctl.drills.instances import Excess, Promotion
+from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.ledger import OUTAGE_SECONDS, Gap
 from labctl.drills.plan import Step
 from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, quorate
@@ -47,7 +47,7 @@ class Round:
     stopped: tuple[str, ...] = ()
     lost: tuple[int, ...] = ()
     overlaps: tuple[Overlap, ...] = ()
-    excesses: tuple[Excess, ...] = ()
+    excesses: tuple[PromotionExcess, ...] = ()
     unresponsive: bool = False
     error: str = ""
 

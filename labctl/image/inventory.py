@@ -5,8 +5,9 @@ from __future__ import annotations
 import datetime as dt
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any, Literal
+
+from pydantic import Field
 
 from labctl.image.base_image import BASES
 from labctl.image.build import node_tag
@@ -14,30 +15,38 @@ from labctl.image.bundle import BUNDLES
 from labctl.image.family import families
 from labctl.image.identity import FAMILY_LABEL, current_inputs
 from labctl.image.store import ImageStore
+from labctl.result_model import Result, internal
 
 OURS = "localhost/labctl/"
 Kind = Literal["current", "outdated", "base", "vm", "custom", "cache", "other"]
 _KINDS: Mapping[str, Kind] = {BASES: "base", BUNDLES: "base", f"{OURS}vm": "vm", f"{OURS}own": "custom"}
 
 
-@dataclass(frozen=True)
-class StoredImage:
-    """kind: see docs/portable-images.md.  size: bytes, shared layers included.  layers: ids, bottom first."""
+class ImageInfo(Result):
+    """An image in the store."""
 
     id: str
-    names: tuple[str, ...]
+    names: list[str]
     family: str
     kind: Kind
-    size: int
+    size: int = Field(description="Bytes, including shared layers.")
     created: str
-    used_by: tuple[str, ...]
-    layers: tuple[str, ...]
+    used_by: list[str] = Field(description="Labs as LAB, snapshots as LAB/SNAPSHOT.")
+    layers: tuple[str, ...] = internal(())  # ids, bottom first
 
-    def is_based_on(self, other: StoredImage) -> bool:
+    @property
+    def short_names(self) -> list[str]:
+        return [name.removeprefix(OURS) for name in self.names]
+
+    @property
+    def is_unused_cache(self) -> bool:
+        return self.kind == "cache" and not self.used_by
+
+    def is_based_on(self, other: ImageInfo) -> bool:
         return self.layers[: len(other.layers)] == other.layers
 
 
-def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[StoredImage]:
+def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[ImageInfo]:
     """All images, each before its parents. users: the ids that each lab or snapshot refers to."""
     records = store.records("images")
     if not records:
@@ -45,14 +54,14 @@ def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[Stor
     answer = store.podman("images", "--all", "--format", "json", timeout=300).stdout
     listed, chains = {raw["Id"]: raw for raw in json.loads(answer)}, store.layer_chains()
     return [
-        StoredImage(
+        ImageInfo(
             id=raw["Id"],
-            names=tuple(record.get("names", ())),
+            names=list(record.get("names", ())),
             family=(raw.get("Labels") or {}).get(FAMILY_LABEL, ""),
             kind=_kind(record.get("names", ()), raw.get("Labels") or {}, record.get("names-history", ())),
             size=raw["Size"],
             created=dt.datetime.fromtimestamp(max(raw["Created"], 0), dt.UTC).isoformat(),
-            used_by=tuple(sorted(user for user, ids in users.items() if raw["Id"] in ids)),
+            used_by=sorted(user for user, ids in users.items() if raw["Id"] in ids),
             layers=tuple(layer["id"] for layer in chains.get(record.get("layer", ""), ())),
         )
         for record in reversed(records)
@@ -69,7 +78,7 @@ def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequenc
     return "outdated" if node_tag(family) in former_names else "cache"
 
 
-def removable(images: Sequence[StoredImage], *, everything: bool) -> list[StoredImage]:
+def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInfo]:
     """The images that prune removes, in the order of removal.
 
     everything: also current node images and those that labctl did not make, unless they are in use.
@@ -82,7 +91,7 @@ def removable(images: Sequence[StoredImage], *, everything: bool) -> list[Stored
     return sorted(unused, key=lambda one: (len(one.layers), one.created), reverse=True)
 
 
-def freed_bytes(store: ImageStore, images: Sequence[StoredImage], removed: Sequence[StoredImage]) -> int:
+def freed_bytes(store: ImageStore, images: Sequence[ImageInfo], removed: Sequence[ImageInfo]) -> int:
     """The size of the layers that only the removed images have."""
     gone = {layer for one in removed for layer in one.layers}
     gone -= {layer for one in images if one not in removed for layer in one.layers}

@@ -11,7 +11,7 @@ import shutil
 from pathlib import Path
 
 from labctl.errors import Busy
-from labctl.image.inventory import StoredImage, freed_bytes, removable, stored_images
+from labctl.image.inventory import ImageInfo, freed_bytes, removable, stored_images
 from labctl.image.store import ImageStore
 from labctl.image.transaction import transaction
 from labctl.image.transfer import transfer
@@ -44,7 +44,7 @@ def _ids(directory: Path) -> set[str]:
 
 def prune(
     store: ImageStore, say: ProgressCallback, *, everything: bool, dry_run: bool
-) -> tuple[list[StoredImage], int]:
+) -> tuple[list[ImageInfo], int]:
     """Remove unused images; returns them and the bytes freed. Raises Busy while a lab is being changed."""
     with transaction(store, say) as current:
         _require_idle_labs()

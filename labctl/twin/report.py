@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal
 
+from pydantic import Field
+
+from labctl.result_model import Message, Result
 from labctl.text import printable
 
 Kind = Literal[
@@ -13,25 +16,35 @@ Kind = Literal[
 ]  # fmt: skip
 
 
-@dataclass(frozen=True)
-class Substitution:
-    """before: empty for something that was added, and for a secret.  after: empty for what was dropped."""
+class Substitution(Result):
+    """One difference between the cluster and its twin."""
 
     kind: Kind
     subject: str
-    before: str
-    after: str
+    before: str = Field(description="Empty if there was nothing, or if the value may be secret.")
+    after: str = Field(description="Empty if it was dropped.")
+
+    @property
+    def line(self) -> str:
+        change = " → ".join(filter(None, (self.before, self.after or "dropped")))
+        return f"{self.kind:<12}  {self.subject}: {change}"
+
+
+class TwinWarning(Result):
+    code: str
+    message: Message
 
 
 @dataclass
 class Report:
-    """warnings: (code, message) for the things that may keep the twin from working."""
+    """warnings: the things that may keep the twin from working."""
 
     substitutions: list[Substitution] = field(default_factory=list)
-    warnings: list[tuple[str, str]] = field(default_factory=list)
+    warnings: list[TwinWarning] = field(default_factory=list)
 
     def add(self, kind: Kind, subject: str, before: str = "", after: str = "") -> None:
-        self.substitutions.append(Substitution(kind, printable(subject), printable(before), printable(after)))
+        subject, before, after = map(printable, (subject, before, after))
+        self.substitutions.append(Substitution(kind=kind, subject=subject, before=before, after=after))
 
     def warn(self, code: str, message: str) -> None:
-        self.warnings.append((code, message))
+        self.warnings.append(TwinWarning(code=code, message=message))

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from labctl.course.exercise import HOST, Exercise, SolutionStep, Step
+from labctl.course.exercise import HOST, Exercise, ExplainedStep, Step
 from labctl.course.shell import OPAQUE
 
 # Commands that only show something or wait for it, and the shell's words around them.
@@ -85,7 +85,7 @@ def mutations(exercise: Exercise) -> list[Mutation]:
     return found
 
 
-def _replaced(step: SolutionStep, pattern: str, other: str) -> Step:
+def _replaced(step: ExplainedStep, pattern: str, other: str) -> Step:
     return step.model_copy(update={"run": re.sub(pattern, lambda _: other, step.run)})
 
 

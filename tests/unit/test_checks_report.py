@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
-from labctl.api.check_report import CheckReport
+from labctl.api.result import CheckReport
 from labctl.api.status import Status
 from labctl.checks.lab_checks import validate
 from labctl.checks.report import write_junit

@@ -14,7 +14,7 @@ from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.checks.report import write_junit
 from labctl.cli.drill import table
 from labctl.drills import ledger, plan, power_restorer, rounds, trace
-from labctl.drills.instances import Excess, Promotion
+from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.ledger import Answer, Gap, Run
 from labctl.drills.plan import Step
 from labctl.drills.rounds import Round
@@ -260,7 +260,16 @@ def test_a_good_drill() -> None:
         ),
         (
             replace(
-                END, promotable=True, rounds=(replace(GOOD, excesses=(Excess("db", NODES[:2], 1, 2.0),)),)
+                END,
+                promotable=True,
+                rounds=(
+                    replace(
+                        GOOD,
+                        excesses=(
+                            PromotionExcess(clone="db", nodes=list(NODES[:2]), allowed=1, seconds=2.0),
+                        ),
+                    ),
+                ),
             ),
             "drill.promoted",
         ),
@@ -341,7 +350,9 @@ def test_the_json_and_junit_reports(tmp_path) -> None:
 
 def test_the_table_has_a_cell_for_each_column() -> None:
     plain = [DrillFault.of(each) for each in (GOOD, Round(FAILOVER, 100.0))]
-    promoted = DrillFault.of(replace(GOOD, promoted=15.0, promotions=(Promotion("db", "node2", 15.0),)))
+    promoted = DrillFault.of(
+        replace(GOOD, promoted=15.0, promotions=(Promotion(clone="db", node="node2", seconds=15.0),))
+    )
     for faults, columns in ((plain, 7), ([*plain, promoted], 8)):
         headings, rows = table(faults)
         assert {len(row) for row in (headings, *rows)} == {columns}

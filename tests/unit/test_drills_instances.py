@@ -12,7 +12,7 @@ import pytest
 
 from labctl.drills import instances, rounds, trace
 from labctl.drills.evidence import evidence
-from labctl.drills.instances import Excess, Promotion
+from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.trace import ActivePeriod, NodeTrace, View
 from labctl.drills.watchlist import Watchlist, watchlist_of
 from labctl.guest.scripts import drill_watch
@@ -123,13 +123,17 @@ def excesses(traces, clock_skew=0.0, **limits):
 
 def test_promoted_max_is_the_limit():
     two = detected(("a", 0.0, 110.0), ("b", 106.0, 200.0))
-    assert excesses(two) == [Excess("db-clone", ("a", "b"), 1, 4.0)]
+    assert excesses(two) == [PromotionExcess(clone="db-clone", nodes=["a", "b"], allowed=1, seconds=4.0)]
     assert excesses(two, most_promoted=2) == excesses(two, clock_skew=5.0) == []
     assert excesses(detected(("a", 0.0, 110.0), ("b", 110.0, 200.0))) == []
     three = detected(("a", 0.0, 110.0), ("b", 0.0, 200.0), ("c", 109.0, 200.0))
-    assert excesses(three, most_promoted=2) == [Excess("db-clone", NODES, 2, 1.0)]
+    assert excesses(three, most_promoted=2) == [
+        PromotionExcess(clone="db-clone", nodes=list(NODES), allowed=2, seconds=1.0)
+    ]
     same_node = detected(("a", 0.0, 110.0), ("a", 107.0, 200.0))
-    assert excesses(same_node, most_promoted=2) == [Excess("db-clone", ("a", "a"), 1, 3.0)]
+    assert excesses(same_node, most_promoted=2) == [
+        PromotionExcess(clone="db-clone", nodes=["a", "a"], allowed=1, seconds=3.0)
+    ]
 
 
 def test_the_excess_lasts_as_long_as_counting_each_second_says():
@@ -143,7 +147,9 @@ def test_the_excess_lasts_as_long_as_counting_each_second_says():
 
 def test_the_time_to_promotion():
     found = detected(("a", 0.0, 100.0), ("b", 112.0, 200.0))
-    assert instances.promotions(found, WATCHED, 100.0) == [Promotion("db-clone", "b", 12.0)]
+    assert instances.promotions(found, WATCHED, 100.0) == [
+        Promotion(clone="db-clone", node="b", seconds=12.0)
+    ]
 
 
 def test_a_node_is_promoted_again_only_if_it_lost_the_role():
@@ -154,7 +160,7 @@ def test_a_node_is_promoted_again_only_if_it_lost_the_role():
         View(110.0, "b", answers=True, started={"db": NODES}),
     ):
         found = instances.promotions(detected(*interrupted, views=(between,)), WATCHED, 100.0)
-        assert found == [Promotion("db-clone", "a", 30.0)]
+        assert found == [Promotion(clone="db-clone", node="a", seconds=30.0)]
 
 
 # -- instances that only Pacemaker knows ----------------------------------------------------------
@@ -184,7 +190,7 @@ def test_each_side_of_a_split_is_believed_about_itself():
     ours, theirs = {KEY: ["a"], "web": ["a"]}, {KEY: ["b"], "web": ["b"]}
     split = [reported("a", (90, ours), (121, theirs)), reported("b", (90, ours), (110, theirs))]
     assert split[0].views[0].healthy == {"a"}
-    assert excesses(split) == [Excess("db-clone", ("a", "b"), 1, 10.0)]
+    assert excesses(split) == [PromotionExcess(clone="db-clone", nodes=["a", "b"], allowed=1, seconds=10.0)]
     assert [(one.resource, one.seconds) for one in instances.duplicates(split, WATCHED, clock_skew=0)] == [
         ("web", 10)
     ]
@@ -202,7 +208,7 @@ def test_a_process_that_outlives_pacemaker_stays_promoted():
     successor = reported("b", (110, {KEY: ["b"]}))
     views = (90, {KEY: ["a"]}), (100, None)
     assert excesses([reported("a", *views, process=130.0), successor]) == [
-        Excess("db-clone", ("a", "b"), 1, 20.0)
+        PromotionExcess(clone="db-clone", nodes=["a", "b"], allowed=1, seconds=20.0)
     ]
     assert excesses([reported("a", *views, process=99.5), successor]) == []
 

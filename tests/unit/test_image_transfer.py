@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.errors import UsageError
-from labctl.image.inventory import StoredImage, removable
+from labctl.image.inventory import ImageInfo, removable
 from labctl.image.reference import parse
 from labctl.image.registry import REPOSITORY, TIMEOUT, pull_matching
 from labctl.image.store import ImageStore
@@ -53,5 +53,10 @@ def test_an_invalid_setting_is_named(tmp_path, monkeypatch, variable, value):
 def test_prune_keeps_ancestors_and_kernels_of_kept_images_and_removes_children_first():
     kinds = {"a": "base", "ab": "cache", "abc": "current", "abck": "vm", "abcx": "custom",
              "ad": "cache", "ade": "outdated", "adek": "vm", "z": "base"}  # fmt: skip
-    images = [StoredImage(one, (), "debian", kind, 0, "", (), tuple(one)) for one, kind in kinds.items()]
+    images = [
+        ImageInfo(
+            id=one, names=[], family="debian", kind=kind, size=0, created="", used_by=[], layers=tuple(one)
+        )
+        for one, kind in kinds.items()
+    ]
     assert [one.id for one in removable(images, everything=False)] == ["abcx", "adek", "ade", "ad", "z"]

@@ -50,7 +50,7 @@ def parameters(twin, name):
 
 
 def warnings(twin):
-    return {code for code, _ in twin.report.warnings} - {"import.default_quorum"}
+    return {warning.code for warning in twin.report.warnings} - {"import.default_quorum"}
 
 
 def test_names_ids_and_quorum_options_reach_corosync(tmp_path):
@@ -95,7 +95,7 @@ def test_promotion_scores_of_pacemaker_1_lose_their_instance_numbers():
 )
 def test_attributes_that_rules_need_and_the_twin_lacks_are_named(old, new, named):
     twin = twin_of(re.sub(old, new, (EXAMPLE / "cib.xml").read_text()))
-    found = [text.values for code, text in twin.report.warnings if code == "import.missing_attribute"]
+    found = [each.message.values for each in twin.report.warnings if each.code == "import.missing_attribute"]
     assert [(one["name"], one["nodes"]) for one in found] == named
 
 

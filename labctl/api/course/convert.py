@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from labctl.api.course import results
-from labctl.api.result import Check
-from labctl.checks.result import CheckResult
+from labctl.checks.result import CheckResult, Status
 from labctl.course import catalog, guide, needs
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise, SolutionStep
+from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
+from labctl.course.variables import fill
 from labctl.description.model import Lab
 from labctl.text import InlineTranslation, Text
 
@@ -107,31 +106,24 @@ def hints(env: ExerciseEnv, exercise: Exercise, count: int) -> results.Hints:
     )
 
 
-def solution_step(env: ExerciseEnv, exercise: Exercise, step: SolutionStep) -> results.SolutionStep:
+def solution_step(
+    exercise: Exercise, step: ExplainedStep, variables: Mapping[str, str]
+) -> results.SolutionStep:
     nodes = exercise.targets(step.on)
     return results.SolutionStep(
         why=step.why.text,
         nodes=list(nodes),
         all_nodes=len(nodes) > 1 and nodes == exercise.nodes,
-        command=env.fill(step.run),
+        command=fill(step.run, variables),
     )
 
 
-def lesson(env: ExerciseEnv, exercise: Exercise) -> results.Lesson | None:
+def lesson(exercise: Exercise, fill_text: Callable[[str], Text]) -> results.Lesson | None:
     if exercise.debrief is None:
         return None
-    return results.Lesson(**{key: env.fill_text(text.text) for key, text in exercise.debrief})
+    return results.Lesson(**{key: fill_text(text.text) for key, text in exercise.debrief})
 
 
 def grade(lab: str, exercise: str | None, checks: Sequence[CheckResult], **extra: Any) -> results.Grade:
-    counts = Counter(check.status.value for check in checks)
-    return results.Grade(
-        passed=counts["passed"],
-        failed=counts["failed"],
-        skipped=counts["skipped"],
-        checks=[Check.of(check) for check in checks],
-        lab=lab,
-        exercise=exercise,
-        done=counts["passed"] == len(checks),
-        **extra,
-    )
+    done = all(check.status is Status.PASSED for check in checks)
+    return results.Grade.of(checks, lab=lab, exercise=exercise, done=done, **extra)

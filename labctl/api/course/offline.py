@@ -144,5 +144,5 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
         hints=sum(one.hints for one in record.exercises.values()),
         current=latest,
         solved=[name for name, one in record.exercises.items() if one.solves or one.solved or one.helped],
-        failing={name: results.Failure(**one.model_dump()) for name, one in failing.items()},
+        failing=dict(failing),
     )

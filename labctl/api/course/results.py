@@ -8,7 +8,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field, PlainSerializer
 
-from labctl.api.result import Check, Message, Result, internal, optional
+from labctl.api.result import CheckReport, Message, Result, internal, optional
+from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
 from labctl.events import Event
 from labctl.language import Code, load
 from labctl.text import translate
@@ -179,13 +180,9 @@ class Marks(Result):
     points: list[Point]
 
 
-class Grade(Result):
+class Grade(CheckReport):
     """The checks of one exercise; or, if `exercise` is null, one check for each exercise of the course."""
 
-    passed: int
-    failed: int
-    skipped: int
-    checks: list[Check]
     lab: str
     exercise: str | None
     done: bool = Field(description="No check failed or was skipped.")
@@ -296,11 +293,6 @@ class Record(Result):
     checks: int = Field(description="Number of gradings.")
     right: int
     wrong: int
-
-
-class Failure(Result):
-    since: str
-    task: int | None
 
 
 class Activity(Result):

@@ -156,7 +156,7 @@ class Course:
         lab, exercise = self._active(running=True)
         attempt.record_solution_seen(lab.paths, exercise)
         with connected(lab) as env:
-            steps = [convert.solution_step(env, exercise, step) for step in exercise.solution]
+            steps = [convert.solution_step(exercise, step, env.variables) for step in exercise.solution]
             if run:
                 attempt.await_pcsd_everywhere(env)  # the learner may have just rebooted a node
             for index, step in enumerate(exercise.solution if run else ()):
@@ -188,8 +188,8 @@ class Course:
             exercise=exercise.id,
             title=exercise.title.text,
             history=history,
-            solution=[convert.solution_step(env, exercise, step) for step in exercise.solution],
-            lesson=convert.lesson(env, exercise),
+            solution=[convert.solution_step(exercise, step, env.variables) for step in exercise.solution],
+            lesson=convert.lesson(exercise, env.fill_text),
         )
 
     @operation

@@ -7,13 +7,13 @@ from pathlib import Path
 
 from pydantic import Field
 
-from labctl.api.course import results
+from labctl.api.course import convert, results
 from labctl.api.course.environment import printed_variables
 from labctl.api.course.selection import load_catalog
 from labctl.api.result import Message, Result, optional
 from labctl.context import Context, current
 from labctl.course import catalog, timetable
-from labctl.course.exercise import Exercise, SolutionStep
+from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, NEED_VM
 from labctl.course.variables import fill
 from labctl.image.family import load_family
@@ -137,23 +137,12 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -
     def text(words: str) -> Text:
         return MappedText(words, lambda translated: fill(translated, variables, shell=False))
 
-    def step(one: SolutionStep) -> results.SolutionStep:
-        nodes = exercise.targets(one.on)
-        return results.SolutionStep(
-            why=text(one.why.text),
-            nodes=list(nodes),
-            all_nodes=len(nodes) > 1 and nodes == exercise.nodes,
-            command=fill(one.run, variables),
+    def step(source: ExplainedStep) -> results.SolutionStep:
+        return convert.solution_step(exercise, source, variables).model_copy(
+            update={"why": text(source.why.text)}
         )
 
-    debrief, modes = exercise.debrief, ("any", "vm" if _needs_vms(exercise) else "container")
-    lesson = None
-    if debrief:
-        lesson = results.Lesson(
-            remember=text(debrief.remember.text),
-            question=text(debrief.question.text),
-            answer=text(debrief.answer.text),
-        )
+    lesson, modes = convert.lesson(exercise, text), ("any", "vm" if _needs_vms(exercise) else "container")
     key = Answers(
         hints=[text(hint.text) for hint in exercise.hints],
         solution=[*map(step, exercise.solution)],

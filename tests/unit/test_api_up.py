@@ -183,3 +183,10 @@ def test_stored_options_may_name_a_family_that_is_gone():
     assert LabOptions.model_validate_json('{"family": "gone"}').family == "gone"
     with pytest.raises(UsageError):
         LabOptions.checked(family="gone")
+
+
+def test_every_method_of_a_lab_is_documented_and_has_a_signature():
+    methods = {name: member for name, member in inspect.getmembers(Lab, inspect.isfunction) if name[0] != "_"}
+    assert {"down", "fault", "wait_for_idle", "check_agent"} <= methods.keys()
+    assert [name for name, method in methods.items() if not method.__doc__] == []
+    assert list(inspect.signature(Lab("x").down).parameters) == ["keep", "lock_timeout"]

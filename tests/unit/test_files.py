@@ -103,3 +103,10 @@ def test_the_holder_may_remove_the_file(tmp_path: Path) -> None:
             path.unlink()
         waiter.result(20)
     assert inside == [True]
+
+
+@pytest.mark.parametrize(("limit", "expected"), [(99, "ab\ncd\nef"), (6, "cd\nef"), (5, "cd\nef"), (4, "ef")])
+def test_the_tail_of_a_log_has_no_partial_first_line(tmp_path: Path, limit: int, expected: str) -> None:
+    (tmp_path / "log").write_text("ab\ncd\nef")
+    assert files.tail(tmp_path / "log", limit) == expected
+    assert files.tail(tmp_path / "absent", limit) == ""

@@ -52,19 +52,19 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
     has_journal = not target or description.has_machines  # the target's container runs no systemd
     if unit and not has_journal:
         raise _not_for_target(lab, "--unit")
-    found = []
+    sections = []
     if node:
         names = [TARGET if target else description.node(node).name]
     else:
         names = [each.name for each in description.nodes]
-        found = [
+        sections = [
             Log(name=file.name, source="file", text=_last_lines(files.tail(file, LOG_BYTES), lines))
             for file in sorted(lab.paths.logs.glob("*.log"))
         ]
     journalctl = _journalctl(unit, lines) if has_journal else None
     with lab.engine() as engine, ThreadPool(len(names)) as pool:
-        found += pool.map(lambda name: _read(engine, name, journalctl, lines), names)
-    return Logs(lab=lab.name, logs=found)
+        sections += pool.map(lambda name: _read(engine, name, journalctl, lines), names)
+    return Logs(lab=lab.name, logs=sections)
 
 
 @operation

@@ -15,7 +15,7 @@ Count = Annotated[int, Field(ge=0)]
 
 
 class Failure(Result):
-    """since: when the check was first seen failing, without a pass in between."""
+    """A check that has been failing since this time, without a pass in between."""
 
     model_config = ConfigDict(json_schema_serialization_defaults_required=True)
 

@@ -83,16 +83,18 @@ def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInf
 
     everything: also current node images and those that labctl did not make, unless they are in use.
     """
-    kept = [one for one in images if one.used_by or (not everything and one.kind in ("current", "other"))]
-    nodes = [one for one in kept if one.family]
-    kept += [one for one in images if one.kind == "vm" and any(map(one.is_based_on, nodes))]
+    kept = [
+        image for image in images if image.used_by or (not everything and image.kind in ("current", "other"))
+    ]
+    nodes = [image for image in kept if image.family]
+    kept += [image for image in images if image.kind == "vm" and any(map(image.is_based_on, nodes))]
     # An ancestor of a kept image takes no space of its own, and speeds up the next build.
-    unused = [one for one in images if not any(user.is_based_on(one) for user in kept)]
-    return sorted(unused, key=lambda one: (len(one.layers), one.created), reverse=True)
+    unused = [image for image in images if not any(user.is_based_on(image) for user in kept)]
+    return sorted(unused, key=lambda image: (len(image.layers), image.created), reverse=True)
 
 
 def freed_bytes(store: ImageStore, images: Sequence[ImageInfo], removed: Sequence[ImageInfo]) -> int:
     """The size of the layers that only the removed images have."""
-    gone = {layer for one in removed for layer in one.layers}
-    gone -= {layer for one in images if one not in removed for layer in one.layers}
+    gone = {layer for image in removed for layer in image.layers}
+    gone -= {layer for image in images if image not in removed for layer in image.layers}
     return sum(layer.get("diff-size", 0) for layer in store.records("layers") if layer["id"] in gone)

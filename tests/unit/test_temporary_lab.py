@@ -31,6 +31,7 @@ def host(tmp_path, monkeypatch):
         yield
         state.calls.append("down")
 
+    monkeypatch.setattr("labctl.api.course.tester.logs", lambda *_, **__: SimpleNamespace(logs=[]))
     monkeypatch.setattr(temporary, "up", up)
     monkeypatch.setattr(temporary, "removed_on_exit", removed_on_exit)
     return state

@@ -88,12 +88,12 @@ def slide(topic: str) -> Text:
 
 
 def unavailable(exercises: Iterable[Exercise], lab: Lab, existing: needs.Labs) -> list[results.Unavailable]:
-    def one(exercise: Exercise) -> results.Unavailable:
+    def entry(exercise: Exercise) -> results.Unavailable:
         other, lacking = needs.other_lab(exercise, lab, existing), needs.unmet(exercise, lab)
         command = other.command(exercise)
         return results.Unavailable(id=exercise.id, needs=lacking, lab=other.name, command=command)
 
-    return [one(exercise) for exercise in exercises]
+    return [entry(exercise) for exercise in exercises]
 
 
 def hints(env: ExerciseEnv, exercise: Exercise, count: int) -> results.Hints:

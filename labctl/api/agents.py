@@ -8,8 +8,8 @@ from pathlib import Path
 from labctl.agents.agent import type_name
 from labctl.agents.resource import Mode, Request
 from labctl.agents.tester import AgentTest
-from labctl.api.check_report import CheckReport
 from labctl.api.handle import LabHandle, operation
+from labctl.api.result import CheckReport
 from labctl.checks.report import write_junit
 from labctl.errors import UsageError
 from labctl.lab import lock
@@ -37,7 +37,7 @@ def check_agent(
     junit: Path | str | None = None,
     lock_timeout: float = 0,
 ) -> AgentResult:
-    """Test an agent, which includes powering off a node. A faulty agent gives failed checks.
+    """Test an OCF resource agent, which includes powering off a node. `.ok` is the verdict.
 
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl.api.check_report import CheckReport
 from labctl.api.faults import FaultInfo, active_faults
 from labctl.api.handle import LabHandle, operation
+from labctl.api.result import CheckReport
 from labctl.checks.report import write_junit
 from labctl.lab.validate import validate_lab
 from labctl.paths import require_output_path
@@ -20,7 +20,7 @@ class Validation(CheckReport):
 
 @operation
 def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
-    """junit: also write the results to this file as JUnit XML."""
+    """Run all health checks. A failed check is part of the result, not an error. junit: a file for them."""
     if junit:
         require_output_path(Path(junit))
     results = validate_lab(lab.paths, lab.require_running())

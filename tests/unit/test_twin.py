@@ -17,7 +17,7 @@ from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
 from labctl.errors import BadFile, HostLacks, UsageError
-from labctl.lab.options import Options
+from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
 from labctl.twin import output, passwords
 from labctl.twin.convert import convert
@@ -50,7 +50,7 @@ def parameters(twin, name):
 
 
 def warnings(twin):
-    return {code for code, _ in twin.report.warnings} - {"import.default_quorum"}
+    return {warning.code for warning in twin.report.warnings} - {"import.default_quorum"}
 
 
 def test_names_ids_and_quorum_options_reach_corosync(tmp_path):
@@ -95,7 +95,7 @@ def test_promotion_scores_of_pacemaker_1_lose_their_instance_numbers():
 )
 def test_attributes_that_rules_need_and_the_twin_lacks_are_named(old, new, named):
     twin = twin_of(re.sub(old, new, (EXAMPLE / "cib.xml").read_text()))
-    found = [text.values for code, text in twin.report.warnings if code == "import.missing_attribute"]
+    found = [each.message.values for each in twin.report.warnings if each.code == "import.missing_attribute"]
     assert [(one["name"], one["nodes"]) for one in found] == named
 
 
@@ -320,9 +320,9 @@ def test_a_twin_is_not_loaded_into_another_kind_of_lab(tmp_path, change):
     twin = example()
     lab_of(twin, tmp_path)
     (tmp_path / "other.yaml").write_text(twin.lab_file.replace(*change))
-    before = asked_for(Request("twin", Options(file=tmp_path / "other.yaml")), None, None)
+    before = asked_for(Request("twin", UpOptions(file=tmp_path / "other.yaml")), None, None)
     with raises_code("up.recreate_required"):
-        asked_for(Request("twin", Options(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri=""))
+        asked_for(Request("twin", UpOptions(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri=""))
 
 
 ME = (os.geteuid(), os.getegid())

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import IO
 
+from labctl.deadline import Deadline
 from labctl.text import Text
 
 WRITE_SECONDS = 60.0
@@ -36,7 +37,7 @@ def locked(
         from labctl.wait import wait_until  # slow to import, and rarely needed
 
         on_wait()
-        wait_until(what, taken, timeout=timeout, every=0.05)
+        wait_until(what, taken, timeout=Deadline.fixed(timeout), every=0.05)
     try:
         yield file
     finally:

@@ -8,6 +8,7 @@ from typing import TypeVar, cast
 import tenacity
 
 from labctl.context import cancellation
+from labctl.deadline import Deadline
 from labctl.errors import TimedOut
 from labctl.text import Text
 
@@ -21,7 +22,7 @@ def wait_until(
     what: str,
     condition: Callable[[], T | None],
     *,
-    timeout: float,
+    timeout: Deadline | float,
     every: float = 0.1,
     at_most: float | None = None,
     last_seen: Callable[[], str] | None = None,
@@ -30,13 +31,15 @@ def wait_until(
 ) -> T:
     """Call condition until it returns something true; return that.
 
-    what: completes the sentence "waited for …".  timeout, every: seconds.
+    what: completes the sentence "waited for …".  every: seconds.
+    timeout: plain seconds are for tests and scripts; tests/lint requires a Deadline in labctl itself.
     at_most: let the pauses grow up to this many seconds, for a condition that is expensive to check.
     last_seen, fix, code: for the TimedOut that is raised at the deadline.
     Exceptions of the condition are passed on. Cancelling the operation interrupts the wait.
     """
+    deadline = timeout if isinstance(timeout, Deadline) else Deadline.fixed(timeout)
     retrying = tenacity.Retrying(
-        stop=tenacity.stop_after_delay(timeout),
+        stop=lambda _: deadline.expired,
         sleep=cancellation().sleep,
         wait=pauses(every, at_most),
         retry=tenacity.retry_if_result(lambda value: not value),
@@ -44,8 +47,9 @@ def wait_until(
     try:
         return cast("T", retrying(condition))  # it retries until the result is true
     except tenacity.RetryError:
+        seconds = deadline.seconds
         raise TimedOut(
-            Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=timeout, awaited=what),
+            Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=seconds, awaited=what),
             details=Text("Last observed state: {seen}", seen=last_seen()) if last_seen else "",
             fix=fix,
             code=code,

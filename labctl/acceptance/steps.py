@@ -14,6 +14,7 @@ from labctl.acceptance.temporary_lab import NAME
 from labctl.bubble import start as bubble
 from labctl.checks.result import Status
 from labctl.course.contents import named_by_exercises
+from labctl.deadline import scaled
 from labctl.errors import ActionFailed, Busy, HostLacks, LabError
 from labctl.image import contents
 from labctl.image.family import load_family
@@ -161,7 +162,7 @@ class AcceptanceTest:
     def _fence(self) -> None:
         victim = resolved.known(self._paths).lab.node(SECOND)
         with closing(engine_of(self._paths)) as engine:
-            timeout = f"--timeout={COMMAND_SECONDS / 2 * engine.pace:.0f}"
+            timeout = f"--timeout={scaled(COMMAND_SECONDS / 2, engine):.0f}"
             self._run(FIRST, "stonith_admin", timeout, "--fence", victim.hostname)
             if engine.is_on(SECOND):
                 raise ActionFailed(Text("Fencing reported success, but the node is still running."))

@@ -12,6 +12,7 @@ from typing import Any, Final, Literal
 from labctl.agents.environment import PROBE, ROOT, Host, Instance, Site, calls, parameter_variables
 from labctl.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
 from labctl.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Configuration, Request
+from labctl.deadline import scaled
 from labctl.engine.base import Engine, File
 from labctl.errors import ActionFailed
 from labctl.guest import scripts
@@ -129,7 +130,7 @@ class Agent:
 
         spare_helpers: how short-lived processes get the time to exit (guest/scripts/kill_service.py).
         """
-        seconds = HELPER_SECONDS * self.engine.pace if spare_helpers else 0
+        seconds = scaled(HELPER_SECONDS, self.engine) if spare_helpers else 0
         return self._kill(host, rf"OCF_RESOURCE_INSTANCE={ID}(:\d+)?", seconds, spare_helpers or "wait")
 
     def abort_calls(self, host: Host) -> None:

@@ -14,6 +14,7 @@ from labctl.agents.metadata import PROMOTED, SUCCESS
 from labctl.agents.observation import Observation, observe
 from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
 from labctl.cluster.removal import removal_command
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, TimedOut
 from labctl.probe.facts.cluster import FailedAction
 from labctl.run import Result
@@ -75,9 +76,9 @@ class Cluster:
             roles = (f"{node}: {each.role}" for each in last.active for node in each.nodes)
             return ", ".join(roles) or Text("the resource is stopped")
 
-        seconds = (timeout or self.transition_seconds + STEP_SECONDS) * self.agent.engine.pace
+        deadline = Deadline(timeout or self.transition_seconds + STEP_SECONDS, self.agent.engine)
         self.source = ""
-        found = wait_until(what, reached, timeout=seconds, every=0.5, at_most=1.5, last_seen=seen)
+        found = wait_until(what, reached, timeout=deadline, every=0.5, at_most=1.5, last_seen=seen)
         # After a failed stop, the node that answered may be the one that is about to be fenced.
         healthy = [host.name for host in self.hosts if host.uname in found.view.healthy]
         self.source = found.source if found.source in healthy or not healthy else healthy[0]

@@ -6,7 +6,6 @@ import math
 import secrets
 import shlex
 import shutil
-import time
 from collections.abc import Iterable, Sequence
 from itertools import islice, takewhile
 from pathlib import Path
@@ -15,6 +14,7 @@ from typing import Literal, TypedDict, Unpack
 from labctl.api.drill_result import DrillFault, DrillResult, FaultMeasured
 from labctl.api.handle import LabHandle, operation
 from labctl.checks.report import write_junit
+from labctl.deadline import Deadline
 from labctl.drills import plan, preflight
 from labctl.drills.actions import ClusterActions
 from labctl.drills.drill import Drill
@@ -95,8 +95,8 @@ def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions)
     elif name == "random":
         steps = plan.random_steps(actions.nodes, seed, actions.possible())
         minutes = minutes or RANDOM_MINUTES
-    deadline = time.monotonic() + minutes * 60 if minutes else math.inf
-    return takewhile(lambda _: time.monotonic() < deadline, steps)
+    deadline = Deadline.fixed(minutes * 60 if minutes else math.inf)
+    return takewhile(lambda _: not deadline.expired, steps)
 
 
 def _validate(name: str, options: DrillOptions) -> None:

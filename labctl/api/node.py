@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from labctl import run
 from labctl.api.handle import LabHandle, operation
 from labctl.context import Context
+from labctl.deadline import WallSeconds, scaled
 from labctl.engine.base import TIMEOUT_CODES, State
 from labctl.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
@@ -73,7 +74,7 @@ class Node:
                 code="exec.no_command",
             )
         argv = tuple(map(str, argv))
-        timeout = COMMAND_SECONDS * self._lab.resolved().pace if timeout is None else timeout
+        timeout = scaled(COMMAND_SECONDS, self._lab.resolved()) if timeout is None else timeout
         try:
             done = self._execute(argv, stdin, timeout)
         except TimedOut as error:
@@ -100,7 +101,7 @@ class Node:
         if not transport.reaches(self._spec):
             self._require_on()
             with self._lab.engine() as engine:
-                limit = timeout / engine.pace
+                limit = WallSeconds(timeout)
                 done = engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
             if done.rc in TIMEOUT_CODES:
                 raise TimedOut(done.stderr)

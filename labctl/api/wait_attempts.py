@@ -16,6 +16,7 @@ from typing import TypeVar
 from labctl.api.handle import LabHandle
 from labctl.checks.roster import Roster, roster_of, rosters_from
 from labctl.cluster import state
+from labctl.deadline import Deadline
 from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
@@ -90,7 +91,7 @@ def repeat(
         (result,) = wait_until(
             what,
             reached,
-            timeout=DEFAULT_SECONDS * engine.pace if timeout is None else timeout,
+            timeout=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
             every=0.2,
             at_most=1.0,
             last_seen=lambda: seen,

@@ -9,6 +9,7 @@ from typing import Any
 
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import Settings
+from labctl.deadline import Deadline
 from labctl.host import processes
 from labctl.paths import LabPaths
 from labctl.text import Text
@@ -33,7 +34,7 @@ def renew(paths: LabPaths, settings: Settings) -> None:
     wait_until(
         Text("the lab daemon to reload its settings"),
         lambda: _since(paths) != before,
-        timeout=SECONDS,
+        timeout=Deadline(SECONDS, settings.pace),
         every=0.05,
     )
 

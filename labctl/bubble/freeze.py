@@ -10,12 +10,12 @@ from __future__ import annotations
 import contextlib
 import os
 import select
-import time
 from pathlib import Path
 from types import TracebackType
 
 import labctl
 from labctl.bubble.start import cgroup2_mounts
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.paths import LabPaths
 from labctl.run import kill_group, python_module, spawn
@@ -81,12 +81,12 @@ class Freezer:
         """
         self._command(b"f")
         _write(self._cgroup, "1")
-        began = time.monotonic()
+        grace = Deadline.fixed(GRACE_SECONDS)
         try:
             wait_until(
                 Text("the lab's processes to pause"),
-                lambda: is_still(self._cgroup, patient=time.monotonic() - began < GRACE_SECONDS),
-                timeout=STOP_SECONDS,
+                lambda: is_still(self._cgroup, patient=not grace.expired),
+                timeout=Deadline.fixed(STOP_SECONDS),
                 every=0.002,
                 last_seen=lambda: ", ".join(moving(self._cgroup)[:5]),
             )

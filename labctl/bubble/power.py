@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import logging
 import threading
-import time
 from collections.abc import Callable, Sequence
 
 from labctl.bubble.settings import Settings
 from labctl.cluster.boot_gate import BootGate
+from labctl.deadline import Deadline
 from labctl.engine.base import Engine
 from labctl.errors import LabError
 from labctl.storage.cut import cut
@@ -120,7 +120,7 @@ class PowerSupply:
 
     def _boot(self, name: str, cancelled: threading.Event) -> bool:
         """Start the machine, with retries, because the BMC has reported it on. Returns whether it runs."""
-        deadline = time.monotonic() + START_SECONDS * self._pace
+        deadline = Deadline(START_SECONDS, self._pace)
         while True:
             try:
                 with self._lock:
@@ -134,7 +134,7 @@ class PowerSupply:
                     self._off_by_bmc.discard(name)
                     return True
             except LabError as error:
-                if time.monotonic() >= deadline:
+                if deadline.expired:
                     log.error("%s did not start and stays off: %s", name, error)
                     return False
                 log.warning("%s did not start; retrying: %s", name, error)

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import Settings
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host import processes
 from labctl.host.namespaces import PRIVATE, unshare
@@ -120,7 +121,7 @@ def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting
         ready = wait_until(
             Text("the lab's podman and libvirt services to start"),
             answer,
-            timeout=timeout * settings.pace,
+            timeout=Deadline(timeout, settings.pace),
             every=0.01,
         )
     except BaseException:
@@ -177,7 +178,7 @@ def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
         wait_until(
             Text("the lab's podman service to start"),
             lambda: _accepts(paths.socket),
-            timeout=timeout,
+            timeout=Deadline.fixed(timeout),
             every=0.01,
         )
 
@@ -231,7 +232,7 @@ def stop(paths: LabPaths) -> bool:
         wait_until(
             Text("the lab's processes to exit"),
             lambda: processes.has_exited(bubble.init),
-            timeout=20,
+            timeout=Deadline.fixed(20),
             every=0.01,
         )
         with contextlib.suppress(ChildProcessError):
@@ -257,7 +258,10 @@ def remove_cgroups(paths: LabPaths) -> None:
             return not top.exists()
 
         wait_until(
-            Text("the cgroups of lab {lab} to become empty", lab=paths.lab), gone, timeout=10, every=0.02
+            Text("the cgroups of lab {lab} to become empty", lab=paths.lab),
+            gone,
+            timeout=Deadline.fixed(10),
+            every=0.02,
         )
         with contextlib.suppress(OSError):
             ours.parent.rmdir()

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from labctl.checks.timeline import sentence
+from labctl.deadline import scaled
 from labctl.probe.facts import Event
 from labctl.text import Text
 
@@ -68,8 +69,8 @@ class _Episode:
         return bool(self.of(CAUSES)) and not self.of(DETECTIONS | RESULTS.keys())
 
     def has_expired(self, now: float, pace: float) -> bool:
-        return now > self.events[-1].at + pace * (
-            UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS
+        return now > self.events[-1].at + scaled(
+            UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS, pace
         )
 
     def is_superseded_by(self, event: Event) -> bool:

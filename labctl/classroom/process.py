@@ -16,6 +16,7 @@ import psutil
 import labctl
 from labctl import run
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
 from labctl.paths import class_flag
 from labctl.text import ProgressCallback, Text
@@ -149,7 +150,7 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     wait_until(
         Text("the gateway to start"),
         lambda: find(store) or child.returncode is not None,
-        timeout=START_SECONDS,
+        timeout=Deadline.fixed(START_SECONDS),
         every=0.1,
     )
     if not find(store):

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import logging
-import time
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from labctl.cluster import state
+from labctl.deadline import Deadline
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import LabError
 
@@ -36,14 +36,13 @@ class BootGate:
         pace: float,
         is_vm: bool,
         peers: Collection[str] | None = None,
-        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         """is_vm: its boot takes longer than a recovery.  peers: the only nodes to ask (default: all)."""
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
-        self._peers, self._clock = peers, clock
-        self._deadline = clock() + FENCING_SECONDS * pace
-        self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS * pace
-        self._recovery_deadline: float | None = None
+        self._peers, self._pace = peers, pace
+        self._deadline = Deadline(FENCING_SECONDS, pace)
+        self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
+        self._recovery_deadline: Deadline | None = None
         self._last_error = ""
 
     def delay(self) -> float:
@@ -51,7 +50,7 @@ class BootGate:
 
         An error of the engine keeps the gate closed until the deadline.
         """
-        is_overdue = self._clock() >= self._deadline
+        is_overdue = self._deadline.expired
         try:
             peer, is_member = _witness(self._running_peers(), self._addresses)
         except LabError as error:
@@ -64,8 +63,8 @@ class BootGate:
         if is_member and not is_overdue:
             return MEMBERSHIP_POLL_SECONDS
         if self._recovery_deadline is None:
-            self._recovery_deadline = self._clock() + self._recovery_seconds
-        if self._clock() < self._recovery_deadline and state.is_recovering([peer]):
+            self._recovery_deadline = Deadline(self._recovery_seconds, self._pace)
+        if not self._recovery_deadline.expired and state.is_recovering([peer]):
             return POLL_SECONDS
         return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
 

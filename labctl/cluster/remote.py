@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.cluster.cib import remote_fence_device
+from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Node
 from labctl.probe.facts import parse_cib, parse_configuration
@@ -48,7 +49,8 @@ class Daemon:
 
 def ask(node: Node, pace: float) -> Daemon:
     """Raises LabError if the machine does not respond."""
-    lines = node.run(["sh", "-c", ASK, "sh", f"{5 * pace:.0f}"], timeout=ASK_SECONDS).stdout.splitlines()
+    seconds = f"{scaled(5, pace):.0f}"
+    lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
     return Daemon(key, *(word in lines for word in ("installed", "enabled", "running", "connected")))
 
@@ -59,11 +61,11 @@ def has_resource(configuration: str, name: str) -> bool:
     return root is not None and any(item.get("id") == name for item in root.iterfind("resources//*"))
 
 
-def additions(lab: Lab, node: NodeSpec, configuration: str, scaled: Callable[[float], int]) -> ET.Element:
+def additions(lab: Lab, node: NodeSpec, configuration: str, lengthen: Callable[[float], int]) -> ET.Element:
     """The part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
 
     configuration: the cluster's. The node gets a fence device unless one names it already.
-    scaled: lengthens a number of seconds for the lab's pace.
+    lengthen: adjusts a number of seconds for the lab's pace.
     """
     name, added = node.member_name, ET.Element("configuration")
     resources, constraints = ET.SubElement(added, "resources"), ET.SubElement(added, "constraints")
@@ -73,14 +75,14 @@ def additions(lab: Lab, node: NodeSpec, configuration: str, scaled: Callable[[fl
         remote_fence_device(lab, node, added)
     kind = {"id": name, "class": "ocf", "provider": "pacemaker", "type": "remote"}
     connection = ET.SubElement(resources, "primitive", kind)
-    options = {"server": node.hostname, "reconnect_interval": f"{scaled(RECONNECT_SECONDS)}s"}
+    options = {"server": node.hostname, "reconnect_interval": f"{lengthen(RECONNECT_SECONDS)}s"}
     attributes = ET.SubElement(connection, "instance_attributes", id=f"{name}-instance_attributes")
     for option, value in options.items():
         ET.SubElement(
             attributes, "nvpair", id=f"{name}-instance_attributes-{option}", name=option, value=value
         )
-    operations, timeout = ET.SubElement(connection, "operations"), scaled(TIMEOUT_SECONDS)
-    for action, interval in (("start", 0), ("monitor", scaled(MONITOR_SECONDS))):
+    operations, timeout = ET.SubElement(connection, "operations"), lengthen(TIMEOUT_SECONDS)
+    for action, interval in (("start", 0), ("monitor", lengthen(MONITOR_SECONDS))):
         times = {"interval": f"{interval}s", "timeout": f"{timeout}s"}
         ET.SubElement(operations, "op", {"id": f"{name}-{action}", "name": action, **times})
     for resource in resources if settings and settings.is_opt_in else ():

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
+from labctl.deadline import scaled
 from labctl.engine.base import Engine, Node, State
 from labctl.errors import ActionFailed, LabError
 from labctl.probe.facts import (
@@ -209,7 +210,9 @@ def until_formed(pace: float, *, fencing: bool = True) -> str:
 
 
 def _until(look: str, pace: float) -> str:
-    return UNTIL.format(seconds=f"{WAIT_SECONDS * pace:.0f}", look=look, pause=f"{0.2 * pace:.1f}")
+    return UNTIL.format(
+        seconds=f"{scaled(WAIT_SECONDS, pace):.0f}", look=look, pause=f"{scaled(0.2, pace):.1f}"
+    )
 
 
 def parse(text: str) -> Member:

@@ -16,6 +16,7 @@ from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
+from labctl.deadline import Deadline, scaled
 from labctl.errors import TimedOut
 from labctl.text import Joined, ProgressCallback, Text
 from labctl.threads import ThreadPool
@@ -148,7 +149,7 @@ def _until_stable(
         wait_until(
             Text("the lab to become stable"),
             stable,
-            timeout=min(STABLE_SECONDS * env.engine.pace, STABLE_MAX_SECONDS),
+            timeout=Deadline.fixed(min(scaled(STABLE_SECONDS, env.engine), STABLE_MAX_SECONDS)),
             every=pause(env, 0.3),
         )
     return observed, results

@@ -14,6 +14,7 @@ from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, pause
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
+from labctl.deadline import Deadline, scaled
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
 from labctl.text import Joined, ProgressCallback, Text
@@ -102,7 +103,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         if cut_off(answer, time.monotonic() - began, check.timeout):
             late = Text(
                 "it timed out after {seconds:.0f} s",
-                seconds=check.timeout * env.engine.pace,
+                seconds=scaled(check.timeout, env.engine),
             )
             found = Joined("; ", [late, found] if found else [late])
     if check.found is not None:
@@ -145,7 +146,7 @@ def reboot(env: ExerciseEnv, node: str) -> None:
     wait_until(
         Text("{node} to come back", node=node),
         back,
-        timeout=BOOT_SECONDS * env.engine.pace,
+        timeout=Deadline(BOOT_SECONDS, env.engine),
         every=pause(env, 0.5),
         fix="labctl up",
     )

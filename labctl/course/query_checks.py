@@ -25,6 +25,7 @@ from labctl.course.fact_checks import Observation, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
+from labctl.deadline import scaled
 from labctl.engine.base import TIMEOUT_CODES, Node
 from labctl.errors import LabError, TimedOut
 from labctl.guest import scripts
@@ -108,7 +109,7 @@ def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node:
             observed.late.add(node)
         return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
     if cut_off(answer, time.monotonic() - began, check.timeout):
-        seconds = f"{check.timeout * observed.pace:.0f}"
+        seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
         return [
             Text(
@@ -186,7 +187,7 @@ def _login(env: ExerciseEnv, observed: Observation, check: LoginCheck, name: str
     node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
-        connect_timeout = f"ConnectTimeout={CONNECT_SECONDS * observed.pace:.0f}"
+        connect_timeout = f"ConnectTimeout={scaled(CONNECT_SECONDS, observed):.0f}"
         argv = [*SSH, "-o", connect_timeout, f"{check.user}@{word}", "true"]
         try:
             answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)

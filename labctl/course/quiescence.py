@@ -12,6 +12,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import Observation
 from labctl.course.observe import observe, pause
+from labctl.deadline import Deadline, scaled
 from labctl.errors import TimedOut
 from labctl.probe.facts import TIMED_OUT, NodeFacts
 from labctl.text import ProgressCallback, Text
@@ -42,10 +43,10 @@ def recovered(
             reported = reason
         return not reason
 
-    seconds = min(RECOVERY_SECONDS * env.engine.pace, RECOVERY_MAX_SECONDS)
+    deadline = Deadline.fixed(min(scaled(RECOVERY_SECONDS, env.engine), RECOVERY_MAX_SECONDS))
     with contextlib.suppress(TimedOut):  # the next proof reports the problem
         wait_until(
-            Text("the lab to recover from the previous test"), stable, timeout=seconds, every=pause(env, 1)
+            Text("the lab to recover from the previous test"), stable, timeout=deadline, every=pause(env, 1)
         )
 
 
@@ -107,7 +108,7 @@ def still_booting(observed: Observation) -> list[str]:
     return [
         name
         for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts) and fact.uptime < NODE_STARTS * observed.pace and fact.jobs
+        if isinstance(fact, NodeFacts) and fact.uptime < scaled(NODE_STARTS, observed) and fact.jobs
     ]
 
 
@@ -118,7 +119,7 @@ def coming_back(observed: Observation) -> list[str]:
         for node in observed.lab.nodes
         if not isinstance(observed.facts.get(node.name), NodeFacts)
     }
-    now, longest = time.time(), RETURN_SECONDS * observed.pace
+    now, longest = time.time(), scaled(RETURN_SECONDS, observed)
     history = [one for view in views(observed.lab, observed.facts).values() for one in view.fencings]
     last = {one.target: one for one in sorted(history, key=lambda one: one.at)}
     return [
@@ -154,7 +155,7 @@ def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[st
         daemon = fact.unit("chronyd", "chrony")
         # Waiting does not bring a source that is not configured.
         coming = any(source.address in addresses and source.state != "*" for source in fact.sources)
-        if coming and daemon is not None and daemon.age < CHRONY_STARTS * observed.pace:
+        if coming and daemon is not None and daemon.age < scaled(CHRONY_STARTS, observed):
             return Text("chronyd has just started")
     return ""
 
@@ -168,9 +169,9 @@ def _joining(observed: Observation, fact: NodeFacts) -> bool:
         return (
             fact.corosync_conf
             and daemon.enabled == "enabled"
-            and fact.uptime < CLUSTER_STARTS * observed.pace
+            and fact.uptime < scaled(CLUSTER_STARTS, observed)
         )
-    if daemon.active == "active" and daemon.age >= CLUSTER_STARTS * observed.pace:
+    if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
         return False
     node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)
     seen = best_view(observed.lab.cluster_of(node) if node else observed.lab, observed.facts)

@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
+from labctl.deadline import scaled
 from labctl.drills.cleanup import Undo, undo_on_failure
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.drills.plan import FAULTS
@@ -82,7 +83,7 @@ class ClusterActions:
     def fault(self, fault: Fault) -> Iterator[None]:
         """Keep a fault active during the block. It expires by itself if this process is killed."""
         if KINDS[fault.kind].lasts:
-            fault = replace(fault, seconds=MAX_SECONDS * self.members.engine.pace)
+            fault = replace(fault, seconds=scaled(MAX_SECONDS, self.members.engine))
         injected = client.inject(self._connection, fault)
         self.began = injected.since  # excludes the validation time
         try:

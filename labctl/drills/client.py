@@ -20,6 +20,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO
 
+from labctl.deadline import scaled
+
 ASK_SECONDS = 0.05
 PROBE_SECONDS = 0.1  # a slow command is run less often
 PROBE_LIMIT = 5.0
@@ -40,7 +42,7 @@ def ask(ledger: IO[str], pace: float, address: str, port: int) -> None:
     """Use UDP, so that an unanswered request does not delay the following ones."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as service:
         service.connect((address, port))
-        for number, due in ticks(ASK_SECONDS * pace):
+        for number, due in ticks(scaled(ASK_SECONDS, pace)):
             with contextlib.suppress(OSError):  # no route, or port closed
                 service.send(b"%d" % number)
             while (left := due - time.monotonic()) > 0:
@@ -54,13 +56,13 @@ def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
     from labctl.errors import TimedOut
     from labctl.run import run
 
-    for number, due in ticks(PROBE_SECONDS * pace):
+    for number, due in ticks(scaled(PROBE_SECONDS, pace)):
         try:
             output = run(
-                ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=PROBE_LIMIT * pace, check=False
+                ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=scaled(PROBE_LIMIT, pace), check=False
             ).stdout
         except TimedOut:
-            output = f"timed out after {PROBE_LIMIT * pace:.0f} s"
+            output = f"timed out after {scaled(PROBE_LIMIT, pace):.0f} s"
         if output.endswith("exit code 0\n"):
             ledger.write(f"{number} {time.time():.3f}\n")
         elif number == 0:

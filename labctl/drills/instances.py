@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
+from labctl.deadline import scaled
 from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, View, overlaps
 from labctl.drills.watchlist import Watchlist, promoted_key, resource_of
 from labctl.probe.facts import Clone
@@ -45,7 +46,7 @@ def periods(
     if found := [period for trace in traces for period in trace.periods if period.resource == key]:
         return found, 0.0
     reported = [period for trace in traces for period in _reported(trace, key, alone=alone)]
-    return reported, LAG_SECONDS * max((trace.pace for trace in traces), default=1.0)
+    return reported, max((scaled(LAG_SECONDS, trace) for trace in traces), default=LAG_SECONDS)
 
 
 def _reported(trace: NodeTrace, key: str, *, alone: bool) -> Iterator[ActivePeriod]:
@@ -70,7 +71,9 @@ def _end(trace: NodeTrace, key: str, later: Sequence[View]) -> float:
         return trace.updated
     lost = later[0]
     if not lost.answers:
-        back = next((view.at - REJOIN_SECONDS * trace.pace for view in later if view.answers), trace.updated)
+        back = next(
+            (view.at - scaled(REJOIN_SECONDS, trace) for view in later if view.answers), trace.updated
+        )
         for period in trace.periods:
             if period.resource == resource_of(key) and period.begin <= lost.before and lost.at < period.end:
                 return max(lost.before, min(period.end, back))

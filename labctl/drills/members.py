@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from labctl.checks.roster import Roster
 from labctl.cluster import state
+from labctl.deadline import Deadline
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.errors import LabError
@@ -81,7 +82,7 @@ class Members:
         wait_until(
             Text("the cluster to respond"),
             lambda: any(view.quorate and view.dc for _, view in state.cluster_views(self.engine, self.names)),
-            timeout=FORM_SECONDS * self.engine.pace,
+            timeout=Deadline(FORM_SECONDS, self.engine),
             every=1.0,
         )
 
@@ -128,9 +129,8 @@ class Members:
             left[:] = [node for node, done in zip(left, self.each(left, one), strict=True) if not done]
             return not left
 
-        wait_until(
-            what, all_done, timeout=timeout * self.engine.pace, every=1.0, last_seen=lambda: ", ".join(left)
-        )
+        deadline = Deadline(timeout, self.engine)
+        wait_until(what, all_done, timeout=deadline, every=1.0, last_seen=lambda: ", ".join(left))
 
     def each(self, nodes: Iterable[str], do: Callable[[str], T]) -> Sequence[T]:
         """Call a function for each node in parallel. Raises the first error after all calls have ended."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-import time
 
 from labctl.bubble.switch import switch
+from labctl.deadline import Deadline
 from labctl.drills.members import Members
 from labctl.errors import LabError
 from labctl.paths import LabPaths
@@ -24,18 +24,18 @@ class PowerRestorer:
 
     def __init__(self, members: Members, paths: LabPaths, switched_on: list[str]) -> None:
         self._members, self._paths, self._switched_on = members, paths, switched_on
-        self._off_since: dict[str, float] = {}
-        self._looked = float("-inf")
+        self._restarts: dict[str, Deadline] = {}
+        self._next_poll = Deadline.fixed(0)
 
     def __call__(self) -> None:
-        now = time.monotonic()
-        if now - self._looked < POLL_SECONDS:
+        if not self._next_poll.expired:
             return
-        self._looked = now
+        self._next_poll = Deadline.fixed(POLL_SECONDS)
+        restart = Deadline(OFF_SECONDS, self._members.engine)
         with contextlib.suppress(LabError):  # the verdict then reports the node as missing
-            self._off_since = {name: self._off_since.get(name, now) for name in self._members.off()}
-            for name, since in self._off_since.items():
-                if now - since >= OFF_SECONDS * self._members.engine.pace:
+            self._restarts = {name: self._restarts.get(name, restart) for name in self._members.off()}
+            for name, deadline in self._restarts.items():
+                if deadline.expired:
                     switch(self._paths, "on", name)
                     if name not in self._switched_on:
                         self._switched_on.append(name)

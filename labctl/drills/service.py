@@ -13,6 +13,7 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from labctl.cluster.removal import removal_command
+from labctl.deadline import Deadline, scaled
 from labctl.drills.ledger import Run
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.engine.base import UNITS, WANTS, File, at_boot
@@ -49,7 +50,7 @@ Nice=-5
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     """Copy the programs to all nodes and start the tracers, which also start at boot."""
     pace = members.engine.pace
-    data = json.dumps({"until": time.time() + MAX_SECONDS * pace, "pace": pace, "evidence": evidence})
+    data = json.dumps({"until": time.time() + scaled(MAX_SECONDS, pace), "pace": pace, "evidence": evidence})
     files = [
         File(f"{DIRECTORY}/log", scripts.source("drill_agent.sh").encode(), 0o755),
         File(f"{DIRECTORY}/drill_log.py", scripts.source("drill_log.py").encode()),
@@ -190,7 +191,7 @@ def remove(members: Members) -> None:
     wait_until(
         Text("the drill's service to stop"),
         lambda: not _runs(members),
-        timeout=BOOT_SECONDS * members.engine.pace,
+        timeout=Deadline(BOOT_SECONDS, members.engine),
         every=0.5,
     )
 

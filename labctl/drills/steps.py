@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from labctl.context import cancellation
+from labctl.deadline import scaled
 from labctl.drills.actions import ClusterActions
 from labctl.drills.plan import FAULTS, Step
 from labctl.faults import Fault
@@ -39,7 +40,7 @@ def _cut(actions: ClusterActions, between: str) -> None:
     with actions.fault(Fault("cut", between=between)):
         actions.await_recovery(timeout=HOLD_SECONDS)
         if (view := actions.members.roster.view) and view.stonith is False:
-            cancellation().sleep(UNFENCED_SECONDS * actions.members.engine.pace)
+            cancellation().sleep(scaled(UNFENCED_SECONDS, actions.members.engine))
 
 
 def flip(actions: ClusterActions, step: Step) -> None:
@@ -86,7 +87,7 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
     with actions.stopping(node):
         actions.stop(node)
         actions.members.on(node, "systemctl", "start", "--no-block", "corosync", "pacemaker")
-        timeout_option = f"--timeout={5 * actions.members.engine.pace:.0f}s"
+        timeout_option = f"--timeout={scaled(5, actions.members.engine):.0f}s"
         controller = ["crmadmin", timeout_option, "--status", actions.members.node_name(node)]
         actions.members.until_done(
             Text("the Pacemaker controller to respond"), [node], controller, timeout=HOLD_SECONDS
@@ -98,7 +99,7 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
 def fence(actions: ClusterActions, step: Step) -> None:
     [node] = step.nodes
     host = actions.members.node_name(node)
-    timeout_option = f"--timeout={HOLD_SECONDS * actions.members.engine.pace:.0f}"  # the default is 120 s
+    timeout_option = f"--timeout={scaled(HOLD_SECONDS, actions.members.engine):.0f}"  # the default is 120 s
     actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
 
 

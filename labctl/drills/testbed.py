@@ -55,8 +55,7 @@ class Testbed:
 
     def is_answered(self) -> bool:
         """Whether the service replies to its client; True if there is no client."""
-        pace = self.actions.members.engine.pace
-        return self.workload is None or self.workload.is_answered(timeout=ANSWER_SECONDS * pace)
+        return self.workload is None or self.workload.is_answered(timeout=ANSWER_SECONDS)
 
     def compare(self, end: DrillOutcome) -> DrillOutcome:
         """Add the comparison of the acknowledged writes with the disk to the outcome."""

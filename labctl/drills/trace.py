@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Any
 
+from labctl.deadline import scaled
 from labctl.drills.watchlist import resource_of
 
 FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen
@@ -67,7 +68,7 @@ class NodeTrace:
     @property
     def view(self) -> View | None:
         """The latest cluster state; None if the trace is stale."""
-        is_fresh = self.asked - self.updated < FRESH_SECONDS * self.pace
+        is_fresh = self.asked - self.updated < scaled(FRESH_SECONDS, self)
         return self.views[-1] if self.views and is_fresh else None
 
 

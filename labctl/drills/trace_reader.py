@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import replace
 
+from labctl.deadline import Deadline, scaled
 from labctl.drills.members import Members
 from labctl.drills.service import TRACE_FILE, UNIT
 from labctl.drills.trace import NodeTrace, is_healthy, parse
@@ -59,11 +60,10 @@ class TraceReader:
             # Keep at most one pending read for a frozen node.
             if from_disk or name not in self._asked or self._asked[name].done():
                 self._asked[name] = self._pool.submit(read, name)
-        longest = (DISK_SECONDS if from_disk else ANSWER_SECONDS) * self._members.engine.pace
-        until = time.monotonic() + longest
+        deadline = Deadline(DISK_SECONDS if from_disk else ANSWER_SECONDS, self._members.engine)
         for name, answer in self._asked.items():
             try:
-                self._seen[name] = answer.result(max(0.0, until - time.monotonic()))
+                self._seen[name] = answer.result(deadline.remaining)
             except (LabError, TimeoutError, ValueError):  # ValueError: an incomplete write
                 self._seen[name] = replace(self._seen[name], asked=time.time())
         return tuple(self._seen.values())
@@ -101,7 +101,7 @@ class TraceReader:
             return condition(last)
 
         try:
-            wait_until(what, met, timeout=timeout * self._members.engine.pace, every=POLL_SECONDS)
+            wait_until(what, met, timeout=Deadline(timeout, self._members.engine), every=POLL_SECONDS)
         except TimedOut:
             return None
         return last
@@ -123,7 +123,7 @@ class TraceReader:
                 healthy_since = None
                 return False
             healthy_since = healthy_since or time.time()
-            return time.time() - healthy_since >= STEADY_SECONDS * self._members.engine.pace
+            return time.time() - healthy_since >= scaled(STEADY_SECONDS, self._members.engine)
 
         found = self.await_(Text("the cluster to become healthy"), steady, timeout=timeout)
         if found is None:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import labctl
 from labctl.bubble.start import Bubble
+from labctl.deadline import Deadline
 from labctl.drills import ledger
 from labctl.drills.ledger import Answer
 from labctl.errors import TimedOut
@@ -53,15 +54,15 @@ class Workload:
         return self._answers
 
     def is_answered(self, *, timeout: float) -> bool:
-        """Whether a new reply arrives within the timeout."""
-        since = time.time()
+        """Whether a new reply arrives within the timeout, in nominal seconds."""
+        since, deadline = time.time(), Deadline(timeout, self._pace)
 
         def came() -> bool:
             return any(answer.at > since for answer in self.answers()[-1:])
 
         with contextlib.suppress(TimedOut):
             awaited = Text("a reply from the service")
-            wait_until(awaited, lambda: came() or self._client.poll() is not None, timeout=timeout)
+            wait_until(awaited, lambda: came() or self._client.poll() is not None, timeout=deadline)
         return came()
 
     def output(self) -> str:
@@ -73,7 +74,9 @@ class Workload:
         os.close(self._writer)
         with contextlib.suppress(TimedOut):
             ended = Text("the drill's client to exit")
-            wait_until(ended, lambda: self._client.poll() is not None, timeout=END_SECONDS * self._pace)
+            wait_until(
+                ended, lambda: self._client.poll() is not None, timeout=Deadline(END_SECONDS, self._pace)
+            )
         kill_group(self._client)
         self._client.wait(timeout=END_SECONDS)
         self.answers()

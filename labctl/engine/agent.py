@@ -23,6 +23,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
+from labctl.deadline import Deadline, scaled
 from labctl.errors import ActionFailed, LabError
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -117,7 +118,7 @@ def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: s
 
 
 def _transfer(ask: Ask, pace: float, argv: Sequence[str]) -> bytes:
-    code, out, err = _guest_exec(ask, argv, b"", CHUNK_SECONDS * pace, pace)
+    code, out, err = _guest_exec(ask, argv, b"", scaled(CHUNK_SECONDS, pace), pace)
     if code != 0:
         raise ActionFailed(
             Text("The command's input or output does not fit in {directory} of the VM.", directory=SPOOL),
@@ -144,11 +145,11 @@ def _guest_exec(
         status: dict[str, Any] = ask({"execute": "guest-exec-status", "arguments": {"pid": pid}})
         return status if status["exited"] else {}
 
-    at_most = max(LOOK_AT_MOST, LOOK_PER_PACE * pace)
+    at_most = max(LOOK_AT_MOST, scaled(LOOK_PER_PACE, pace))
     status = wait_until(
         Text("{program} to exit", program=program or argv[0]),
         ended,
-        timeout=timeout,
+        timeout=Deadline.fixed(timeout),
         every=LOOK,
         at_most=at_most,
     )

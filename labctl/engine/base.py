@@ -123,7 +123,7 @@ class Engine(Protocol):
     def pace(self) -> float:
         """How many times longer things take inside a machine than they could; 1 or more.
 
-        Node.run() counts it in by itself.
+        Apply it with labctl.deadline. Node.run() and stop() apply it to their timeouts themselves.
         """
         ...
 

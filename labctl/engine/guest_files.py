@@ -6,6 +6,7 @@ import shlex
 import uuid
 from typing import TYPE_CHECKING
 
+from labctl.deadline import scaled
 from labctl.engine.base import UNITS, WANTS, Appliance, File, at_boot
 from labctl.engine.container import mac
 from labctl.engine.domain import APPLIANCE_TARGET
@@ -147,9 +148,9 @@ def pace_files(pace: float) -> list[File]:
     """What makes an emulated machine's services and logins wait as long as they need; none under KVM."""
     if pace <= EMULATED:
         return []
-    limit = f"{SYSTEMD_SECONDS * pace:.0f}"
+    limit = f"{scaled(SYSTEMD_SECONDS, pace):.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    units = f"{max(IMAGE_SECONDS, SYSTEMD_SECONDS * pace):.0f}"
+    units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, pace)):.0f}"
     manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
     # Agents ask systemctl. Without an answer within 25 s (sd_bus_set_method_call_timeout(3)) nfsserver takes
     # its program for not installed, and the service leaves the node.
@@ -166,9 +167,10 @@ def cluster_pace_files(pace: float) -> list[File]:
     """The same for Pacemaker, pcs and pcsd. Only for nodes: the timer would start pcsd in an appliance."""
     if pace <= EMULATED:
         return []
-    limit = f"{SYSTEMD_SECONDS * pace:.0f}"
-    delay, timeout_unit = f"{PCSD_AFTER_PACE * pace:.0f}", "labctl-pcs-timeout.service"
-    pacemaker = PACEMAKER_DROP_IN.format(limit=limit, seconds=round(PACEMAKER_SECONDS * pace))
+    limit = f"{scaled(SYSTEMD_SECONDS, pace):.0f}"
+    delay, timeout_unit = f"{scaled(PCSD_AFTER_PACE, pace):.0f}", "labctl-pcs-timeout.service"
+    pcs_seconds = round(scaled(PCS_SECONDS, pace))
+    pacemaker = PACEMAKER_DROP_IN.format(limit=limit, seconds=round(scaled(PACEMAKER_SECONDS, pace)))
     return [
         # A link to nothing takes the dependency away (systemd.unit(5)).
         *(
@@ -180,7 +182,7 @@ def cluster_pace_files(pace: float) -> list[File]:
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
         File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=delay, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
-        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.format(seconds=round(PCS_SECONDS * pace)).encode()),
+        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.format(seconds=pcs_seconds).encode()),
         File(f"{WANTS}/{timeout_unit}", b"", link_to=f"{UNITS}/{timeout_unit}"),
     ]
 

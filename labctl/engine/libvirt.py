@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from labctl.deadline import Deadline, scaled
 from labctl.engine import agent, domain, pending
 from labctl.engine.archive import pack
 from labctl.engine.base import Appliance, File, Machine, State
@@ -50,10 +51,9 @@ class LibvirtNode(Handle["LibvirtEngine"]):
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
         """Run a command as root. The machine itself enforces the timeout, which grows with its pace."""
-        limit = timeout * self._engine.pace
-        rc, out, err = self._engine.execute(
-            self._name, self.limited(argv, limit), (stdin or "").encode(), limit + 10
-        )
+        limit = scaled(timeout, self._engine)
+        data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
+        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), data, host_limit)
         texts = (out.decode(errors="replace"), err.decode(errors="replace"))
         return self.judged(argv, rc, *texts, limit=limit, check=check)
 
@@ -160,7 +160,7 @@ class LibvirtEngine(Link):
                 wait_until(
                     Text("{node} to shut down", node=name),
                     lambda: self._state_of(found) is not State.ON,
-                    timeout=timeout * self.pace,
+                    timeout=Deadline(timeout, self),
                 )
         self.power_off(name)
 
@@ -241,7 +241,7 @@ class LibvirtEngine(Link):
     ) -> tuple[int, bytes, bytes]:
         """One command through the agent: exit code, stdout, stderr."""
         found = self._domain(name)
-        send, agent_timeout = agent_binding().qemuAgentCommand, int(AGENT_SECONDS * self.pace)
+        send, agent_timeout = agent_binding().qemuAgentCommand, int(scaled(AGENT_SECONDS, self))
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
@@ -254,7 +254,7 @@ class LibvirtEngine(Link):
             pending.add(self._folder(name) / pending.NAME, files)
             return
         argv = ["/usr/bin/tar", "--extract", "--preserve-permissions", "--numeric-owner", "--directory=/"]
-        rc, _, err = self.execute(name, argv, pack(files), AGENT_SECONDS * self.pace)
+        rc, _, err = self.execute(name, argv, pack(files), scaled(AGENT_SECONDS, self))
         if rc != 0:
             raise ActionFailed(
                 Text("Cannot copy files to {node}.", node=name),
@@ -273,7 +273,7 @@ class LibvirtEngine(Link):
                     code="node.off",
                 )
             return found
-        rc, out, _ = self.execute(name, ["/usr/bin/cat", "--", path], b"", AGENT_SECONDS * self.pace)
+        rc, out, _ = self.execute(name, ["/usr/bin/cat", "--", path], b"", scaled(AGENT_SECONDS, self))
         if rc != 0:
             raise ActionFailed(
                 Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
+from labctl.deadline import Deadline
 from labctl.engine.base import State
 from labctl.engine.hypervisor import Hypervisor
 from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut
@@ -109,7 +110,7 @@ class Link:
             wait_until(
                 Text("{node} to pause", node=name),
                 lambda: self._state_of(found) is State.FROZEN,
-                timeout=STOPS_AGAIN,
+                timeout=Deadline.fixed(STOPS_AGAIN),
                 every=0.1,
             )
             raise self._full(name)

@@ -2,7 +2,7 @@
 
 For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU, and at
 least LABCTL_TIMEOUT_FACTOR. For containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and
-load-threshold are derived here; labctl's own waits multiply by Engine.pace.
+load-threshold are derived here; labctl's own waits use labctl.deadline.
 """
 
 from __future__ import annotations

@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from labctl.deadline import WallSeconds, scaled
 from labctl.engine import container
 from labctl.engine.archive import first_file, pack
 from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
@@ -44,8 +45,9 @@ class PodmanNode(Handle["PodmanEngine"]):
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
         """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
-        limit, data = timeout * self._engine.pace, (stdin or "").encode(errors="replace")
-        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), timeout + 5, data)
+        limit, data = scaled(timeout, self._engine), (stdin or "").encode(errors="replace")
+        host_limit = WallSeconds(limit + scaled(5, self._engine))
+        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), host_limit, data)
         return self.judged(argv, rc, out, err, limit=limit, check=check)
 
 
@@ -147,7 +149,7 @@ class PodmanEngine:
         self._api.call(
             "POST",
             f"/containers/{name}/stop",
-            params={"timeout": int(timeout * self.pace)},
+            params={"timeout": int(scaled(timeout, self))},
             timeout=timeout + 20,
             accept=(304,),
         )
@@ -243,7 +245,7 @@ class PodmanEngine:
         session = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
         start = f"/exec/{session}/start"
         if stdin:
-            limit = timeout * self.pace
+            limit = scaled(timeout, self)
             try:
                 with attach(self._socket, session, None, limit) as connection:
                     frames = communicate(connection, stdin, limit)

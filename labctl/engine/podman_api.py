@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
+from labctl.deadline import scaled
 from labctl.errors import ActionFailed, TimedOut
 from labctl.text import Text
 
@@ -57,7 +58,7 @@ class Api:
         """One call. accept: error codes that are answers. Raises TimedOut, ActionFailed."""
         import requests
 
-        timeout *= self._pace
+        timeout = scaled(timeout, self._pace)
         body = json.dumps(document).encode() if document is not None else data
         headers = {"Content-Type": "application/json"} if document is not None else {}
         send = getattr(self._client(), method.lower())

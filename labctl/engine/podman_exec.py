@@ -10,10 +10,10 @@ import contextlib
 import json
 import selectors
 import socket
-import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.engine.podman_api import CALL_TIMEOUT, Api
 from labctl.errors import ActionFailed, LabError
 from labctl.text import Text
@@ -125,10 +125,10 @@ def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> byte
 
     Both at once, because a command whose output is not read stops reading its input.
     """
-    deadline, unsent, received = time.monotonic() + timeout, memoryview(stdin), []
+    deadline, unsent, received = Deadline.fixed(timeout), memoryview(stdin), []
     with selectors.DefaultSelector() as selector:
         selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
-        while (remaining := deadline - time.monotonic()) > 0:
+        while remaining := deadline.remaining:
             events = sum(mask for _, mask in selector.select(remaining))
             if events & selectors.EVENT_READ:
                 try:

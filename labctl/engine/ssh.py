@@ -15,6 +15,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
 
+from labctl.deadline import Deadline
 from labctl.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
 from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.run import Process, Result, kill_group, run, spawn
@@ -129,7 +130,7 @@ class SshConnection:
                 wait_until(
                     Text("the SSH connection to {host} to be established", host=self.at.host),
                     told,
-                    timeout=3 * CONNECT_SECONDS,
+                    timeout=Deadline.fixed(3 * CONNECT_SECONDS),
                 )
                 == "stands"
             )
@@ -170,7 +171,9 @@ class SshConnection:
             return None if result.rc == 255 and NO_TURN in result.stderr else result
 
         result = wait_until(
-            Text("the SSH connection to {host} to be established", host=self.at.host), answer, timeout=timeout
+            Text("the SSH connection to {host} to be established", host=self.at.host),
+            answer,
+            timeout=Deadline.fixed(timeout),
         )
         if check:
             result.required()

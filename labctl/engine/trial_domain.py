@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
+from labctl.deadline import Deadline
 from labctl.engine.libvirt_host import Account, confine, forget_log
 from labctl.engine.ssh import FOLDER, SshConnection
 from labctl.errors import LabError, TimedOut
@@ -133,7 +134,8 @@ class LibvirtRunner:
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
-            if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
+            deadline = Deadline.fixed(limit)
+            if wait_until(Text("the test VM to boot"), told, timeout=deadline, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))

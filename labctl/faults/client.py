@@ -9,6 +9,7 @@ from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
 from labctl import daemon_socket, files
+from labctl.deadline import Deadline, scaled
 from labctl.engine.base import State
 from labctl.errors import ActionFailed, HostLacks, LabError, UsageError, unknown
 from labctl.faults.base import Kind, LabConnection
@@ -42,7 +43,7 @@ OPTIONS = {  # field of Fault: option of `labctl fault inject`
 def fault_lock(paths: LabPaths, pace: float) -> AbstractContextManager[object]:
     """Hold the lock that serializes fault injection and the start of drills. Raises TimedOut."""
     return files.locked(
-        paths.conf, Text("another `labctl fault` command to finish"), timeout=LOCK_SECONDS * pace
+        paths.conf, Text("another `labctl fault` command to finish"), timeout=scaled(LOCK_SECONDS, pace)
     )
 
 
@@ -75,7 +76,7 @@ def _roll_back(paths: LabPaths, earlier: set[str], pace: float) -> None:
         ids = wait_until(
             Text("the lab daemon to record the fault"),
             lambda: [one.id for one in active(paths) if one.id not in earlier],
-            timeout=RECORD_SECONDS,
+            timeout=Deadline.fixed(RECORD_SECONDS),
         )
         heal(paths, ids, pace=pace)
 
@@ -129,7 +130,7 @@ def ensure_healed(
         wait_until(
             Text("the fault to be healed"),
             is_healed,
-            timeout=HEAL_SECONDS * pace,
+            timeout=Deadline(HEAL_SECONDS, pace),
             every=0.5,
             last_seen=lambda: "; ".join(f"{one.id}: {one.trouble}" for one in remaining()),
             fix=f"labctl fault list{lab_flag(paths.lab)}",
@@ -211,7 +212,7 @@ def _request(paths: LabPaths, request: Mapping[str, Any], pace: float) -> tuple[
         paths.fault_socket,
         json.dumps(request),
         read=json.loads,
-        timeout=ANSWER_SECONDS * pace,
+        timeout=scaled(ANSWER_SECONDS, pace),
         silent=Text("The daemon of lab {lab} does not answer fault requests.", lab=paths.lab),
     )
     if reply.get("lacks"):

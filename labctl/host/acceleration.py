@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Protocol
 
 from labctl import files
+from labctl.deadline import scaled
 from labctl.errors import Busy, HostLacks, TimedOut
 from labctl.host.trial_guest import Bootable, Kind, Trial, attempt, emulator, version
 from labctl.paths import vm_images
@@ -88,7 +89,7 @@ def detect(
     Raises HostLacks if QEMU is missing or no VM starts, Busy if another labctl's test takes too long.
     """
     by = by or QemuRunner(device)
-    limits = {kind: seconds * factor for kind, seconds in limits.items()}
+    limits = {kind: scaled(seconds, factor) for kind, seconds in limits.items()}
     key = _key(image, by.version, factor)
     known = _entries(cache).get(key)
     if known is not None:

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, Protocol
 
+from labctl.deadline import Deadline
 from labctl.errors import HostLacks, TimedOut
 from labctl.host import packages, processes
 from labctl.run import Result, kill_group, run, spawn
@@ -100,14 +101,19 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
             return "began" if MARKER in _text(serial) else "ended" if process.poll() is not None else ""
 
         try:
-            if wait_until(Text("the test VM to boot"), told, timeout=limit, every=0.05) == "began":
+            deadline = Deadline.fixed(limit)
+            if wait_until(Text("the test VM to boot"), told, timeout=deadline, every=0.05) == "began":
                 return Trial(min(time.monotonic() - start, processes.cpu_seconds(process.pid)))
         except TimedOut:
             return timed_out(_text(serial), limit)
         finally:
             kill_group(process)
             with contextlib.suppress(TimedOut):  # the kernel ends it, or nobody can
-                wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=KILL_SECONDS)
+                wait_until(
+                    Text("QEMU to exit"),
+                    lambda: process.poll() is not None,
+                    timeout=Deadline.fixed(KILL_SECONDS),
+                )
         return Trial(None, _ended(Result(tuple(words), process.returncode, _text(serial), _text(said))))
 
 

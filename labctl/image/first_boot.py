@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, BadFile, CommandFailed, HostLacks, TimedOut
 from labctl.host.acceleration import cache_file, remembered, unusable
 from labctl.host.trial_guest import KILL_SECONDS, Kind, emulator
@@ -163,9 +164,13 @@ def boot(
                     return _ended(console, kind, said)
                 return _judge(console, kind, limit, time.monotonic() - began)
 
-            wait_until(Text("the cloud image to be prepared"), look, timeout=limit.end, every=0.5)
+            wait_until(
+                Text("the cloud image to be prepared"), look, timeout=Deadline.fixed(limit.end), every=0.5
+            )
         with contextlib.suppress(TimedOut):  # all is on the disk: the guest has synced
-            wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=limit.begin)
+            wait_until(
+                Text("QEMU to exit"), lambda: process.poll() is not None, timeout=Deadline.fixed(limit.begin)
+            )
     except BuildStalled:
         raise
     except TimedOut:
@@ -180,7 +185,9 @@ def boot(
     finally:
         kill_group(process)
         with contextlib.suppress(TimedOut):
-            wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=KILL_SECONDS)
+            wait_until(
+                Text("QEMU to exit"), lambda: process.poll() is not None, timeout=Deadline.fixed(KILL_SECONDS)
+            )
 
 
 def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:

@@ -17,6 +17,7 @@ from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
 from labctl.context import cancellation, current
+from labctl.deadline import Deadline
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
@@ -119,9 +120,9 @@ class Context:
     def family_paths(self) -> Mapping[str, str]:
         return load_family(self.lab.family).paths
 
-    def timeout(self, base: float) -> float:
-        """A timeout that grows with the number of nodes, which share the host's processors."""
-        return (base + PER_NODE_SECONDS * len(self.lab.nodes)) * self.pace
+    def deadline(self, base: float) -> Deadline:
+        """A deadline that grows with the number of nodes, which share the host's processors."""
+        return Deadline(base + PER_NODE_SECONDS * len(self.lab.nodes), self)
 
 
 def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Member]) -> None:

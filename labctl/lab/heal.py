@@ -18,6 +18,7 @@ from labctl.checks.roster import Roster
 from labctl.cluster import state
 from labctl.cluster.cib import fence_devices
 from labctl.cluster.files import PCS_FILES, hosts_with, pcs_token_files
+from labctl.deadline import Deadline
 from labctl.description.model import Lab
 from labctl.engine.base import Node
 from labctl.errors import LabError
@@ -122,10 +123,11 @@ def perform(actions: Sequence[Action], context: Context) -> None:
 
 
 def _await_idle(context: Context) -> None:
-    what, seconds = Text("the cluster to become idle"), SETTLE_SECONDS * context.pace
+    what = Text("the cluster to become idle")
     for _, node in _responding(context):
+        deadline = Deadline(SETTLE_SECONDS, context)
         with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
-            wait_until(what, partial(state.is_idle, node), timeout=seconds, every=0.5, at_most=2.0)
+            wait_until(what, partial(state.is_idle, node), timeout=deadline, every=0.5, at_most=2.0)
 
 
 def _responding(context: Context) -> list[tuple[Roster, Node]]:

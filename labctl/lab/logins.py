@@ -12,6 +12,7 @@ from labctl.bubble.start import Bubble
 from labctl.checks.causes import of_machine
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.cluster import secrets
+from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
 from labctl.errors import LabError
@@ -99,7 +100,7 @@ class Logins:
 
     def _by_key(self, node: NodeSpec) -> str:
         """The error of a login from the host, as `labctl ssh` does it; "" on success."""
-        timeout = LOGIN_SECONDS * self.engine.pace
+        timeout = scaled(LOGIN_SECONDS, self.engine)
         # The first value of an option counts: ssh_config(5).
         options = [
             "-o",
@@ -118,7 +119,7 @@ class Logins:
     def _by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
         """The error of each of these logins, and whether root's authorized_keys lists the key."""
         passwords = {BY_PASSWORD[check][0]: self._password(check) for check in checks}
-        request = {"timeout": LOGIN_SECONDS * self.engine.pace, "key": key, "passwords": passwords}
+        request = {"timeout": scaled(LOGIN_SECONDS, self.engine), "key": key, "passwords": passwords}
         argv = ["python3", "-IS", "-c", scripts.source("log_in.py")]
         try:
             done = self.engine.node(node.name).run(argv, stdin=json.dumps(request), timeout=3 * LOGIN_SECONDS)

@@ -120,7 +120,7 @@ def _await_idle(context: Context, node: Node) -> None:
         wait_until(
             Text("the cluster to become idle"),
             lambda: node.run(["sh", "-c", IDLE, looks], timeout=SECONDS, check=False).ok,
-            timeout=context.timeout(SECONDS + context.lab.cib_text.count("<primitive ")),
+            timeout=context.deadline(SECONDS + context.lab.cib_text.count("<primitive ")),
         )
     except TimedOut:
         context.say(Text("the cluster is still starting or stopping resources"))

@@ -12,6 +12,7 @@ from labctl.cluster import remote, state
 from labctl.cluster.cib import fence_device
 from labctl.cluster.files import pacemaker_key_files
 from labctl.cluster.remote import Daemon
+from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
 from labctl.engine.pace import Pace
@@ -205,8 +206,8 @@ def _await(context: Context, one: Remote) -> None:
     found = wait_until(
         Text("the remote node {node} to come online", node=one.node.name),
         outcome,
-        timeout=context.timeout(CONNECT_SECONDS),
-        every=POLL_SECONDS * context.pace,
+        timeout=context.deadline(CONNECT_SECONDS),
+        every=scaled(POLL_SECONDS, context),
         fix=fix,
         code="remote.not_connected",
     )

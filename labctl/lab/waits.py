@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import contextlib
 import re
-import time
 from collections.abc import Iterator, Sequence
 
 from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
+from labctl.deadline import Deadline, scaled
 from labctl.description.model import NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
@@ -47,14 +47,13 @@ class Pending:
     """Reports what a wait still lacks, at most once in REPORT_SECONDS; a quick wait prints nothing."""
 
     def __init__(self, context: Context) -> None:
-        self._say = context.say
-        self._interval = REPORT_SECONDS * context.pace
-        self._due = time.monotonic() + self._interval
+        self._context = context
+        self._due = Deadline(REPORT_SECONDS, context)
 
     def report(self, missing: str) -> None:
-        if time.monotonic() >= self._due:
-            self._due = time.monotonic() + self._interval
-            self._say(Text("still waiting: {missing}", missing=missing))
+        if self._due.expired:
+            self._due = Deadline(REPORT_SECONDS, self._context)
+            self._context.say(Text("still waiting: {missing}", missing=missing))
 
 
 def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> None:
@@ -62,22 +61,21 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
 
     nodes: only these.
     """
-    limit = OFF_SECONDS * context.pace
     awaited = context.lab.nodes if nodes is None else nodes
     booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
 
     def one(node: NodeSpec) -> None:
         member = Member()
-        off_since: float | None = None
+        restart: Deadline | None = None
 
         def booted() -> bool:
-            nonlocal member, off_since
+            nonlocal member, restart
             member = state.ask(context.engine.node(node.name), state.until_booted(context.pace))
             if not member.silent or context.engine.is_on(node.name):
-                off_since = None
-            elif off_since is None:  # not before: on a busy host, one query can take longer than the limit
-                off_since = time.monotonic()
-            elif time.monotonic() - off_since > limit or gave_up(context.engine, node.name):
+                restart = None
+            elif restart is None:  # not before: on a busy host, one query can take longer than the limit
+                restart = Deadline(OFF_SECONDS, context)
+            elif restart.expired or gave_up(context.engine, node.name):
                 raise ActionFailed(
                     Text("{node} powered off while booting.", node=node.name),
                     details=member.silent,
@@ -99,8 +97,8 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
             wait_until(
                 Text("{node} to boot", node=node.name),
                 booted,
-                timeout=context.timeout(BOOT_SECONDS),
-                every=LOOK_SECONDS * context.pace,
+                timeout=context.deadline(BOOT_SECONDS),
+                every=scaled(LOOK_SECONDS, context),
                 last_seen=lambda: member.silent or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
@@ -150,16 +148,16 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
     last: str = Text("Pacemaker does not answer on any node")
     late: list[str] = []
     pending = Pending(context)
-    off_since: dict[str, float] = {}
-    fenced_since: dict[tuple[str, ...], float] = {}
+    restarts: dict[str, Deadline] = {}
+    fencings: dict[tuple[str, ...], Deadline] = {}
 
     def is_fencing(view: ClusterView) -> bool:
-        since = fenced_since.setdefault(view.being_fenced, time.monotonic())
-        return bool(view.being_fenced) and time.monotonic() - since < FENCING_SECONDS * context.pace
+        deadline = fencings.setdefault(view.being_fenced, Deadline(FENCING_SECONDS, context))
+        return bool(view.being_fenced) and not deadline.expired
 
     def settled() -> bool:
         nonlocal last
-        _require_restarts(context, off_since)
+        _require_restarts(context, restarts)
         known: dict[str, Membership] = {}
         formed: set[str] = set()
         wait = state.until_formed(context.pace, fencing=context.fencing)
@@ -197,8 +195,8 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
         wait_until(
             Text("the cluster to form"),
             settled,
-            timeout=context.timeout(CLUSTER_SECONDS),
-            every=LOOK_SECONDS * context.pace,
+            timeout=context.deadline(CLUSTER_SECONDS),
+            every=scaled(LOOK_SECONDS, context),
             last_seen=lambda: last,
             code="cluster.not_formed",
         )
@@ -214,12 +212,12 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
 
 
-def _require_restarts(context: Context, off_since: dict[str, float]) -> None:
-    """Raise ActionFailed if a node stays off. off_since: kept by the caller between calls."""
+def _require_restarts(context: Context, restarts: dict[str, Deadline]) -> None:
+    """Raise ActionFailed if a node stays off. restarts: kept by the caller between calls."""
     for name, machine in context.engine.observe().items():
         if machine.state is not State.OFF:
-            off_since.pop(name, None)
-        elif time.monotonic() - off_since.setdefault(name, time.monotonic()) > OFF_SECONDS * context.pace:
+            restarts.pop(name, None)
+        elif restarts.setdefault(name, Deadline(OFF_SECONDS, context)).expired:
             raise ActionFailed(
                 Text("{node} went down while the cluster was forming and has not restarted.", node=name),
                 details=recent_log(context.engine, name),
@@ -313,8 +311,8 @@ def await_storage(context: Context) -> None:
             wait_until(
                 Text("the shared disks to appear on {node}", node=node.name),
                 there,
-                timeout=context.timeout(STORAGE_SECONDS),
-                every=0.15 * context.pace,
+                timeout=context.deadline(STORAGE_SECONDS),
+                every=scaled(0.15, context),
                 last_seen=lambda: Text("missing disks: {disks}", disks=", ".join(sorted(missing))),
                 code="storage.disks_missing",
             )

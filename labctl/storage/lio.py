@@ -10,6 +10,7 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.errors import ActionFailed, HostLacks, LabError
@@ -90,7 +91,7 @@ class Lio(Driver):
         wait_until(
             Text("the iSCSI target to accept connections"),
             lambda: _claim(lab.name, paths),
-            timeout=SERVING_SECONDS * engine.pace,
+            timeout=Deadline(SERVING_SECONDS, engine),
         )
         _link(lab).attach(engine, node.name)
 

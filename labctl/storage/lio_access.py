@@ -15,6 +15,7 @@ from pathlib import Path
 from pydantic import Field
 
 from labctl import files
+from labctl.deadline import Deadline
 from labctl.description.sections import Frozen
 from labctl.engine.base import Engine
 from labctl.errors import ActionFailed, LabError, TimedOut
@@ -176,7 +177,7 @@ class DiskAccess:
             wait_until(
                 Text("the iSCSI target to close the session of initiator {initiator}", initiator=initiator),
                 lambda: self._idle(initiator),
-                timeout=self.cut_timeout,
+                timeout=Deadline.fixed(self.cut_timeout),
                 every=0.05,
             )
         except LabError as error:
@@ -201,7 +202,7 @@ class DiskAccess:
         wait_until(
             Text("the iSCSI target to accept connections"),
             lambda: lio_kernel.is_serving(self.plan.target, self.host.sys),
-            timeout=SERVING_SECONDS * engine.pace,
+            timeout=Deadline(SERVING_SECONDS, engine),
             every=0.1,
             last_seen=lambda: engine.console(TARGET),
         )
@@ -212,7 +213,7 @@ class DiskAccess:
             wait_until(
                 Text("iSCSI session {session} to reconnect", session=iface),
                 lambda: (session := self.host.session(iface)) is None or session.state == "LOGGED_IN",
-                timeout=RECONNECT_SECONDS,
+                timeout=Deadline.fixed(RECONNECT_SECONDS),
             )
 
     def _open_portal(self) -> None:
@@ -252,7 +253,7 @@ class DiskAccess:
                 initiator=session.initiator,
             ),
             complete,
-            timeout=PROBED_SECONDS,
+            timeout=Deadline.fixed(PROBED_SECONDS),
             every=0.05,
             last_seen=lambda: f"{seen.state}, LUNs {[lun.lun for lun in seen.luns]}",
         )

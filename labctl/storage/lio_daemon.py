@@ -11,6 +11,7 @@ import socket
 import threading
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.engine.base import Engine
 from labctl.errors import LabError
 from labctl.storage import lio_kernel
@@ -69,7 +70,7 @@ class LioKeeper:
             wait_until(
                 Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
                 tried,
-                timeout=ATTACH_SECONDS * self._engine.pace,
+                timeout=Deadline(ATTACH_SECONDS, self._engine),
                 every=0.5,
                 last_seen=lambda: last,
             )

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, LabError
 from labctl.run import Result, run
 from labctl.storage import lio_kernel
@@ -133,7 +134,7 @@ class Initiator:
                 initiator=session.initiator,
             ),
             lambda: all(one.sid != session.sid for one in lio_kernel.sessions(self.sys)),
-            timeout=GONE_SECONDS,
+            timeout=Deadline.fixed(GONE_SECONDS),
             every=0.05,
             last_seen=lambda: result.describe() if result else Text("iscsiadm did not exit"),
         )

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from labctl.api.shell import Channel
+from labctl.deadline import Deadline
 from labctl.errors import LabError
 from labctl.web.calls import call, until_set
 from labctl.web.protocol import MAX_INPUT_BYTES, SCROLLBACK_BYTES, WINDOW_BYTES, TerminalState
@@ -141,7 +141,7 @@ class Terminal:
                 await until_set(self._wake)
                 pause = 0.0
                 continue
-            began = time.monotonic()
+            early = Deadline.fixed(2 * MAX_RETRY_SECONDS)
             self._set_state("connecting")
             code = await self._session()
             if self._renewing:
@@ -149,16 +149,13 @@ class Terminal:
                 continue
             self._set_state("waiting" if code is None else "exited")
             if code is None:
-                failed_at_once = time.monotonic() < began + 2 * MAX_RETRY_SECONDS
-                pause = (
-                    min(MAX_RETRY_SECONDS, 2 * pause or RETRY_SECONDS) if failed_at_once else RETRY_SECONDS
-                )
+                pause = RETRY_SECONDS if early.expired else min(MAX_RETRY_SECONDS, 2 * pause or RETRY_SECONDS)
                 await self._pause(pause)
 
     async def _pause(self, seconds: float) -> None:
-        deadline = time.monotonic() + seconds
-        while self._ready and not self.ended and time.monotonic() < deadline:
-            await until_set(self._wake, deadline - time.monotonic())
+        deadline = Deadline.fixed(seconds)
+        while self._ready and not self.ended and not deadline.expired:
+            await until_set(self._wake, deadline.remaining)
 
     async def _session(self) -> int | None:
         """Connect, and serve until the shell ends. Returns its exit code if the user ended it."""

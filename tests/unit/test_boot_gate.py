@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from labctl.cluster.boot_gate import BootGate
@@ -15,9 +17,11 @@ ADDRESS = "192.168.90.110"
 def seconds_closed(engine, *, pace=1.0, is_vm=False, peers=None):
     """How long the gate stays closed, by a clock that only its delays advance."""
     now = 0.0
-    gate = BootGate(engine, "node1", [ADDRESS], pace=pace, is_vm=is_vm, peers=peers, clock=lambda: now)
-    while (delay := gate.delay()) and now < 1000:
-        now += delay
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("labctl.deadline.time", SimpleNamespace(monotonic=lambda: now))
+        gate = BootGate(engine, "node1", [ADDRESS], pace=pace, is_vm=is_vm, peers=peers)
+        while (delay := gate.delay()) and now < 1000:
+            now += delay
     return int(now)
 
 

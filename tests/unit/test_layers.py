@@ -21,7 +21,7 @@ ROOT = Path(__file__).parents[2]
 # Layer: (modules, longest prefix wins; layers they may use beside their own).
 GROUND = ("text", "errors", "context", "run", "wait", "paths", "packaged", "files", "daemon_socket", "family")
 LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
-    "text": (("labctl.text", "labctl.language"), ()),
+    "text": (("labctl.text", "labctl.language", "labctl.deadline"), ()),
     "errors": (("labctl.errors",), ("text",)),
     "context": (("labctl.context", "labctl.events", "labctl.threads"), ("text", "errors")),
     "run": (("labctl.run", "labctl.revision"), ("text", "errors", "context")),

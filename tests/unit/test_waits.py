@@ -101,7 +101,7 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
     lab = load_lab("x", environment={}).with_mode("vm")
     lab = lab.model_copy(update={"nodes": lab.nodes[:1]})
     here: Any = SimpleNamespace(
-        engine=Panicked(on=["node1"]), lab=lab, pace=9.0, timeout=lambda _: 5.0, say=print
+        engine=Panicked(on=["node1"]), lab=lab, pace=9.0, deadline=lambda _: 5.0, say=print
     )
     with pytest.raises(ActionFailed) as told:
         await_boot(here)
@@ -113,7 +113,7 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
 
 def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
     engine, now = FakeEngine(on=["node1"]), [0.0]
-    monkeypatch.setattr("labctl.lab.waits.time", SimpleNamespace(monotonic=lambda: now[0]))
+    monkeypatch.setattr("labctl.deadline.time", SimpleNamespace(monotonic=lambda: now[0]))
 
     def ask(*_):
         if now[0]:
@@ -124,7 +124,7 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
     monkeypatch.setattr("labctl.cluster.state.ask", ask)
     lab = load_lab("x", environment={})
-    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 60.0, say=print)
+    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 4 * OFF_SECONDS, say=print)
     await_boot(here, lab.nodes[:1])
 
 
@@ -134,12 +134,12 @@ def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot starting\n", ""), node="node2")
     engine.script(["journalctl"], lambda argv, _: Result(tuple(argv), 0, "", ""))
     lab = load_lab("x", environment={})
-    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 0.0, say=said.append)
+    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 0.0, say=said.append)
     with pytest.raises(TimedOut):
         await_boot(here, lab.nodes[:2])
     assert said == []
     monkeypatch.setattr("labctl.lab.waits.REPORT_SECONDS", 0.0)
-    here.timeout = lambda _: 0.5
+    here.deadline = lambda _: 0.5
     with pytest.raises(TimedOut):
         await_boot(here, lab.nodes[:2])
     assert "node2" in said[-1]
@@ -204,7 +204,7 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
         engine.script(["sh"], Result((), 0, "", ""), node=name)
     engine.script(["sh", "-c", IDLE], Result((), int(not idle), "", ""))
     engine.script(["journalctl"], Result((), 0, "", ""))
-    return SimpleNamespace(engine=engine, lab=lab, pace=1.0, timeout=lambda _: 0.0, say=print, fencing=True)
+    return SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 0.0, say=print, fencing=True)
 
 
 def test_a_formed_cluster_is_asked_once_and_a_removed_node_is_not_awaited():

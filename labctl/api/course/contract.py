@@ -17,6 +17,7 @@ from labctl.course.fingerprint import Fingerprint, differences, fingerprint
 from labctl.course.harmless import run_harmless_commands
 from labctl.course.observe import gather_facts
 from labctl.course.steps import run_steps
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed
 from labctl.text import Joined, Text
 from labctl.wait import wait_until
@@ -141,7 +142,7 @@ class Contract:
                 members = (state[node.name] for node in env.lab.nodes if node.is_member)
                 return state if all(node.get("unit pcsd") == "active, enabled" for node in members) else None
 
-            return wait_until(Text("pcsd to start"), booted, timeout=BOOT_SECONDS * env.engine.pace)
+            return wait_until(Text("pcsd to start"), booted, timeout=Deadline(BOOT_SECONDS, env.engine))
 
 
 def _failures(grade: Grade) -> list[Check]:

@@ -9,7 +9,6 @@ import contextlib
 import json
 import re
 import shutil
-import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,6 +18,7 @@ from urllib.parse import urlencode, urlsplit
 from labctl import run
 from labctl.classroom.record import IncusSettings
 from labctl.context import cancellation
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -121,7 +121,9 @@ class Incus:
             return found if found[server["server_name"]] != "Offline" else None
 
         what = Text("the Incus cluster to elect a leader")
-        return wait_until(what, plausible, timeout=QUERY_SECONDS, every=2, fix="sudo incus cluster list")
+        return wait_until(
+            what, plausible, timeout=Deadline.fixed(QUERY_SECONDS), every=2, fix="sudo incus cluster list"
+        )
 
     def offline_seconds(self) -> float:
         """After this silence, a member counts as offline. The leader asks each one at least once in it."""
@@ -151,7 +153,8 @@ class Incus:
             )
 
         what = Text("Incus to finish its work on {instances}", instances=f"{prefix}*")
-        wait_until(what, is_idle, timeout=WORK_SECONDS, every=1, at_most=10, fix="sudo incus operation list")
+        deadline = Deadline.fixed(WORK_SECONDS)
+        wait_until(what, is_idle, timeout=deadline, every=1, at_most=10, fix="sudo incus operation list")
 
     def _environment(self) -> dict[str, str]:
         if self._remote is None:
@@ -172,10 +175,10 @@ def _last_part(url: str) -> str:
 def _output(
     argv: Sequence[str | Path], env: Mapping[str, str], timeout: float, stdin: str | Path | None = None
 ) -> str:
-    deadline = time.monotonic() + (RECONNECT_SECONDS if timeout > QUICK_SECONDS else 0)
+    deadline = Deadline.fixed(RECONNECT_SECONDS if timeout > QUICK_SECONDS else 0)
     while True:
         result = run.run(argv, timeout=timeout, check=False, stdin=stdin, env=env)
-        if result.ok or not NOT_FORWARDED.search(result.stderr) or time.monotonic() > deadline:
+        if result.ok or not NOT_FORWARDED.search(result.stderr) or deadline.expired:
             break
         cancellation().sleep(2)
     if result.ok:

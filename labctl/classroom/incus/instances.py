@@ -14,6 +14,7 @@ from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Found, Incu
 from labctl.classroom.incus.connection import AGENT, Target
 from labctl.classroom.record import ClassRecord, Student
 from labctl.classroom.tasks import LabSpec
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, TimedOut, UsageError
 from labctl.text import Text
 from labctl.wait import wait_until
@@ -116,7 +117,7 @@ class Instances:
             self.incus.change("PUT", path, action="start")
         if not self.settings.trusted:
             what = Text("the instance {instance} to start", instance=name)
-            wait_until(what, lambda: self._runs_commands(name), timeout=BOOT_SECONDS, every=1)
+            wait_until(what, lambda: self._runs_commands(name), timeout=Deadline.fixed(BOOT_SECONDS), every=1)
 
     def _runs_commands(self, name: str) -> bool:
         """The state's process count does not tell: it stays unknown with security.agent.metrics=false."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import time
 from collections.abc import Callable
 
 from pydantic import ValidationError
@@ -20,6 +19,7 @@ from labctl.classroom.incus.channel import LOST, NORMAL, Kind, Stream, forward, 
 from labctl.classroom.incus.connection import Connection, Target
 from labctl.classroom.incus.messages import Request, Response
 from labctl.context import Context
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, LabError
 from labctl.text import Text
 from labctl.web.calls import call, until_first_ends
@@ -39,7 +39,7 @@ class InstancePage:
         self._target, self._context = target, context
         self._connection: Connection | None = None
         self._connecting: asyncio.Task[None] | None = None
-        self._retry_at = 0.0
+        self._retry_at = Deadline.fixed(0)
         self._failure = ""
         self._streams = 0
         self._closed = False
@@ -72,7 +72,7 @@ class InstancePage:
 
     async def _connected(self) -> Connection | None:
         if not self._is_connected() and not self._closed:
-            if self._connecting is None or (self._connecting.done() and time.monotonic() > self._retry_at):
+            if self._connecting is None or (self._connecting.done() and self._retry_at.expired):
                 self._connecting = asyncio.create_task(self._connect())
             await asyncio.wait([self._connecting])
         return self._connection if self._is_connected() else None
@@ -89,7 +89,7 @@ class InstancePage:
             if str(error) != self._failure:
                 log.error("%s", error)
             self._failure = str(error)
-        self._retry_at = time.monotonic() + RETRY_SECONDS
+        self._retry_at = Deadline.fixed(RETRY_SECONDS)
 
 
 async def _answer(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:

@@ -22,6 +22,7 @@ from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store,
 from labctl.classroom.results import LabState, Outcome
 from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, StartExercise, Task
 from labctl.context import current
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, Cancelled, LabError
 from labctl.paths import class_flag
 from labctl.text import Text
@@ -47,21 +48,24 @@ class OnIncus(Place):
 
     def pending(self, record: ClassRecord) -> dict[str, Observation]:
         """Replacing a lab loses work, so it must stay lost for a whole round of heartbeats."""
-        last, since = super().pending(record), time.monotonic()
+        last = super().pending(record)
         if not any(one.state in ("lost", "unknown") for one in last.values()):
             return last
         seconds = self._incus.offline_seconds()
+        heartbeats = Deadline.fixed(seconds)
         current().say(Text("checking whether a host is lost"))
 
         def is_settled() -> bool:
-            nonlocal last, since
+            nonlocal last, heartbeats
             observed = Place.pending(self, record)
             if observed != last or any(one.state == "unknown" for one in observed.values()):
-                last, since = observed, time.monotonic()
-            return time.monotonic() > since + seconds
+                last, heartbeats = observed, Deadline.fixed(seconds)
+            return heartbeats.expired
 
         what = Text("Incus to decide whether a silent member is offline")
-        wait_until(what, is_settled, timeout=6 * seconds, every=2, fix="sudo incus cluster list")
+        wait_until(
+            what, is_settled, timeout=Deadline.fixed(6 * seconds), every=2, fix="sudo incus cluster list"
+        )
         return last
 
     def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:

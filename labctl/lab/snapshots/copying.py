@@ -16,6 +16,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.deadline import Deadline
 from labctl.errors import ActionFailed, HostLacks, is_full
 from labctl.run import run
 from labctl.text import Text
@@ -200,7 +201,9 @@ def remove_tree(top: Path) -> None:
             return False
         return True
 
-    wait_until(Text("{path} to be removed", path=top), removed, timeout=REMOVE_SECONDS, every=0.05)
+    wait_until(
+        Text("{path} to be removed", path=top), removed, timeout=Deadline.fixed(REMOVE_SECONDS), every=0.05
+    )
 
 
 def force_remove(top: Path) -> None:

@@ -11,6 +11,7 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
 from labctl.cluster.state import Member
+from labctl.deadline import scaled
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
 from labctl.errors import ActionFailed, LabError
@@ -60,7 +61,7 @@ def copy_lab(
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return Observed()
-    longest = freeze.LONGEST * (1 if lab.has_machines else engine.pace)
+    longest = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=longest) as freezer:
         machines, quorate = _observe(engine, paths, say, fast=fast)
         if vms := machines_of_lab.names(lab):

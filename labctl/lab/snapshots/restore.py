@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
+from labctl.deadline import Deadline, scaled
 from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
 from labctl.errors import BadFile, HostLacks, UsageError
@@ -281,8 +282,8 @@ def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
         found = wait_until(
             Text("the restored cluster to be quorate"),
             quorum_state,
-            timeout=(QUORUM_SECONDS + 15 * len(lab.nodes)) * engine.pace,
-            every=0.3 * engine.pace,
+            timeout=Deadline(QUORUM_SECONDS + 15 * len(lab.nodes), engine),
+            every=scaled(0.3, engine),
             last_seen=lambda: last,
             fix=f"labctl status --lab {paths.lab}",
         )

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from labctl.context import Cancellation, Interrupted, current
+from labctl.deadline import Deadline, scaled
 from labctl.engine.base import Engine
 from labctl.engine.podman_exec import Frames
 from labctl.errors import LabError
@@ -163,12 +164,12 @@ class Feed:
 
     def _read(self, channel: Channel, cancel: Cancellation) -> None:
         output: Callable[[bytes], bytes] = Frames() if self._node.mode == "container" else bytes
-        unfinished, greeted = b"", 0.0
+        unfinished, heartbeat = b"", Deadline.fixed(0)
         poller = select.poll()
         poller.register(channel, select.POLLIN)
         while not cancel.cancelled and len(unfinished) < MAX_REPORT_BYTES:
-            if time.monotonic() > greeted + HEARTBEAT_SECONDS:
-                greeted = time.monotonic()
+            if heartbeat.expired:
+                heartbeat = Deadline.fixed(HEARTBEAT_SECONDS)
                 self._send_role()
             if poller.poll(1000):
                 try:
@@ -186,11 +187,11 @@ class Feed:
         while True:
             done = self._engine.node(self._node.name).run(self._command(once=True), timeout=AGENT_SECONDS)
             self._receive(done.stdout.encode())
-            self.heard += AGENT_SECONDS * self._engine.pace  # it sends no heartbeat
+            self.heard += scaled(AGENT_SECONDS, self._engine)  # it sends no heartbeat
             if self._transport.reaches(self._node):
                 self._stream(cancel)
                 return
-            cancel.sleep(AGENT_PAUSE_SECONDS * self._engine.pace)
+            cancel.sleep(scaled(AGENT_PAUSE_SECONDS, self._engine))
 
     def _receive(self, line: bytes) -> None:
         if not line.startswith(b"{"):  # from a shell's start-up file
@@ -200,7 +201,7 @@ class Feed:
         self.heard = time.monotonic()
         if not changed:
             return
-        behind = behind if abs(behind) > CLOCK_TOLERANCE_SECONDS * self._engine.pace else 0.0
+        behind = behind if abs(behind) > scaled(CLOCK_TOLERANCE_SECONDS, self._engine) else 0.0
         with self._lock:
             self._journal += [(str(line), behind) for line in changed.pop("journal", ())]
         if changed:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from labctl.bubble import start
 from labctl.checks.partitions import Partition, partitions
 from labctl.checks.roster import Roster, rosters_from
+from labctl.deadline import scaled
 from labctl.engine.base import Engine, Machine, State
 from labctl.errors import LabError
 from labctl.faults import record
@@ -169,7 +170,7 @@ class _Run:
         return found
 
     def _is_silent(self, feed: Feed, seconds: float) -> bool:
-        return time.monotonic() > feed.heard + seconds * self._known.pace
+        return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
     def _should_list(self, last: Observation, seen: Observation) -> bool:
         lost = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
@@ -193,7 +194,7 @@ class _Run:
             machine, feed = machines.get(node.name), self._feeds.get(node.name)
             is_on = machine is not None and machine.state is State.ON
             if feed:
-                retry = feed.ended and time.time() > feed.ended + RECONNECT_SECONDS * self._known.pace
+                retry = feed.ended and time.time() > feed.ended + scaled(RECONNECT_SECONDS, self._known)
                 hangs = is_on and self._is_silent(feed, GIVE_UP_SECONDS)
                 if retry or hangs or not _same_boot(before.get(node.name), machine):
                     self._journal.add(node.name, feed.take_journal())

@@ -181,7 +181,7 @@ def _programs() -> Iterator[Finding]:
 def _podman() -> Iterator[Finding]:
     if packages.find_program("podman"):
         try:
-            yield needs.judge_podman(run(["podman", "--version"], timeout=TRIAL_SECONDS).stdout)
+            yield needs.judge_podman(run(["podman", "--version"], timeout=needs.VERSION_SECONDS).stdout)
         except LabError as error:
             yield Finding("podman-version", False, error.message, Text("run podman --version for details"))
 

@@ -17,6 +17,7 @@ MIB = 1024**2
 GIB = 1024**3
 
 PODMAN_AT_LEAST = (4, 3)
+VERSION_SECONDS = 120.0  # only for a podman that hangs: an overloaded host can take over 20 s to start it
 DISK_NEEDED = 6 * GIB  # one node image with its build layers
 DISK_GOOD = 10 * GIB
 MEMORY_BASE = 800 * MIB  # labctl, podman, the nodes' shared pages
@@ -178,6 +179,6 @@ def judge_trial(
 
 def require_podman() -> None:
     """Raises HostLacks when podman is missing or too old."""
-    found = judge_podman(run(["podman", "--version"], timeout=20, check=False).stdout)
+    found = judge_podman(run(["podman", "--version"], timeout=VERSION_SECONDS, check=False).stdout)
     if not found.ok:
         raise HostLacks(found.message, fix=found.fix, code="host.podman_unsupported")

@@ -8,6 +8,7 @@ transition-delay. The exact tests therefore ask the scheduler, too.
 from __future__ import annotations
 
 from labctl.cibfile.schema import Runner
+from labctl.deadline import scaled
 from labctl.errors import LabError
 from labctl.run import Result
 
@@ -63,5 +64,7 @@ def is_idle(node: Runner) -> bool:
 
 def wait_until_idle(node: Runner, *, pace: float, timeout: float, first: str = "") -> Result:
     """Exact: poll in the node. first: shell code to run beforehand; {pause} in it is the polling interval."""
-    script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace("{pause}", f"{0.2 * pace:.1f}")
+    script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace(
+        "{pause}", f"{scaled(0.2, pace):.1f}"
+    )
     return node.run(["bash", "-c", script], timeout=timeout, check=False)

@@ -25,8 +25,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from labctl import Context, Lab, LabError, cibfile
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.api.twin import ImportResult, import_cluster
-from labctl.cibfile.elements import FENCE_AGENT, Configuration
+from labctl.cibfile.elements import FENCE_AGENT
 from labctl.image.sandbox import Sandbox
+from labctl.pacemaker.cib_configuration import CibConfiguration
 
 SECONDS = 600.0
 LAB = "corpus-twin"
@@ -117,7 +118,7 @@ def compare(file: Path, sandbox: Sandbox) -> dict[str, bool]:
 
 
 def fence_devices(twin: ET.Element) -> set[str]:
-    configuration = Configuration(next(twin.iter("configuration")))
+    configuration = CibConfiguration(twin)
     return {one.attrib["id"] for one in configuration.primitives() if configuration.agent(one) == FENCE_AGENT}
 
 
@@ -132,7 +133,7 @@ def replay(original: ET.Element, twin: ET.Element, result: ImportResult) -> ET.E
     cib.extend([next(twin.iter("configuration")), copy.deepcopy(next(original.iterfind("status")))])
     if dc := cib.get("dc-uuid"):
         cib.set("dc-uuid", ids.get(dc, dc))
-    old, new = (Configuration(next(root.iter("configuration"))) for root in (original, twin))
+    old, new = (CibConfiguration(root) for root in (original, twin))
     agents = {one.get("id"): new.agent(one) for one in new.primitives()}
     replaced = {(one.get("id"), old.agent(one).type): agents[one.get("id")] for one in old.primitives()}
     for node in cib.iterfind("status/node_state"):

@@ -11,7 +11,7 @@ from typing import Any, Final, Literal
 
 from labctl.agents.environment import PROBE, ROOT, Host, Instance, Site, calls, parameter_variables
 from labctl.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
-from labctl.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Configuration, Request
+from labctl.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Request, ResourceSetup
 from labctl.engine.base import Engine, File
 from labctl.errors import ActionFailed
 from labctl.guest import scripts
@@ -44,7 +44,7 @@ class Agent:
     engine: Engine
     site: Site
     metadata: MetaData = field(default_factory=MetaData)
-    configuration: Configuration = field(default_factory=Configuration)
+    configuration: ResourceSetup = field(default_factory=ResourceSetup)
     started: set[Host] = field(default_factory=set)
     unfinished: set[Host] = field(default_factory=set)
 

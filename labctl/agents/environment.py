@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from labctl.agents.metadata import MetaData
-from labctl.agents.resource import ID, MONITOR_SECONDS, PROVIDER, Configuration
+from labctl.agents.resource import ID, MONITOR_SECONDS, PROVIDER, ResourceSetup
 
 ROOT: Final = "/usr/lib/ocf"
 PROBE: Final = "probe"  # a monitor action without an interval
@@ -45,7 +45,7 @@ class Call:
     notification: tuple[str, str] | None = None
 
 
-def calls(action: str, configuration: Configuration) -> list[Call]:
+def calls(action: str, configuration: ResourceSetup) -> list[Call]:
     """An action, with the notifications that go to an instance about itself while it is active."""
     if not configuration.notifies or action not in NOTIFIED:
         return [Call(action)]
@@ -64,7 +64,7 @@ class Instance:
 
     agent: str
     metadata: MetaData
-    configuration: Configuration
+    configuration: ResourceSetup
     site: Site
     host: Host
     id: str

@@ -13,9 +13,11 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
-from labctl.agents.resource import CLONE_ID, ID, Configuration, is_ours
+from labctl.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
 from labctl.engine.base import Engine
 from labctl.errors import LabError
+from labctl.pacemaker.cib_configuration import PARAMETERS, PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib_status import OperationRecord, node_records
 from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.elements import PROMOTED, parse
@@ -53,7 +55,7 @@ class Observation:
     @property
     def configured(self) -> str | None:
         """The id of the test's clone or primitive, if it exists."""
-        ids = {item.get("id") for item in self.cib.findall("configuration/resources/*")}
+        ids = CibConfiguration(self.cib).resources()
         return next((name for name in (CLONE_ID, ID) if name in ids), None)
 
     @property
@@ -65,13 +67,13 @@ class Observation:
         """Pacemaker deletes a cancelled monitor from the history, but keeps one that a stop has ended."""
         for instance in self.active:
             history = self._operations(instance.nodes[0], instance.id)
-            current = [each for each in history if "_last_failure_" not in each.get("id", "")]
-            if current and _is_recurring(max(current, key=_call)):
+            current = [each for each in history if "_last_failure_" not in each.id]
+            if current and max(current, key=lambda each: each.call).interval:
                 return True
         return False
 
     def was_probed(self, node: str) -> bool:
-        return any(_call(each) != PENDING for each in self._operations(node))
+        return any(each.call != PENDING for each in self._operations(node))
 
     @property
     def active(self) -> list[Resource]:
@@ -98,14 +100,15 @@ class Observation:
 
     @property
     def attributes(self) -> dict[Attribute, str]:
-        sections = [("", False, item) for item in self.cib.findall("configuration/crm_config")]
-        for path, transient in (("configuration/nodes/node", False), ("status/node_state", True)):
-            sections += [(item.get("uname", ""), transient, item) for item in self.cib.findall(path)]
+        cib = CibConfiguration(self.cib)
+        owners = [("", False, cib.pairs(cib.section("crm_config"), PROPERTIES))]
+        owners += [(name, False, cib.pairs(node, PARAMETERS)) for name, node in cib.nodes().items()]
+        owners += [(node.name, True, iter(node.attributes)) for node in node_records(self.cib).values()]
         return {
-            Attribute(pair.get("name", ""), node, transient): value
-            for node, transient, section in sections
-            for pair in section.iter("nvpair")
-            if (value := pair.get("value"))
+            Attribute(pair.name, node, transient): pair.value
+            for node, transient, pairs in owners
+            for pair in pairs
+            if pair.value
         }
 
     @property
@@ -117,7 +120,7 @@ class Observation:
             if attribute.name.partition(":")[0] == f"master-{ID}" and not value.startswith("-")
         }
 
-    def is_running(self, configuration: Configuration, available: Iterable[str]) -> bool:
+    def is_running(self, configuration: ResourceSetup, available: Iterable[str]) -> bool:
         """Whether all instances that fit on these nodes run there, each confirmed by a recurring monitor."""
         allowed = set(available)
         return (
@@ -126,7 +129,7 @@ class Observation:
             and all(map(self._is_confirmed, self.active))
         )
 
-    def is_promoted(self, configuration: Configuration, *, except_on: str = "") -> bool:
+    def is_promoted(self, configuration: ResourceSetup, *, except_on: str = "") -> bool:
         """Whether as many instances are promoted as the options allow."""
         if configuration.mode != "promotable":
             return True
@@ -135,34 +138,26 @@ class Observation:
         wanted = min(possible, configuration.count("promoted-max"))
         return len(self.promoted) == wanted and except_on not in self.promoted
 
-    def _operations(self, node: str = "", instance: str = "") -> list[ET.Element]:
+    def _operations(self, node: str = "", instance: str = "") -> list[OperationRecord]:
         """The history on one node or all. An anonymous clone's has no instance number."""
         return [
             operation
-            for state in self.cib.findall("status/node_state")
-            if node in ("", state.get("uname"))
-            for history in state.iter("lrm_resource")
-            if is_ours(name := history.get("id", "")) and (not instance or name in (instance, ID))
-            for operation in history
+            for record in node_records(self.cib).values()
+            if node in ("", record.name)
+            for history in record.resources
+            if is_ours(history.id) and (not instance or history.id in (instance, ID))
+            for operation in history.operations
         ]
 
     def _is_confirmed(self, instance: Resource) -> bool:
         if instance.failed or len(instance.nodes) != 1:
             return False
         operations = self._operations(instance.nodes[0], instance.id)
-        if not operations or any(_call(each) == PENDING and not _is_recurring(each) for each in operations):
+        if not operations or any(each.call == PENDING and not each.interval for each in operations):
             return False
-        last = max(operations, key=_call)
+        last = max(operations, key=lambda each: each.call)
         expected = RUNS_PROMOTED if is_promoted(instance) else RUNS_UNPROMOTED
-        return _is_recurring(last) and int(last.get("rc-code", "-1")) in expected
-
-
-def _call(operation: ET.Element) -> int:
-    return int(operation.get("call-id", PENDING))
-
-
-def _is_recurring(operation: ET.Element) -> bool:
-    return operation.get("interval", "0") != "0"
+        return last.interval > 0 and int(last.code) in expected
 
 
 def is_promoted(instance: Resource) -> bool:

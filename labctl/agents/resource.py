@@ -12,7 +12,9 @@ from typing import Final, Literal
 from xml.etree import ElementTree as ET
 
 from labctl.agents.metadata import MetaData
+from labctl.cibfile.elements import Agent, is_true
 from labctl.errors import UsageError
+from labctl.pacemaker.cib_building import option_set, primitive
 from labctl.text import Text
 
 ID: Final = "labctl-agent-test"
@@ -32,7 +34,7 @@ SWITCHES: Final = ("notify", "globally-unique", "promotable")
 PROMOTION_OPTIONS: Final = frozenset({"promoted-max", "promoted-node-max"})
 CLONE_OPTIONS: Final = frozenset({*COUNTS, *SWITCHES, "clone-min", "ordered", "interleave"})
 RESERVED: Final = ("target-role", "is-managed", "maintenance")
-TRUE, FALSE = ("true", "on", "yes", "y", "1"), ("false", "off", "no", "n", "0")
+FALSE: Final = ("false", "off", "no", "n", "0")
 # The test relies on these, whatever the cluster's resource defaults are.
 DEFAULT_META: Final = {
     "target-role": "Started",
@@ -52,7 +54,7 @@ def is_ours(resource: str) -> bool:
 
 
 @dataclass(frozen=True)
-class Configuration:
+class ResourceSetup:
     """The resource in one mode. meta: the meta attributes of the primitive, or of the clone."""
 
     mode: Mode = "primitive"
@@ -113,7 +115,7 @@ class Request:
             )
         return cls(dict(parameters), options, possible[0] if len(possible) == 1 else None)
 
-    def candidates(self, metadata: MetaData, nodes: int) -> list[Configuration]:
+    def candidates(self, metadata: MetaData, nodes: int) -> list[ResourceSetup]:
         """The configurations to offer the agent, in order."""
         order: list[Mode] = ["primitive", "promotable", "clone"]
         if not metadata.is_promotable:
@@ -121,7 +123,7 @@ class Request:
         modes = [self.mode] if self.mode else [mode for mode in order if mode in _modes_for(self.meta)]
         return [self.configuration(mode, metadata, nodes) for mode in modes]
 
-    def configuration(self, mode: Mode, metadata: MetaData, nodes: int) -> Configuration:
+    def configuration(self, mode: Mode, metadata: MetaData, nodes: int) -> ResourceSetup:
         """Make the defaults explicit, because some differ between Pacemaker 2 and 3."""
         meta = dict(DEFAULT_META)
         if mode != "primitive":
@@ -135,7 +137,7 @@ class Request:
         if mode == "promotable":
             meta |= {"promotable": "true", "promoted-max": "1", "promoted-node-max": "1"}
             meta["target-role"] = "Unpromoted"  # until the step that tests the promotion
-        return Configuration(mode, meta | dict(self.meta))
+        return ResourceSetup(mode, meta | dict(self.meta))
 
 
 def _modes_for(meta: Mapping[str, str]) -> list[Mode]:
@@ -172,10 +174,10 @@ def _checked_meta(name: str, value: str) -> tuple[str, str]:
         problem = Text("The test sets this attribute itself.")
     elif name in COUNTS and not (re.fullmatch("[1-9][0-9]?", value) and int(value) <= MAX_COUNT):
         problem = Text("Use a number from 1 to {limit}.", limit=MAX_COUNT)
-    elif name in SWITCHES and value.lower() not in TRUE + FALSE:
+    elif name in SWITCHES and not (is_true(value) or value.lower() in FALSE):
         problem = Text("Use true or false.")
     else:
-        return name, str(value.lower() in TRUE).lower() if name in SWITCHES else value
+        return name, str(is_true(value)).lower() if name in SWITCHES else value
     raise UsageError(
         Text("{option!r} is not a valid meta attribute.", option=f"{name}={value}"),
         fix=problem,
@@ -184,34 +186,27 @@ def _checked_meta(name: str, value: str) -> tuple[str, str]:
 
 
 def resource_xml(
-    configuration: Configuration, agent: str, parameters: Mapping[str, str], metadata: MetaData
+    configuration: ResourceSetup, agent: str, parameters: Mapping[str, str], metadata: MetaData
 ) -> ET.Element:
     """The primitive or clone, with the timeouts that the metadata recommends."""
     provider = RECORDING_PROVIDER if configuration.notifies else PROVIDER
-    top = primitive = ET.Element("primitive", {"id": ID, "class": "ocf", "provider": provider, "type": agent})
-    _add_set(primitive, "instance_attributes", parameters)
     monitors = [{"interval": f"{MONITOR_SECONDS}s"}]
     if configuration.mode == "promotable":
         monitors[0]["role"] = "Unpromoted"
         monitors.append({"interval": f"{PROMOTED_MONITOR_SECONDS}s", "role": "Promoted"})
     once = ("start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from")
-    operations = ET.SubElement(primitive, "operations")
+    operations = []
     for name, values in [*(("monitor", each) for each in monitors), *((n, {"interval": "0s"}) for n in once)]:
         timeout = f"{metadata.timeout(name) * 1000:.0f}ms"
-        ET.SubElement(
-            operations, "op", values, id=f"{ID}-{name}-{values['interval']}", name=name, timeout=timeout
+        operations.append(
+            {**values, "id": f"{ID}-{name}-{values['interval']}", "name": name, "timeout": timeout}
         )
+    top = resource = primitive(ID, Agent("ocf", provider, agent), parameters, operations)
     if configuration.mode != "primitive":
         top = ET.Element("clone", id=CLONE_ID)
-        top.append(primitive)
-    _add_set(top, "meta_attributes", configuration.meta)
+        top.append(resource)
+    top.append(option_set("meta_attributes", f"{ID}-meta_attributes", configuration.meta))
     return top
-
-
-def _add_set(parent: ET.Element, tag: str, values: Mapping[str, str]) -> None:
-    element = ET.SubElement(parent, tag, id=f"{ID}-{tag}")
-    for name, value in values.items():
-        ET.SubElement(element, "nvpair", id=f"{ID}-{tag}-{name}", name=name, value=value)
 
 
 def placement_xml(resource: str, nodes: Iterable[str], allowed: Iterable[str]) -> list[ET.Element]:

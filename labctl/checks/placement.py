@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from labctl.checks.resource_state import is_held, names_of, short, where
-from labctl.probe.facts import INFINITY, ClusterNode, ClusterView, Configuration, Resource
+from labctl.probe.facts import INFINITY, ClusterNode, ClusterPolicy, ClusterView, Resource
 from labctl.text import Joined, Text
 
 # An agent's answers that bar a resource from every node (Pacemaker Explained, "How OCF return codes are
@@ -45,7 +45,7 @@ BUSY = Reason(
 )
 
 
-def anywhere(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[Reason]:
+def anywhere(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[Reason]:
     """The reasons that keep a resource from running on any node."""
     yield from _by_cluster_state(view, resource)
     name = resource.id
@@ -66,7 +66,7 @@ def anywhere(view: ClusterView, config: Configuration, resource: Resource) -> It
     yield from _by_others(view, config, resource)
 
 
-def _by_others(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[Reason]:
+def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[Reason]:
     """Reasons from resources that this one depends on and that are stopped or not promoted."""
     for other, promoted in dict.fromkeys(_before(view, config, resource)):
         if not where(view, other):
@@ -130,7 +130,7 @@ def _outermost(resource: Resource) -> str:
     return (*resource.parents, resource.id)[0]
 
 
-def _before(view: ClusterView, config: Configuration, resource: Resource) -> Iterator[tuple[str, bool]]:
+def _before(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[tuple[str, bool]]:
     """The resources that must start first, by group order or constraint; True if they must be promoted."""
     for one in view.resources:
         if one.id == resource.id:
@@ -141,7 +141,7 @@ def _before(view: ClusterView, config: Configuration, resource: Resource) -> Ite
     yield from ((tie.other, tie.promoted) for tie in config.orders if tie.resource in names_of(resource))
 
 
-def on_node(view: ClusterView, config: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
+def on_node(view: ClusterView, config: ClusterPolicy, resource: Resource, host: str) -> Iterator[Reason]:
     """The reasons that keep a resource from running on this node."""
     yield from _by_state(view, host)
     yield from _by_policy(view, config, resource, host)
@@ -174,7 +174,7 @@ def on_node(view: ClusterView, config: Configuration, resource: Resource, host: 
 
 
 def by_utilization(
-    view: ClusterView, config: Configuration, resource: Resource, host: str
+    view: ClusterView, config: ClusterPolicy, resource: Resource, host: str
 ) -> Iterator[Reason]:
     """Reasons from utilization attributes: the node's remaining capacity is too small."""
     there = [one.id for one in view.resources if one.runs and host in one.nodes and one.id != resource.id]
@@ -209,7 +209,7 @@ def _by_state(view: ClusterView, host: str) -> Iterator[Reason]:
         yield Reason("node-maintenance", Text("the node is in maintenance mode"), argv, host)
 
 
-def _by_policy(view: ClusterView, config: Configuration, resource: Resource, host: str) -> Iterator[Reason]:
+def _by_policy(view: ClusterView, config: ClusterPolicy, resource: Resource, host: str) -> Iterator[Reason]:
     """Reasons from cluster properties: node health and symmetric-cluster."""
     health = next((node.health for node in view.nodes if node.name == host), "green")
     only_green = config.properties.get("node-health-strategy", "").lower() == "only-green"
@@ -230,7 +230,7 @@ def out_of_standby(node: ClusterNode) -> tuple[str, ...]:
     return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)
 
 
-def _by_rule(config: Configuration, names: Sequence[str], host: str) -> Iterator[Reason]:
+def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator[Reason]:
     """Reasons from location constraints."""
     for rule in config.locations:
         if rule.resource not in names or rule.node != host or rule.score > -INFINITY:
@@ -255,7 +255,7 @@ def _by_rule(config: Configuration, names: Sequence[str], host: str) -> Iterator
             )
 
 
-def why_stopped(view: ClusterView, config: Configuration, resource: Resource) -> list[Reason]:
+def why_stopped(view: ClusterView, config: ClusterPolicy, resource: Resource) -> list[Reason]:
     """Why a resource runs nowhere: the cluster-wide reasons if there are any, otherwise those per node."""
     if found := list(anywhere(view, config, resource)):
         return found
@@ -265,7 +265,7 @@ def why_stopped(view: ClusterView, config: Configuration, resource: Resource) ->
     return [reason for reasons in nodes for reason in reasons]
 
 
-def missing_instances(view: ClusterView, config: Configuration) -> Iterator[tuple[Resource, list[Reason]]]:
+def missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[tuple[Resource, list[Reason]]]:
     """Running clones that are missing on some node because of a failure or a ban."""
     for resource in {one.id: one for one in view.resources if one.parents and not one.runs}.values():
         there = where(view, resource.id)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.probe.facts import PROMOTED, UNPROMOTED, ClusterView, Configuration, Resource
+from labctl.probe.facts import PROMOTED, UNPROMOTED, ClusterPolicy, ClusterView, Resource
 
 
 def short(host: str) -> str:
@@ -48,7 +48,7 @@ def unmanaged(view: ClusterView) -> list[Resource]:
     return [one for one in found.values() if not (one.managed or one.blocked)]
 
 
-def unpromoted(view: ClusterView, config: Configuration) -> list[Resource]:
+def unpromoted(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
     """Running promotable clones without a promoted instance, unless the configuration asks for that."""
     found = {one.id: one for one in view.resources if one.role in UNPROMOTED and one.target not in UNPROMOTED}
     # On a lost node, too: nothing is promoted in its stead before that is fenced.

@@ -12,7 +12,7 @@ from labctl.checks.placement import BUSY, Reason, first, summarise
 from labctl.checks.resource_state import is_held, names_of, short, stopped, unmanaged, unpromoted
 from labctl.checks.result import CheckResult, Fix, Part, Problem, in_node, in_order, judged, skipped
 from labctl.checks.roster import Roster
-from labctl.probe.facts import ClusterView, Configuration, Facts, NodeFacts, Resource
+from labctl.probe.facts import ClusterPolicy, ClusterView, Facts, NodeFacts, Resource
 from labctl.text import Text
 
 OF_LAB = ("resources.failed", "resources.running", "resources.moved", "resources.boot")
@@ -114,7 +114,7 @@ def _explaining(roster: Roster, resource: Resource, reasons: Sequence[Reason]) -
 
 def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
     """resources.running: every enabled resource is running; otherwise the message gives the reason."""
-    view, config = own.cluster or NOTHING, own.configuration or Configuration()
+    view, config = own.cluster or NOTHING, own.configuration or ClusterPolicy()
     problems: list[str | Problem] = []
     remedies: list[Reason] = []
     names: list[str] = []
@@ -172,7 +172,7 @@ def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
 def moved(node: str, own: NodeFacts) -> CheckResult:
     """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
     left: dict[tuple[str, str], list[str]] = {}
-    for rule in (own.configuration or Configuration()).locations:
+    for rule in (own.configuration or ClusterPolicy()).locations:
         if rule.by_command:
             kind = "stay" if rule.score > 0 else "demotion" if rule.promoted else "ban"
             left.setdefault((rule.resource, kind), []).append(short(rule.node))

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from typing import Protocol
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import parse_xml
 from labctl.errors import BadFile
 from labctl.run import Result
 from labctl.text import Text
@@ -108,5 +109,5 @@ def upgraded(runner: Runner, configuration: ET.Element, schema: str, name: str) 
             fix=Text("Correct these elements."),
             code="cib.upgrade_failed",
         )
-    cib = ET.fromstring(result.stdout)  # noqa: S314 (Pacemaker's output)
+    cib = parse_xml(result.stdout)
     return next(cib.iter("configuration")), cib.get("validate-with", schema)

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Agent, parse_xml
 from labctl.description.model import Lab, NodeSpec
+from labctl.pacemaker.cib_building import child, option_set, primitive, rule_location
 
 MONITOR = "60s"  # what pcs gives a fence device
 # Above this load average Pacemaker runs fewer actions at a time (pacemaker-controld(7)). A container reads
@@ -28,19 +30,16 @@ def first_cib(lab: Lab, empty: str) -> str:
     empty: what `cibadmin --empty` of the nodes' own Pacemaker prints, so that feature set and
     schema are its own.
     """
-    cib = ET.fromstring(empty)  # noqa: S314 (our own image's words, no stranger's)
-    configuration = _child(cib, "configuration")
+    cib = parse_xml(empty)
+    configuration = child(cib, "configuration")
     if lab.cib_text:  # without fence devices, an early transition must not wait for a fencing
-        waiting = ET.SubElement(_child(configuration, "crm_config"), "cluster_property_set", id=AWAITING)
-        _nvpairs(waiting, AWAITING, {**cluster_properties(lab), "stonith-enabled": "false"})
+        waiting = {**cluster_properties(lab), "stonith-enabled": "false"}
+        _add_properties(configuration, AWAITING, waiting)
         return ET.tostring(cib, encoding="unicode") + "\n"
-    properties = ET.SubElement(
-        _child(configuration, "crm_config"), "cluster_property_set", id="cib-bootstrap-options"
-    )
-    _nvpairs(properties, "cib-bootstrap-options", cluster_properties(lab))
+    _add_properties(configuration, "cib-bootstrap-options", cluster_properties(lab))
     if lab.cluster.op_timeout:
-        defaults = ET.SubElement(_child(configuration, "op_defaults"), "meta_attributes", id="op-defaults")
-        _nvpairs(defaults, "op-defaults", {"timeout": lab.cluster.op_timeout})
+        defaults = option_set("meta_attributes", "op-defaults", {"timeout": lab.cluster.op_timeout})
+        child(configuration, "op_defaults").append(defaults)
     if lab.fencing.enabled:
         _fence_devices(lab, configuration)
     ET.indent(cib)
@@ -67,7 +66,7 @@ def fence_devices(lab: Lab) -> str:
 
 def remote_fence_device(lab: Lab, node: NodeSpec, configuration: ET.Element) -> None:
     """Add the device of a remote node, which is not in the first CIB (labctl.lab.remotes)."""
-    sections = (_child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
+    sections = (child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
     _fence_device(lab, node, *sections)
 
 
@@ -91,7 +90,7 @@ def fence_options(lab: Lab, node: NodeSpec) -> dict[str, str]:
 
 
 def _fence_devices(lab: Lab, configuration: ET.Element) -> None:
-    resources, constraints = _child(configuration, "resources"), _child(configuration, "constraints")
+    resources, constraints = child(configuration, "resources"), child(configuration, "constraints")
     topology = ET.SubElement(configuration, "fencing-topology")
     for node in lab.nodes:
         _fence_device(lab, node, resources, constraints, topology)
@@ -105,25 +104,17 @@ def _without_probes(device: str, constraints: ET.Element) -> None:
     Only Pacemaker can start a fence device. The score leaves the placement as it is (Pacemaker Explained,
     "Location Properties": resource-discovery).
     """
-    name = f"no-probes-{device}"
-    location = ET.SubElement(
-        constraints, "rsc_location", {"id": name, "rsc": device, "resource-discovery": "never"}
-    )
-    rule = ET.SubElement(location, "rule", id=f"{name}-rule", score="0")
-    ET.SubElement(rule, "expression", id=f"{name}-rule-expr", attribute="#uname", operation="defined")
+    constraints.append(rule_location(f"no-probes-{device}", device, "#uname defined", discovery="never"))
 
 
 def _fence_device(
     lab: Lab, node: NodeSpec, resources: ET.Element, constraints: ET.Element, topology: ET.Element
 ) -> None:
     name = fence_device(node)
-    device = {"id": name, "class": "stonith", "type": "fence_ipmilan"}
-    primitive = ET.SubElement(resources, "primitive", device)
-    attributes = ET.SubElement(primitive, "instance_attributes", id=f"{name}-instance_attributes")
-    _nvpairs(attributes, f"{name}-instance_attributes", fence_options(lab, node))
-    operations = ET.SubElement(primitive, "operations")
-    interval = lab.fencing.monitor or MONITOR
-    ET.SubElement(operations, "op", id=fence_monitor(lab, node), interval=interval, name="monitor")
+    monitor = {"id": fence_monitor(lab, node), "interval": lab.fencing.monitor or MONITOR, "name": "monitor"}
+    resources.append(
+        primitive(name, Agent("stonith", "", "fence_ipmilan"), fence_options(lab, node), [monitor])
+    )
     ET.SubElement(
         constraints,
         "rsc_location",
@@ -139,11 +130,6 @@ def _fence_device(
     )
 
 
-def _nvpairs(parent: ET.Element, prefix: str, pairs: dict[str, str]) -> None:
-    for name in sorted(pairs):
-        ET.SubElement(parent, "nvpair", id=f"{prefix}-{name}", name=name, value=pairs[name])
-
-
-def _child(parent: ET.Element, name: str) -> ET.Element:
-    found = parent.find(name)
-    return found if found is not None else ET.SubElement(parent, name)
+def _add_properties(configuration: ET.Element, set_id: str, values: dict[str, str]) -> None:
+    block = option_set("cluster_property_set", set_id, dict(sorted(values.items())))
+    child(configuration, "crm_config").append(block)

@@ -7,14 +7,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import REMOTE_AGENT, Configuration, is_true, milliseconds
+from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
 from labctl.cluster.cib import AWAITING, cluster_properties
 from labctl.description.model import Lab
+from labctl.pacemaker.cib_configuration import PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib_status import RUNNING_PROMOTED, node_records
 
 # Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
 OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")
 MAX_DELAY_SECONDS = 30.0
-PROMOTED = "8"  # OCF_RUNNING_PROMOTED
 
 
 def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Element:
@@ -22,11 +23,11 @@ def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Elemen
 
     The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
     """
-    configuration = Configuration(element)
+    configuration = CibConfiguration(element)
     forced = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live} | dict(lab.cluster.properties)
     section = configuration.section("crm_config")
-    configuration.remove({pair for pair in section.iter("nvpair") if pair.get("name") in forced})
-    present = configuration.properties()
+    configuration.remove(set(configuration.property_pairs(*forced)))
+    present = configuration.declared(section, PROPERTIES)
     missing = {name: value for name, value in cluster_properties(lab).items() if name not in present} | forced
     # pcs reads and writes only this set.
     bootstrap = section.find("cluster_property_set[@id='cib-bootstrap-options']")
@@ -38,7 +39,7 @@ def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Elemen
         timeout = {"timeout": lab.cluster.op_timeout}
         configuration.add_set(configuration.section("op_defaults"), "meta_attributes", "op-defaults", timeout)
     nodes = configuration.section("nodes")
-    listed = {node.get("uname", "").lower(): node for node in nodes}
+    listed = {name.lower(): node for name, node in configuration.nodes().items()}
     for member in lab.members:
         node = listed.get(member.member_name.lower())
         node = ET.SubElement(nodes, "node") if node is None else node
@@ -51,7 +52,7 @@ def unmanaged(element: ET.Element) -> ET.Element:
 
     Unlike maintenance-mode, it lets remote nodes connect and be probed, too.
     """
-    configuration = Configuration(copy.deepcopy(element))
+    configuration = CibConfiguration(copy.deepcopy(element))
     for primitive in configuration.primitives():
         agent = configuration.agent(primitive)
         if agent != REMOTE_AGENT and agent.standard != "stonith":
@@ -73,29 +74,22 @@ class NodeState:
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
     """By lowercase node name. It reads only the probes that labctl.twin.state writes into the status."""
     return {
-        node.get("uname", "").lower(): NodeState(
+        name: NodeState(
             roles={
-                resource.get("id", ""): "promoted" if probe.get("rc-code") == PROMOTED else "started"
-                for resource in node.iterfind("lrm/lrm_resources/lrm_resource[@provider='stub']")
-                for probe in resource.iterfind("lrm_rsc_op[@crm-debug-origin='labctl']")
+                resource.id: "promoted" if probe.code == RUNNING_PROMOTED else "started"
+                for resource in node.resources
+                for probe in resource.operations
+                if resource.element.get("provider") == STUB_PROVIDER
+                and probe.element.get("crm-debug-origin") == "labctl"
             },
-            attributes={
-                pair.get("name", ""): pair.get("value", "")
-                for pair in node.iterfind("transient_attributes//nvpair")
-                if pair.get("name", "").startswith("master-")
-            },
+            attributes={pair.name: pair.value for pair in node.attributes if pair.name.startswith("master-")},
         )
-        for node in cib.iterfind("status/node_state")
+        for name, node in node_records(cib).items()
     }
 
 
 def transition_delay(cib: ET.Element) -> float:
     """The seconds for which the controller waits before a transition, up to MAX_DELAY_SECONDS."""
-    properties = Configuration(next(cib.iter("configuration"))).properties()
+    properties = CibConfiguration(cib).properties()
     value = properties.get("transition-delay", properties.get("crmd-transition-delay", ""))
     return min((milliseconds(value) or 0) / 1000, MAX_DELAY_SECONDS)
-
-
-def granted_tickets(cib: ET.Element) -> list[str]:
-    tickets = cib.iterfind("status/tickets/ticket_state")
-    return [ticket.get("id", "") for ticket in tickets if is_true(ticket.get("granted"))]

@@ -10,11 +10,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.cluster.cib import remote_fence_device
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Node
+from labctl.pacemaker.cib_building import primitive, rule_location
 from labctl.probe.facts import parse_cib, parse_configuration
-from labctl.probe.facts.elements import parse
+from labctl.probe.facts.elements import read_configuration
 
 UNIT = "pacemaker_remote.service"
 KEY = "/etc/pacemaker/authkey"
@@ -54,9 +56,9 @@ def ask(node: Node, pace: float) -> Daemon:
 
 
 def has_resource(configuration: str, name: str) -> bool:
-    """Whether anything in the resources section has this id."""
-    root = parse(configuration)
-    return root is not None and any(item.get("id") == name for item in root.iterfind("resources//*"))
+    """Whether this id is taken, so that no resource can have it."""
+    cib = read_configuration(configuration)
+    return cib is not None and cib.has_id(name)
 
 
 def additions(lab: Lab, node: NodeSpec, configuration: str, scaled: Callable[[float], int]) -> ET.Element:
@@ -71,25 +73,14 @@ def additions(lab: Lab, node: NodeSpec, configuration: str, scaled: Callable[[fl
     covered = {host.lower() for device in (fencing.devices if fencing else ()) for host in device.hosts}
     if lab.fencing.enabled and name.lower() not in covered:
         remote_fence_device(lab, node, added)
-    kind = {"id": name, "class": "ocf", "provider": "pacemaker", "type": "remote"}
-    connection = ET.SubElement(resources, "primitive", kind)
     options = {"server": node.hostname, "reconnect_interval": f"{scaled(RECONNECT_SECONDS)}s"}
-    attributes = ET.SubElement(connection, "instance_attributes", id=f"{name}-instance_attributes")
-    for option, value in options.items():
-        ET.SubElement(
-            attributes, "nvpair", id=f"{name}-instance_attributes-{option}", name=option, value=value
-        )
-    operations, timeout = ET.SubElement(connection, "operations"), scaled(TIMEOUT_SECONDS)
-    for action, interval in (("start", 0), ("monitor", scaled(MONITOR_SECONDS))):
-        times = {"interval": f"{interval}s", "timeout": f"{timeout}s"}
-        ET.SubElement(operations, "op", {"id": f"{name}-{action}", "name": action, **times})
+    timeout = f"{scaled(TIMEOUT_SECONDS)}s"
+    operations = [
+        {"id": f"{name}-{action}", "name": action, "interval": f"{interval}s", "timeout": timeout}
+        for action, interval in (("start", 0), ("monitor", scaled(MONITOR_SECONDS)))
+    ]
+    resources.append(primitive(name, REMOTE_AGENT, options, operations))
     for resource in resources if settings and settings.is_opt_in else ():
-        _allow_on_members(resource.get("id", ""), constraints)
+        own = resource.get("id", "")
+        constraints.append(rule_location(f"location-{own}-members", own, "#kind eq cluster"))
     return added
-
-
-def _allow_on_members(resource: str, constraints: ET.Element) -> None:
-    name = f"location-{resource}-members"
-    location = ET.SubElement(constraints, "rsc_location", id=name, rsc=resource)
-    rule = ET.SubElement(location, "rule", id=f"{name}-rule", score="0")
-    ET.SubElement(rule, "expression", id=f"{name}-kind", attribute="#kind", operation="eq", value="cluster")

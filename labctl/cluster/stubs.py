@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import functools
 import re
-from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import FENCE_AGENT, STUB_PROVIDER, Configuration
+from labctl.cibfile.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
 from labctl.description.model import Lab
 from labctl.engine.base import File
 from labctl.guest import scripts
+from labctl.pacemaker.cib_configuration import CibConfiguration
 
 PROVIDER = f"/usr/lib/ocf/resource.d/{STUB_PROVIDER}"
 BODY = "/usr/lib/labctl/stub-agent.sh"
@@ -36,12 +36,12 @@ def agent_files(lab: Lab) -> list[File]:
 @functools.lru_cache(maxsize=1)  # every node gets the same
 def _stubs(cib_text: str) -> tuple[File, ...]:
     """Each stub declares the parameters that the CIB gives it, because pcs refuses undeclared ones."""
-    configuration = Configuration(next(ET.fromstring(cib_text).iter("configuration")))  # noqa: S314 (checked)
+    configuration = CibConfiguration(parse_xml(cib_text))
     parameters: dict[str, set[str]] = {}
     for primitive in configuration.primitives():
         agent = configuration.agent(primitive)
         if agent.provider == STUB_PROVIDER and PLAIN.fullmatch(agent.type):
-            names = filter(PLAIN.fullmatch, configuration.values(primitive, "instance_attributes"))
+            names = filter(PLAIN.fullmatch, configuration.declared(primitive, "instance_attributes"))
             parameters.setdefault(agent.type, {"note"}).update(names)  # OCF requires one parameter
     return tuple(
         File(

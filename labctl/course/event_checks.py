@@ -13,7 +13,7 @@ from labctl.course.check_types import EventPattern, EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import Observation, silent
 from labctl.course.journal import Record
-from labctl.course.scheduler import primitives_of
+from labctl.course.resource_names import primitives_of
 from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
 from labctl.scheduler.simulation import live_cib
@@ -70,7 +70,7 @@ def _node_names(observed: Observation, node: str) -> Mapping[int, str]:
 def _resolver(env: ExerciseEnv, check: EventsCheck, members: Sequence[str]) -> Resolver:
     cib = ET.Element("cib")  # without a cluster, a name can only be an id
     if members and any(one.resource or one.running for one in (*check.happened, *check.never)):
-        with contextlib.suppress(LabError, ET.ParseError):
+        with contextlib.suppress(LabError):
             cib = live_cib(env.node(members[0]))
     return lambda name: primitives_of(cib, name) or frozenset({name})
 

@@ -9,10 +9,11 @@ from xml.etree import ElementTree as ET
 
 from labctl.course.cluster_idle import wait_until_idle
 from labctl.course.environment import ExerciseEnv
-from labctl.course.scheduler import FAILURES, forget, resource_of
+from labctl.course.resource_names import resource_of
 from labctl.engine.base import Node
 from labctl.errors import ActionFailed, LabError
 from labctl.scheduler.simulation import live_cib, simulate
+from labctl.scheduler.what_if import FAILURES, forget
 from labctl.text import Joined, ProgressCallback, Text
 
 SECONDS = 15.0

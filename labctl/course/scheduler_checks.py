@@ -8,29 +8,20 @@ from __future__ import annotations
 import copy
 import itertools
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile import elements
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import Observation
-from labctl.course.scheduler import (
-    PRIMITIVES,
-    can_run,
-    failure,
-    forget,
-    members,
-    move,
-    never_failed,
-    never_ran,
-    resource_of,
-    stop,
-)
+from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.engine.base import Node
 from labctl.errors import LabError
+from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.constraints import named_nodes
 from labctl.scheduler.simulation import Simulation, live_cib, simulate
+from labctl.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 from labctl.text import Joined, Text
-
-INFINITY_SCORE = 1_000_000  # Pacemaker's INFINITY
 
 
 def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[str]:
@@ -38,9 +29,8 @@ def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[s
     try:
         cib = live_cib(node)
         found = list(_Evaluation(observed, check, node, cib).answers())
-    except (LabError, ET.ParseError) as error:
-        reason = error.message if isinstance(error, LabError) else error
-        return [Text("the scheduler simulation failed: {found}", found=reason)]
+    except LabError as error:
+        return [Text("the scheduler simulation failed: {found}", found=error.message)]
     if not found:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(found))
@@ -49,14 +39,14 @@ def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[s
 
 def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
     """Report location constraints for a node name that the cluster lacks, such as a short name."""
-    known = {name.lower() for name in members(cib)}
-    for one in cib.iterfind("configuration/constraints/rsc_location"):
-        rules = one.iterfind(".//expression[@attribute='#uname'][@operation='eq']")
-        for name in filter(None, [one.get("node"), *(rule.get("value") for rule in rules)]):
+    configuration = CibConfiguration(cib)
+    known = {name.lower() for name in configuration.nodes()}
+    for constraint in configuration.constraints("rsc_location"):
+        for name in named_nodes(constraint):
             if name.lower() not in known:
                 yield Text(
                     "constraint {id} has no effect: the cluster has no node {name}; use the node's full name",
-                    id=one.get("id"),
+                    id=constraint.get("id"),
                     name=name,
                 )
 
@@ -65,7 +55,7 @@ def ineffective_constraints_on(node: Node) -> list[str]:
     """ineffective_constraints() of the node's cluster; [] if it has none."""
     try:
         return list(ineffective_constraints(live_cib(node)))
-    except (LabError, ET.ParseError):
+    except LabError:
         return []
 
 
@@ -185,14 +175,16 @@ class _Evaluation:
             down = {self._hosts[name] for name in self._check.down}  # they keep their scores
             scores = then.scores.get(resource_of(self._cib, resource), {})
             left = {name: score for name, score in scores.items() if name not in down}
-            best = [name for name in left if _number(left[name]) == max(map(_number, left.values()))]
+            best = [
+                name for name in left if elements.score(left[name]) == max(map(elements.score, left.values()))
+            ]
             if best != [self._hosts[node]]:
                 yield Text("{resource} does not prefer {node}", resource=resource, node=node)
         for resource, nodes in self._check.scores.items():
             scores = then.scores.get(resource_of(self._cib, resource), {})
             for node, score in nodes.items():
                 found = scores.get(self._hosts[node], "")
-                if _number(found) != _number(str(score)):
+                if elements.score(found) != elements.score(str(score)):
                     words = {"resource": resource, "node": node, "right": score, "found": found or 0}
                     yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
         if self._check.steps:
@@ -222,14 +214,3 @@ class _Evaluation:
 def _prefixed(case: list[str], found: Iterable[str]) -> Iterator[str]:
     for problem in found:
         yield Joined(": ", [Joined(", ", case), problem]) if case else problem
-
-
-def _number(score: str) -> int:
-    """A score as Pacemaker compares it."""
-    known: Mapping[str, int] = {
-        "INFINITY": INFINITY_SCORE,
-        "+INFINITY": INFINITY_SCORE,
-        "-INFINITY": -INFINITY_SCORE,
-        "": 0,
-    }
-    return known[score] if score in known else int(score)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Configuration
 from labctl.drills.watchlist import Watchlist, primitives, promoted_key
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.probe.facts.elements import read_configuration
 
 Evidence = Mapping[str, tuple[str, str]]
@@ -25,13 +25,17 @@ def evidence(configuration: str, watchlist: Watchlist) -> Evidence:
     return {key: found for item in primitives(cib) for key, found in _of(cib, item, watchlist)}
 
 
-def _of(cib: Configuration, item: ET.Element, watchlist: Watchlist) -> Iterator[tuple[str, tuple[str, str]]]:
+def _of(
+    cib: CibConfiguration, item: ET.Element, watchlist: Watchlist
+) -> Iterator[tuple[str, tuple[str, str]]]:
     name, (standard, provider, agent) = item.get("id", ""), cib.agent(item)
-    options, clone = cib.values(item, "instance_attributes"), watchlist.clone_of(name)
+    options, clone = cib.parameters(item), watchlist.clone_of(name)
     role = None
     if provider == "stub":  # it has the name of the agent that it replaces (guest/scripts/stub_agent.sh)
         yield name, ("process", name)
         role = "promoted-file", f"/run/labctl-stub/{name}"
+    elif (options.possible.keys() - options.keys()) & {"ip", "directory", "state"}:  # differs by node
+        yield name, ("process", name)
     elif agent in ADDRESSES:
         yield name, ("address", options.get("ip", ""))
     elif agent == "Filesystem":

@@ -12,6 +12,7 @@ from itertools import islice
 from typing import Final
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import Agent
 from labctl.cluster.removal import removal_command
 from labctl.drills.ledger import Run
 from labctl.drills.members import STOP_SECONDS, Members
@@ -19,6 +20,7 @@ from labctl.engine.base import UNITS, WANTS, File, at_boot
 from labctl.engine.pace import Pace
 from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
+from labctl.pacemaker.cib_building import option_set, primitive, rule_location
 from labctl.storage import saveconfig
 from labctl.storage.base import NONE
 from labctl.text import Text
@@ -136,48 +138,26 @@ def create(members: Members, service: Service) -> None:
     group = ET.SubElement(ET.SubElement(added, "resources"), "group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
     timeouts = Pace(members.engine.pace)
-    _primitive(group, ADDRESS, "heartbeat", "IPaddr2", address, timeouts=timeouts)
-    meta = ET.SubElement(group, "meta_attributes", id=f"{GROUP}-meta")
-    for name, value in META.items():
-        ET.SubElement(meta, "nvpair", id=f"{GROUP}-{name}", name=name, value=value)
+    group.append(_primitive(ADDRESS, Agent("ocf", "heartbeat", "IPaddr2"), address, timeouts))
+    group.append(option_set("meta_attributes", f"{GROUP}-meta", META))
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
-    _primitive(group, LOG, GROUP, "log", options, timeouts=timeouts)
-    _on_members_only(ET.SubElement(added, "constraints"))
+    group.append(_primitive(LOG, Agent("ocf", GROUP, "log"), options, timeouts))
+    # An opt-in cluster must allow the service on its members. Remote nodes have no shared disks.
+    constraints = ET.SubElement(added, "constraints")
+    constraints.append(rule_location(f"{GROUP}-kind-eq", GROUP, "#kind eq cluster", "0", "always"))
+    constraints.append(rule_location(f"{GROUP}-kind-ne", GROUP, "#kind ne cluster", "-INFINITY", "never"))
     xml = ET.tostring(added, encoding="unicode")
     members.run("cibadmin", "--modify", "--allow-create", "--xml-pipe", stdin=xml)
 
 
-def _on_members_only(constraints: ET.Element) -> None:
-    """An opt-in cluster must allow the service on its members. Remote nodes have no shared disks."""
-    for operation, score, discovery in (("eq", "0", "always"), ("ne", "-INFINITY", "never")):
-        name = f"{GROUP}-kind-{operation}"
-        attributes = {"id": name, "rsc": GROUP, "resource-discovery": discovery}
-        location = ET.SubElement(constraints, "rsc_location", attributes)
-        rule = ET.SubElement(location, "rule", id=f"{name}-rule", score=score)
-        ET.SubElement(
-            rule, "expression", id=f"{name}-is", attribute="#kind", operation=operation, value="cluster"
-        )
-
-
-def _primitive(
-    group: ET.Element, name: str, provider: str, agent: str, options: Mapping[str, str], *, timeouts: Pace
-) -> None:
-    kind = {"id": name, "class": "ocf", "provider": provider, "type": agent}
-    primitive = ET.SubElement(group, "primitive", kind)
-    attributes = ET.SubElement(primitive, "instance_attributes", id=f"{name}-options")
-    for key, value in options.items():
-        ET.SubElement(attributes, "nvpair", id=f"{name}-{key}", name=key, value=value)
-    operations = ET.SubElement(primitive, "operations")
-    for operation, interval, seconds in (
-        ("monitor", timeouts.operation_seconds(5), 20),
-        ("start", 0, 60),
-        ("stop", 0, 60),
-    ):
-        values = {"id": f"{name}-{operation}", "name": operation, "interval": f"{interval}s"}
-        values["timeout"] = f"{timeouts.operation_seconds(seconds)}s"
-        ET.SubElement(operations, "op", values)
+def _primitive(name: str, agent: Agent, options: Mapping[str, str], timeouts: Pace) -> ET.Element:
+    scaled, operations = timeouts.operation_seconds, []
+    for action, interval, seconds in (("monitor", scaled(5), 20), ("start", 0, 60), ("stop", 0, 60)):
+        times = {"interval": f"{interval}s", "timeout": f"{scaled(seconds)}s"}
+        operations.append({"id": f"{name}-{action}", "name": action, **times})
+    return primitive(name, agent, options, operations)
 
 
 def remove(members: Members) -> None:

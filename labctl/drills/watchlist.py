@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Configuration
 from labctl.guest.scripts.drill_watch import PROMOTED_SUFFIX
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.probe.facts import Clone, parse_clones
 from labctl.probe.facts.elements import read_configuration
 
@@ -58,19 +58,16 @@ def watchlist_of(configuration: str) -> Watchlist:
     promotable = {member for clone in clones if clone.promotable for member in clone.members}
     own = {item.get("id", "") for item in primitives(cib)}
     keys, unsuitable = {}, set()
-    for item in cib.element.iterfind("resources//*"):
-        if item.tag in ("primitive", "group", "clone", "master", "bundle"):
-            name, members = item.get("id", ""), [each.get("id", "") for each in item.iter("primitive")]
-            if members and members[-1] in own:
-                keys[name] = promoted_key(members[-1]) if members[-1] in promotable else members[-1]
-            else:
-                unsuitable.add(name)
+    for name, resource in cib.resources().items():
+        if (members := cib.members(resource)) and members[-1] in own:
+            keys[name] = promoted_key(members[-1]) if members[-1] in promotable else members[-1]
+        else:
+            unsuitable.add(name)
     return Watchlist(keys, clones, frozenset(unsuitable))
 
 
-def primitives(cib: Configuration) -> Iterator[ET.Element]:
+def primitives(cib: CibConfiguration) -> Iterator[ET.Element]:
     """The primitives outside bundles, except fence devices."""
-    for top in cib.element.iterfind("resources/*"):
-        for item in top.iter("primitive") if top.tag != "bundle" else ():
-            if cib.agent(item).standard != "stonith":
-                yield item
+    for primitive in cib.primitives():
+        if cib.lineage(primitive)[-1].tag != "bundle" and cib.agent(primitive).standard != "stonith":
+            yield primitive

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Literal
 
-from labctl.explain.links import Step
+from labctl.explain.links import Step, describe_link
 from labctl.explain.search import Cause, Goal
 from labctl.explain.suspect import Suspect
 from labctl.explain.suspects_constraints import listed
@@ -96,7 +96,7 @@ def _path_lines(path: Sequence[Step]) -> Iterator[Line]:
         # The members of a group depend on all earlier ones.
         for first, last in [(steps[0], steps[-1])] if kind == "group" else zip(steps, steps, strict=True):
             dependent, primary = (first, last) if first.forward else (last, first)
-            clauses.append(first.link.describe(dependent.dependent, primary.primary))
+            clauses.append(describe_link(first.link, dependent.dependent, primary.primary))
     if len(clauses) > MOST_STEPS:
         left_out = Text("{count} more dependencies lead on from there", count=len(clauses) - MOST_STEPS + 2)
         clauses[MOST_STEPS - 3 : -1] = [left_out]

@@ -7,7 +7,7 @@ from functools import cached_property
 
 from labctl.checks.placement import by_utilization
 from labctl.explain.answer import Candidate, Finding, Line, reason
-from labctl.explain.links import Reach, Step
+from labctl.explain.links import Reach, Step, describe_link
 from labctl.explain.suspects import Suspects
 from labctl.explain.suspects_constraints import describe, listed, points
 from labctl.explain.suspects_resources import promotion_score
@@ -107,7 +107,7 @@ class Places:
             there = self._cluster.where(step.primary, promoted=step.link.promoted)
             is_guest = self._cluster.guests.get(node) == step.primary
             if step.link.score >= INFINITY and there and node not in there and not is_guest:
-                link, where = step.link.describe(step.dependent, step.primary), self._names(there)
+                link, where = describe_link(step.link, step.dependent, step.primary), self._names(there)
                 yield "with", Text("{link}, which runs on {where}", link=link, where=where)
 
     def _by_role(self, node: str) -> Iterator[Obstacle]:
@@ -146,7 +146,7 @@ class Places:
         met, unmet = self._wishes(places)
         for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
             if mine.intersection(cluster.where(step.primary, promoted=step.link.promoted)):
-                met.append(reason(step.link.describe(step.dependent, step.primary)))
+                met.append(reason(describe_link(step.link, step.dependent, step.primary)))
         able = [one for one in places if one.node in mine or not (one.codes or (one.score or 0) < 0)]
         stickiness = cluster.number(self._primitive, "resource-stickiness", default=0)
         if len(mine) == len(places):
@@ -245,7 +245,7 @@ class Places:
                 and link.score > 0
                 and set(promoted) & set(cluster.where(step.primary))
             ):
-                yield reason(link.describe(step.dependent, step.primary))
+                yield reason(describe_link(link, step.dependent, step.primary))
 
     def _names(self, nodes: Sequence[str]) -> str:
         return listed([self._cluster.short(node) for node in nodes])

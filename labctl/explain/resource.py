@@ -17,7 +17,7 @@ from labctl.explain.links import Reach
 from labctl.explain.places import Places
 from labctl.explain.search import Goal
 from labctl.explain.suspects_constraints import listed
-from labctl.probe.facts import ClusterView, Configuration, Scores
+from labctl.probe.facts import ClusterPolicy, ClusterView, Scores
 from labctl.probe.facts.clones import primitive_of
 from labctl.scheduler.decision import decide
 from labctl.text import Joined, Text
@@ -192,7 +192,7 @@ class Story:
             one.code: one
             for resource in self._found
             if resource.blocked or is_held(cluster.view, resource)
-            for one in anywhere(cluster.view, Configuration(), resource)
+            for one in anywhere(cluster.view, ClusterPolicy(), resource)
         }
         if "lost" in states:
             yield reason(states["lost"].text)

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from xml.etree import ElementTree as ET
 
+from labctl.pacemaker.cib_building import option_set
 from labctl.probe.facts import INFINITY
 
 
@@ -21,7 +22,7 @@ class Rank(IntEnum):
 
 @dataclass(frozen=True)
 class Edit:
-    """Sets attributes of an element, gives it a first child, or with neither removes it."""
+    """Sets attributes of an element, gives it a last child, or with neither removes it."""
 
     element: ET.Element
     attributes: Mapping[str, str] = field(default_factory=dict)
@@ -53,14 +54,7 @@ class Suspect:
 
 def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
     """Add a set of options that takes precedence over the owner's other sets."""
-    return Edit(owner, child=option_set(kind, values))
-
-
-def option_set(kind: str, values: Mapping[str, str]) -> ET.Element:
-    block = ET.Element(kind, id="labctl-why", score=str(INFINITY))
-    for name, value in values.items():
-        ET.SubElement(block, "nvpair", id=f"labctl-why-{name}", name=name, value=value)
-    return block
+    return Edit(owner, child=option_set(kind, "labctl-why", values, score=str(INFINITY)))
 
 
 def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
@@ -72,7 +66,7 @@ def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
         element = copies[edit.element]
         element.attrib.update(edit.attributes)
         if edit.child is not None:
-            element.insert(0, copy.deepcopy(edit.child))
+            element.append(copy.deepcopy(edit.child))
         elif not edit.attributes:
             removed.add(element)
     for parent in copies.values() if removed else ():

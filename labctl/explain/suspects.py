@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from labctl.explain import suspects_constraints
 from labctl.explain.cluster import Cluster
 from labctl.explain.links import Links
-from labctl.explain.locations import locations
 from labctl.explain.suspect import Suspect
 from labctl.explain.suspects_cluster import of_cluster, of_node
 from labctl.explain.suspects_history import of_history
@@ -18,7 +17,7 @@ class Suspects:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.links = Links(cluster)
-        self.locations = list(locations(cluster))
+        self.locations = list(cluster.locations())
         self.all = [
             *of_cluster(cluster),
             *of_resources(cluster),

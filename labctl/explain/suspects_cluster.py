@@ -9,6 +9,8 @@ from xml.etree import ElementTree as ET
 from labctl.cibfile.elements import ONLINE, is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect, option
+from labctl.pacemaker.cib_status import ticket_states
+from labctl.pacemaker.constraints import constrained
 from labctl.probe.facts import ClusterNode, is_fencing_on
 from labctl.text import Text
 
@@ -18,7 +20,7 @@ def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
 
     def by_property(code: str, text: str, name: str, value: str, *, advise: bool = True) -> Suspect:
         section = cluster.configuration.section("crm_config")
-        edits = [Edit(one, {"value": value}) for one in section.iter("nvpair") if one.get("name") == name]
+        edits = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
         argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
         added = option(section, "cluster_property_set", {name: value})
         return Suspect(code, text, (*edits, added), id=name, argv=argv)
@@ -33,7 +35,7 @@ def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
     if is_true(properties.get("maintenance-mode")):
         text = Text("the cluster is in maintenance mode, so it starts no resources")
         yield by_property("maintenance", text, "maintenance-mode", "false")
-    if is_fencing_on(properties) and not any(one.fences for one in cluster.view.resources):
+    if is_fencing_on(properties) and not any(resource.fences for resource in cluster.view.resources):
         text = Text("fencing is enabled, but no fence device is configured")
         name = "fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled"
         yield by_property("no-fencing", text, name, "false", advise=False)
@@ -46,12 +48,10 @@ def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
 
 
 def _tickets(cluster: Cluster) -> Iterator[Suspect]:
-    states = {one.get("id", ""): one for one in cluster.cib.iter("ticket_state")}
+    states = ticket_states(cluster.cib)
     needed: dict[str, list[str]] = {}
-    for item in cluster.configuration.section("constraints").iterfind("rsc_ticket"):
-        names = [item.get("rsc", ""), *(one.get("id", "") for one in item.iter("resource_ref"))]
-        resources = [each for name in names if name for each in cluster.referred(name)]
-        needed.setdefault(item.get("ticket", ""), []).extend(resources)
+    for item in cluster.configuration.constraints("rsc_ticket"):
+        needed.setdefault(item.get("ticket", ""), []).extend(constrained(cluster.configuration, item))
     for ticket, resources in needed.items():
         state, granted = states.get(ticket), {"granted": "true", "standby": "false"}
         text = Text("ticket {ticket} is not granted to this cluster", ticket=ticket)
@@ -74,7 +74,7 @@ def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
     suspect = partial(Suspect, nodes=(node.name,), bars=True)
 
     def removal(*names: str) -> tuple[Edit, ...]:
-        return tuple(Edit(pair) for pair in pairs if pair.get("name") in names)
+        return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
     values = cluster.attributes(node.name)
     leaving = removal("shutdown", "terminate")
@@ -117,6 +117,6 @@ def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
 
 
 def _online(cluster: Cluster, node: ClusterNode) -> Edit:
-    if (state := cluster.node_state(node.name)) is not None:
-        return Edit(state, {**ONLINE, "node_fenced": "0"})
+    if record := cluster.node_record(node.name):
+        return Edit(record.element, {**ONLINE, "node_fenced": "0"})
     return Edit(cluster.status, child=ET.Element("node_state", {"id": node.id, "uname": node.name, **ONLINE}))

@@ -7,13 +7,12 @@ from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import is_true
 from labctl.explain.cluster import Cluster
-from labctl.explain.links import Link
-from labctl.explain.locations import Location
+from labctl.explain.links import describe_link
 from labctl.explain.suspect import Edit, Rank, Suspect, option
+from labctl.pacemaker.constraints import BY_COMMAND, LocationScores, ResourceLink
 from labctl.probe.facts import INFINITY
-from labctl.text import Text
+from labctl.text import Joined, Text
 
-BY_COMMAND = ("cli-ban-", "cli-prefer-", "cli-standby-")
 MOST_NAMES = 5
 
 
@@ -28,7 +27,7 @@ def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
     return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
 
 
-def of_location(cluster: Cluster, location: Location) -> Iterator[Suspect]:
+def of_location(cluster: Cluster, location: LocationScores) -> Iterator[Suspect]:
     if not location.resources:
         return
     by_command = location.id.startswith(BY_COMMAND)
@@ -74,7 +73,7 @@ def of_location(cluster: Cluster, location: Location) -> Iterator[Suspect]:
         )
 
 
-def describe(cluster: Cluster, location: Location, nodes: list[str]) -> Text:
+def describe(cluster: Cluster, location: LocationScores, nodes: list[str]) -> Text:
     """What a location constraint says about these nodes, whose scores have the same sign."""
     scores = [location.scores[node] for node in nodes]
     values = {
@@ -82,7 +81,7 @@ def describe(cluster: Cluster, location: Location, nodes: list[str]) -> Text:
         "name": listed(location.resources),
         "where": listed([cluster.short(node) for node in nodes], 8),
         "score": "/".join(map(points, dict.fromkeys(scores))),
-        "rule": location.condition(cluster, nodes),
+        "rule": condition(cluster, location, nodes),
     }
     if location.role == "promoted":
         values["name"] = Text("the promoted instance of {name}", name=values["name"])
@@ -99,7 +98,22 @@ def describe(cluster: Cluster, location: Location, nodes: list[str]) -> Text:
     return Text("location constraint {id} bans {name} from {where}{rule}", **values)
 
 
-def of_opt_in(cluster: Cluster, locations: Sequence[Location]) -> Iterator[Suspect]:
+def condition(cluster: Cluster, location: LocationScores, nodes: list[str]) -> str:
+    """The rule and the values that it sees on these nodes, to be appended to a clause."""
+    if not location.rule:
+        return ""
+    parts: list[str] = [Text("rule: {rule}", rule=location.rule)]
+    for name in location.attributes:
+        values = dict.fromkeys(cluster.attributes(node).get(name) for node in nodes)
+        if list(values) == [None]:
+            parts.append(Text("the node attribute {name} is not set", name=name))
+        else:
+            shown = Joined(", ", [Text("not set") if each is None else each for each in values])
+            parts.append(Text("the node attribute {name} is {value}", name=name, value=shown))
+    return Joined("", [" (", Joined("; ", parts), ")"])
+
+
+def of_opt_in(cluster: Cluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
     """With symmetric-cluster=false, one suspect per resource for the nodes that no constraint selects."""
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return
@@ -123,10 +137,10 @@ def of_opt_in(cluster: Cluster, locations: Sequence[Location]) -> Iterator[Suspe
             yield Suspect("opt-in", text, (edit,), (top,), (node,), "symmetric-cluster", argv, bars=True)
 
 
-def of_link(cluster: Cluster, link: Link) -> Iterator[Suspect]:
+def of_link(cluster: Cluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.element is None or not (link.score and link.dependents and link.primaries):
         return
-    text = link.describe(listed(link.dependents), listed(link.primaries))
+    text = describe_link(link, listed(link.dependents), listed(link.primaries))
     if link.kind == "group":
         edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
         if link.primaries[0] == cluster.members(link.id)[0]:

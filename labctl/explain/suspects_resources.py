@@ -7,23 +7,23 @@ from xml.etree import ElementTree as ET
 
 from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
-from labctl.explain.suspect import Edit, Rank, Suspect, option, option_set
+from labctl.explain.suspect import Edit, Rank, Suspect, option
+from labctl.pacemaker.cib_building import option_set
+from labctl.pacemaker.cib_configuration import META, CibPair
 from labctl.probe.facts import INFINITY, UNPROMOTED
 from labctl.probe.facts.clones import primitive_of
 from labctl.text import Text
 
-META = "meta_attributes"
-
 
 def of_resources(cluster: Cluster) -> Iterator[Suspect]:
     devices = {primitive_of(one.id) for one in cluster.view.resources if one.fences}
-    for pair in cluster.defaults:
+    for pair in cluster.configuration.defaults():
         yield from _by_option(pair, "", "resource")
     for name, element in cluster.elements.items():
-        own = set(element.iterfind(f"{META}/nvpair"))
-        for pair in cluster.pairs(element, META):
+        own = set(element.iter())
+        for pair in cluster.configuration.pairs(element, META):
             kind = "stonith" if name in devices else "resource"
-            yield from _by_option(pair, name, kind, is_shared=pair not in own)
+            yield from _by_option(pair, name, kind, is_shared=pair.element not in own)
         yield from _utilization(cluster, name, element)
         if cluster.is_clone(name):
             yield from _clone_limits(cluster, name, element)
@@ -36,9 +36,9 @@ def of_resources(cluster: Cluster) -> Iterator[Suspect]:
     yield from _multiple_active(cluster)
 
 
-def _by_option(pair: ET.Element, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
+def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
     """name: empty for a resource default.  is_shared: the pair is a template's, or in a referenced set."""
-    key, value = pair.get("name", ""), pair.get("value", "")
+    key, value = pair.name, pair.value
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
         code, wanted, argv = "disabled", "Started", ("pcs", kind, "enable", name)
@@ -59,20 +59,21 @@ def _by_option(pair: ET.Element, name: str, kind: str, *, is_shared: bool = Fals
         argv = ("pcs", "resource", "defaults", "update", f"{key}=")
     elif is_shared:  # `enable` and `manage` only remove the resource's own pair
         argv = ("pcs", kind, "meta", name, f"{key}={wanted}")
-    edits, resources = (Edit(pair, {"value": wanted}),), (name,) if name else ()
+    edits, resources = (Edit(pair.element, {"value": wanted}),), (name,) if name else ()
     yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
 
 
 def _utilization(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    pairs = [one for one in cluster.pairs(element, "utilization") if score(one.get("value", "0")) > 0]
-    if pairs and cluster.properties.get("placement-strategy", "default") != "default":
-        needs = ", ".join(f"{one.get('name')}={one.get('value')}" for one in pairs)
+    values = cluster.configuration.values(element, "utilization")
+    used = [key for key, value in values.items() if score(value) > 0]
+    if used and cluster.properties.get("placement-strategy", "default") != "default":
+        needs = ", ".join(f"{key}={values[key]}" for key in used)
         text = Text(
             "the nodes' free capacity is too small for the utilization of {name} ({needs})",
             name=name,
             needs=needs,
         )
-        edit = option(element, "utilization", {one.get("name", ""): "0" for one in pairs})
+        edit = option(element, "utilization", dict.fromkeys(used, "0"))
         yield Suspect("room", text, (edit,), (name,), id="placement-strategy")
 
 
@@ -160,7 +161,7 @@ def _host(cluster: Cluster, guest: str) -> str:
 
 
 def _promotion_scores(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    primitives = [one.get("id", "") for one in element.iter("primitive")]
+    primitives = cluster.configuration.members(element)
     instances = {one.id for one in cluster.view.resources if primitive_of(one.id) in primitives}
     keys = [f"master-{each}" for each in dict.fromkeys([*primitives, *sorted(instances)])]
     own = [node for node, provider in cluster.guests.items() if provider == name]
@@ -181,7 +182,7 @@ def _promotion_scores(cluster: Cluster, name: str, element: ET.Element) -> Itera
             # The guest has no host yet, so the score can only be tried on the guest itself.
             target = {"container-attribute-target": "guest"}
             holder, edits = node, [option(cluster.elements[one], META, target) for one in primitives]
-        edits += [Edit(one) for one in cluster.attribute_pairs(holder) if one.get("name") in keys]
+        edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in keys]
         edits.append(_attributes(cluster, holder, dict.fromkeys(keys, "INFINITY")))
         yield Suspect(
             "promotion", text, tuple(edits), (name,), (node,), attribute,
@@ -195,7 +196,7 @@ def _attributes(cluster: Cluster, node: str, values: dict[str, str]) -> Edit:
     if (element := cluster.node_element(node)) is not None:
         return option(element, "instance_attributes", values)
     element = ET.Element("node", id=node, uname=node, type="remote")
-    element.append(option_set("instance_attributes", values))
+    element.append(option_set("instance_attributes", "labctl-why", values))
     return Edit(cluster.configuration.section("nodes"), child=element)
 
 

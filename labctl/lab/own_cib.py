@@ -5,7 +5,7 @@ from __future__ import annotations
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile import schema
-from labctl.cibfile.elements import Configuration
+from labctl.cibfile.elements import parse_xml
 from labctl.cluster import own_cib, state
 from labctl.cluster.cib import AWAITING
 from labctl.cluster.pcs import await_pcsd
@@ -15,6 +15,8 @@ from labctl.engine.base import Node
 from labctl.errors import TimedOut
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
+from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib_status import granted_tickets
 from labctl.text import Text
 from labctl.wait import wait_until
 
@@ -68,7 +70,7 @@ def reload(context: Context) -> None:
 
 
 def _parsed(context: Context) -> ET.Element:
-    return ET.fromstring(context.lab.cib_text)  # noqa: S314 (checked by labctl.cibfile)
+    return parse_xml(context.lab.cib_text)
 
 
 def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
@@ -77,7 +79,7 @@ def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
     accepted = schema.accepted(node, element, cib.get("validate-with", ""), name)
     element, _ = schema.upgraded(node, element, accepted, name)
     live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
-    properties = Configuration(ET.fromstring(live)).properties()  # noqa: S314 (Pacemaker's output)
+    properties = CibConfiguration(parse_xml(live)).properties()
     return own_cib.for_lab(element, context.lab, properties)
 
 
@@ -104,7 +106,7 @@ def _restore_state(context: Context, node: Node, cib: ET.Element) -> None:
             context.engine.node(machine.name).run(argv, timeout=SECONDS)
 
     together(context.lab.nodes, restore)
-    for ticket in own_cib.granted_tickets(cib):
+    for ticket in granted_tickets(cib):
         node.run(["crm_ticket", f"--ticket={ticket}", "--grant", "--force"], timeout=SECONDS)
 
 

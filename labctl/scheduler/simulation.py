@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import parse_xml
 from labctl.cibfile.schema import Runner
 from labctl.errors import ActionFailed
 from labctl.probe.facts import PROMOTED
@@ -42,7 +43,7 @@ class Simulation:
 
 def live_cib(node: Runner) -> ET.Element:
     """The live CIB, including its status section. Raises LabError."""
-    return ET.fromstring(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)  # noqa: S314 - our own nodes'
+    return parse_xml(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)
 
 
 def simulate(runner: Runner, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
@@ -55,7 +56,7 @@ def simulate(runner: Runner, cib: ET.Element, events: Sequence[str] = ()) -> Sim
 
 def parsed(xml: str) -> Simulation:
     """Parse `crm_simulate --simulate --show-scores --output-as=xml`. Raises ActionFailed."""
-    root = ET.fromstring(xml)  # noqa: S314 - Pacemaker's output
+    root = parse_xml(xml)
     if root.find("revised_cluster_status") is None:  # must not be read as "nothing would run"
         raise ActionFailed(Text("crm_simulate did not report the resulting cluster status."))
     where: dict[str, set[str]] = {}

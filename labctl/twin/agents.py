@@ -6,15 +6,16 @@ import re
 from collections.abc import Collection, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent, Configuration
+from labctl.cibfile.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent
 from labctl.errors import unknown
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.text import Text, printable
 from labctl.twin.report import Report
 
 NO_ALERT = "/bin/true"
 
 
-def replacements(configuration: Configuration, keep: Collection[str]) -> dict[Agent, Agent]:
+def replacements(configuration: CibConfiguration, keep: Collection[str]) -> dict[Agent, Agent]:
     """The twin's agent for each of the CIB's. keep: full names or types. Raises UsageError."""
     resources = configuration.section("resources")
     agents = sorted({Agent.of(one) for one in resources.iter() if one.tag in ("primitive", "template")})
@@ -24,16 +25,16 @@ def replacements(configuration: Configuration, keep: Collection[str]) -> dict[Ag
         if not any(name in (str(agent), agent.type) for agent in keepable):
             known = [printable(str(agent)) for agent in keepable]
             raise unknown(Text("resource agent"), name, known, code="import.agent_not_found")
-    found: dict[Agent, Agent] = {}
+    new_agents: dict[Agent, Agent] = {}
     taken = {agent.type for agent in agents if agent.provider == STUB_PROVIDER}
     for agent in agents:
         if agent.standard == "stonith":
-            found[agent] = FENCE_AGENT
+            new_agents[agent] = FENCE_AGENT
         elif agent == REMOTE_AGENT or agent.provider == STUB_PROVIDER or {str(agent), agent.type} & {*keep}:
-            found[agent] = agent
+            new_agents[agent] = agent
         else:
-            found[agent] = Agent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
-    return found
+            new_agents[agent] = Agent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
+    return new_agents
 
 
 def _stub_name(agent: Agent, taken: set[str]) -> str:
@@ -47,7 +48,7 @@ def _stub_name(agent: Agent, taken: set[str]) -> str:
     return name
 
 
-def replace(configuration: Configuration, agents: Mapping[Agent, Agent], report: Report) -> None:
+def replace(configuration: CibConfiguration, agents: Mapping[Agent, Agent], report: Report) -> None:
     """Give every resource and template its new agent. labctl.twin.fencing reports the fence devices."""
     for element in configuration.section("resources").iter():
         old = Agent.of(element)
@@ -62,16 +63,12 @@ def replace(configuration: Configuration, agents: Mapping[Agent, Agent], report:
 
 
 def _same_resources(
-    configuration: Configuration, expression: ET.Element, agents: Mapping[Agent, Agent], report: Report
+    configuration: CibConfiguration, expression: ET.Element, agents: Mapping[Agent, Agent], report: Report
 ) -> ET.Element:
     """An expression that selects the same resources by their new agents."""
     pattern, name = Agent.of(expression), expression.get("id", "")
-
-    def selects(agent: Agent) -> bool:
-        return all(wanted in ("", part) for wanted, part in zip(pattern, agent, strict=True))
-
-    wanted = {new for old, new in agents.items() if selects(old)}
-    if wanted == set(filter(selects, agents.values())):
+    wanted = {new for old, new in agents.items() if pattern.selects(old)}
+    if wanted == set(filter(pattern.selects, agents.values())):
         return expression
     rule = ET.Element("rule", {"id": name, "boolean-op": "or", "score": "0"})
     for agent in sorted(wanted) or [Agent("ocf", "none", "none")]:
@@ -80,7 +77,7 @@ def _same_resources(
     return rule
 
 
-def silence_alerts(configuration: Configuration, report: Report) -> None:
+def silence_alerts(configuration: CibConfiguration, report: Report) -> None:
     """An alert's own parameters name mail servers and senders, so they go with its recipients."""
     unwanted = set()
     for alert in configuration.element.iterfind("alerts/alert"):
@@ -89,7 +86,7 @@ def silence_alerts(configuration: Configuration, report: Report) -> None:
         alert.set("path", NO_ALERT)
         for number, _ in enumerate(alert.iterfind("recipient"), start=1):  # an id may be the address
             report.add("recipient", f"{name}: {number}")
-        for parameter in configuration.values(alert, "instance_attributes"):
+        for parameter in configuration.declared(alert, "instance_attributes"):
             report.add("parameter", f"{name}: {parameter}")
         unwanted |= {child for child in alert if child.tag in ("recipient", "instance_attributes")}
     configuration.remove(unwanted)

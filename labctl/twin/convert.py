@@ -8,8 +8,10 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.cibfile import schema
-from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Agent, Configuration
+from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Agent
 from labctl.description.values import COROSYNC_NAME
+from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.probe.facts import is_fencing_on
 from labctl.text import Text, printable
 from labctl.twin import agents, corosync, fencing, nodes, passwords, properties, state
 from labctl.twin.lab_file import lab_file
@@ -39,7 +41,7 @@ class Twin:
 def checked(cib: ET.Element, pacemaker: schema.Runner, name: str, report: Report) -> ET.Element:
     """The CIB in a schema that this Pacemaker reads. name: of its file. Raises BadFile."""
     configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
-    nodes.refuse_unsupported(Configuration(configuration))
+    nodes.refuse_unsupported(CibConfiguration(configuration))
     accepted = schema.accepted(pacemaker, configuration, declared, name)
     if schema.version(accepted) < OLDEST_KEPT_SCHEMA:
         configuration, accepted = schema.upgraded(pacemaker, configuration, accepted, name)
@@ -59,7 +61,7 @@ def convert(
     family: str = "auto",
 ) -> Twin:
     """Pure, and linear in the size of the CIB, whose configuration it changes. Raises BadFile, UsageError."""
-    configuration = Configuration(next(cib.iter("configuration")))
+    configuration = CibConfiguration(cib)
     nodes.refuse_unsupported(configuration)
     settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.Settings()
     machines = nodes.machines(configuration, settings, report)
@@ -84,7 +86,7 @@ def convert(
     twin[-1] = state.carry_over(configuration, next(cib.iterfind("status")), machines, report)
     passwords.remove(configuration, report)
     _warn_of_kept(new_agents, report)
-    enabled = fencing.is_enabled(configuration.properties())
+    enabled = is_fencing_on(configuration.properties())
     text = lab_file(machines, settings, fencing=enabled, family=family)
     return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)
 

@@ -9,7 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
-from labctl.cibfile.elements import FENCE_AGENT, Configuration, is_true
+from labctl.cibfile.elements import FENCE_AGENT, is_true
+from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.probe.facts import is_fencing_on
 from labctl.text import Text
 from labctl.twin.passwords import SECRET_NAME
 from labctl.twin.report import Report
@@ -21,11 +23,7 @@ KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retri
 TARGETS = ("hostlist", "hostname", "nodename", "port", "plug")
 
 
-def is_enabled(properties: Mapping[str, str]) -> bool:
-    return is_true(properties.get("stonith-enabled", "true"))
-
-
-def connect(configuration: Configuration, nodes: Sequence[str], report: Report, *, watchdog: bool) -> None:
+def connect(configuration: CibConfiguration, nodes: Sequence[str], report: Report, *, watchdog: bool) -> None:
     """Call it before the agents are replaced. watchdog: production relies on self-fencing through SBD."""
     parameters = {}
     covered: set[str] = set()
@@ -33,7 +31,7 @@ def connect(configuration: Configuration, nodes: Sequence[str], report: Report, 
         agent, name = configuration.agent(device), device.get("id", "")
         if agent.standard != "stonith":
             continue
-        old = configuration.values(device, "instance_attributes")
+        old = configuration.declared(device, "instance_attributes")
         targets = _targets(old, nodes)
         covered.update(map(str.lower, targets))
         new = {key: value for key, value in old.items() if _is_kept(key, value)}
@@ -42,7 +40,7 @@ def connect(configuration: Configuration, nodes: Sequence[str], report: Report, 
         for key in sorted(old.keys() - parameters[device].keys()):
             report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
     configuration.replace_parameters(parameters)
-    if not is_enabled(configuration.properties()):
+    if not is_fencing_on(configuration.properties()):
         return
     uncovered = [node for node in nodes if node.lower() not in covered]
     if uncovered and watchdog:
@@ -81,7 +79,7 @@ def _words(value: str) -> list[str]:
     return re.findall(r"[^\s,;]+", value)
 
 
-def _add_device(configuration: Configuration, targets: Sequence[str], report: Report) -> None:
+def _add_device(configuration: CibConfiguration, targets: Sequence[str], report: Report) -> None:
     """A container has no watchdog, so a BMC takes its place."""
     properties = configuration.properties()
     device = configuration.add(configuration.section("resources"), "primitive", ADDED_DEVICE)

@@ -9,10 +9,11 @@ from itertools import count
 from typing import Literal
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import REMOTE_AGENT, Configuration
+from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.description.sections import MAX_NODES, MIN_NODES
 from labctl.description.values import COROSYNC_NAME, MAX_NODE_ID
 from labctl.errors import BadFile
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.text import Joined, Text, printable
 from labctl.twin.corosync import Listed, Settings
 from labctl.twin.report import Report
@@ -36,14 +37,14 @@ class Machine:
     votes: int = 1
 
 
-def refuse_unsupported(configuration: Configuration) -> None:
+def refuse_unsupported(configuration: CibConfiguration) -> None:
     """Raises BadFile for bundles and guest nodes: their nodes are containers and VMs inside of nodes."""
     bundles = [one.get("id", "") for one in configuration.section("resources").iter("bundle")]
     guests = [
         f"{value} ({primitive.get('id')})"
         for primitive in configuration.primitives()
         for kind in ("meta_attributes", "instance_attributes")
-        if (value := configuration.values(primitive, kind).get("remote-node"))
+        if (value := configuration.declared(primitive, kind).get("remote-node"))
     ]
     found = [
         *([Text("Bundles: {names}", names=printable(", ".join(bundles)))] if bundles else []),
@@ -58,7 +59,7 @@ def refuse_unsupported(configuration: Configuration) -> None:
         )
 
 
-def machines(configuration: Configuration, corosync: Settings, report: Report) -> list[Machine]:
+def machines(configuration: CibConfiguration, corosync: Settings, report: Report) -> list[Machine]:
     """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
     remotes = [one for one in configuration.primitives() if configuration.agent(one) == REMOTE_AGENT]
     remote_names = [one.get("id", "") for one in remotes]
@@ -93,7 +94,7 @@ def machines(configuration: Configuration, corosync: Settings, report: Report) -
 
 
 def _members(
-    configuration: Configuration, nodes: Sequence[ET.Element], nodelist: Sequence[Listed], report: Report
+    configuration: CibConfiguration, nodes: Sequence[ET.Element], nodelist: Sequence[Listed], report: Report
 ) -> dict[ET.Element, Listed | None]:
     """corosync's nodelist decides who is a member: a CIB also remembers removed nodes, or has none yet."""
     if not nodelist:
@@ -179,9 +180,11 @@ def _numbered(base: str) -> Iterator[str]:
     yield from (f"{base}-{number}" for number in count(2))
 
 
-def _connect(configuration: Configuration, connection: ET.Element, machine: Machine, report: Report) -> None:
+def _connect(
+    configuration: CibConfiguration, connection: ET.Element, machine: Machine, report: Report
+) -> None:
     """Point a remote node's connection at its machine."""
-    old = configuration.values(connection, "instance_attributes")
+    old = configuration.declared(connection, "instance_attributes")
     kept = {name: value for name, value in old.items() if name == "reconnect_interval"}
     configuration.replace_parameters({connection: {"server": machine.hostname, **kept}})
     report.add("node", machine.name, old.get("server", ""), f"services.{machine.service}")
@@ -189,7 +192,9 @@ def _connect(configuration: Configuration, connection: ET.Element, machine: Mach
         report.add("parameter", f"{machine.name}: {name}")
 
 
-def _renumber(configuration: Configuration, corosync: Settings, ids: dict[str, str], report: Report) -> None:
+def _renumber(
+    configuration: CibConfiguration, corosync: Settings, ids: dict[str, str], report: Report
+) -> None:
     for expression in configuration.element.iterfind(".//expression[@attribute='#id']"):
         old = expression.get("value", "")
         if ids.get(old, old) != old:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from labctl.cibfile.elements import Configuration
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.twin.report import Report
 
 REMOVED = "REMOVED"
@@ -28,7 +28,7 @@ EMBEDDED = tuple(
 MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
 
 
-def remove(configuration: Configuration, report: Report) -> None:
+def remove(configuration: CibConfiguration, report: Report) -> None:
     compared = {one.get("attribute") for one in configuration.element.iter("expression")}
     unwanted = set()
     for owner in configuration.element.iter():

@@ -4,16 +4,17 @@ from __future__ import annotations
 
 import re
 
-from labctl.cibfile.elements import OLD_NAMES, Configuration, is_true
+from labctl.cibfile.elements import OLD_NAMES, is_true
+from labctl.pacemaker.cib_configuration import PROPERTIES, CibConfiguration
 from labctl.twin.report import Report
 
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 
-def adapt(configuration: Configuration, report: Report) -> bool:
+def adapt(configuration: CibConfiguration, report: Report) -> bool:
     """Returns whether the cluster relied on self-fencing with a watchdog."""
     _rename(configuration, report)
-    values = configuration.properties()
+    values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
     has_devices = any(configuration.agent(one).standard == "stonith" for one in configuration.primitives())
     # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
     watchdog = is_true(values.get("have-watchdog")) and not has_devices
@@ -25,19 +26,18 @@ def adapt(configuration: Configuration, report: Report) -> bool:
     return watchdog
 
 
-def _rename(configuration: Configuration, report: Report) -> None:
+def _rename(configuration: CibConfiguration, report: Report) -> None:
     """If a property has both names, the new one counts."""
-    _drop(
-        configuration, {OLD_NAMES[name] for name in configuration.properties() if name in OLD_NAMES}, report
-    )
-    for pair in configuration.section("crm_config").iter("nvpair"):
-        if (name := pair.get("name", "")) in OLD_NAMES:
-            pair.set("name", OLD_NAMES[name])
-            report.add("property", name, name, OLD_NAMES[name])
+    pairs = configuration.property_pairs(*OLD_NAMES)
+    _drop(configuration, {OLD_NAMES[pair.attrib["name"]] for pair in pairs}, report)
+    for pair in pairs:
+        name = pair.attrib["name"]
+        pair.set("name", OLD_NAMES[name])
+        report.add("property", name, name, OLD_NAMES[name])
 
 
-def _drop(configuration: Configuration, names: set[str], report: Report) -> None:
-    pairs = [pair for pair in configuration.section("crm_config").iter("nvpair") if pair.get("name") in names]
+def _drop(configuration: CibConfiguration, names: set[str], report: Report) -> None:
+    pairs = configuration.property_pairs(*names)
     for pair in pairs:
         report.add("property", pair.get("name", ""), pair.get("value", ""))
     configuration.remove(set(pairs))

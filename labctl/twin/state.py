@@ -9,60 +9,59 @@ import re
 from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, Configuration, is_true
+from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, is_true
+from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib_status import NodeRecord, granted_tickets, node_records
 from labctl.text import Text, printable
 from labctl.twin.nodes import Machine
 from labctl.twin.report import Report
 
-OK, PROMOTED = "0", "8"  # OCF exit codes
 FAILURE = re.compile(r"fail-count-")
 # Pacemaker's own bookkeeping.
 INTERNAL = re.compile(r"#(?!health)|(fail-count|last-failure)-|(shutdown|terminate|probe_complete)$")
 
 
 def carry_over(
-    configuration: Configuration, status: ET.Element, machines: Sequence[Machine], report: Report
+    configuration: CibConfiguration, status: ET.Element, machines: Sequence[Machine], report: Report
 ) -> ET.Element:
     """The twin's status section. Call it after the agents are replaced."""
     new = ET.Element("status")
-    states = {node.get("uname", "").lower(): node for node in status.iterfind("node_state")}
-    resources = {one.get("id", ""): one for one in configuration.primitives()}
+    states = node_records(status)
+    resources = configuration.resources()
     unique = _globally_unique(configuration)
     offline = set()
     for machine in machines:
         if machine.role == "qnetd":
             continue
         state = _online(new, machine)
-        old = states.get(machine.name.lower(), ET.Element("node_state"))
-        if machine.role == "member" and states and not _is_online(old):
+        old = states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
+        if machine.role == "member" and states and not old.is_online:
             report.add("status", machine.name, "offline", "online")
             offline.add(machine.name)
             continue
         values = _transient(old, unique)
         _attributes(configuration, values, state, machine, report)
         history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
-        for resource in old.iterfind("lrm/lrm_resources/lrm_resource"):
-            instance = resource.get("id", "")
-            name = re.sub(r":[0-9]+$", "", instance)
-            if name in resources and (result := _last_result(resource)):
+        for resource in old.resources:
+            name = re.sub(r":[0-9]+$", "", resource.id)
+            if name in resources and (result := resource.last_result):
                 agent = configuration.agent(resources[name])
                 if agent.provider == STUB_PROVIDER or agent == REMOTE_AGENT:
-                    agent.assign(_probed(history, instance if name in unique else name, result))
+                    agent.assign(_probed(history, resource.id if name in unique else name, result))
     _warn_of_missing_attributes(configuration, offline, report)
-    granted = [one for one in status.iterfind("tickets/ticket_state") if is_true(one.get("granted"))]
-    if granted:
+    if granted := granted_tickets(status):
         tickets = ET.SubElement(new, "tickets")
-        tickets.extend(ET.Element("ticket_state", id=one.get("id", ""), granted="true") for one in granted)
+        tickets.extend(ET.Element("ticket_state", id=ticket, granted="true") for ticket in granted)
     return new
 
 
-def _globally_unique(configuration: Configuration) -> set[str]:
+def _globally_unique(configuration: CibConfiguration) -> set[str]:
     """The primitives whose instances are told apart by a number."""
     return {
-        primitive.get("id", "")
+        member
         for clone in configuration.section("resources")
-        if is_true(configuration.values(clone, "meta_attributes").get("globally-unique"))
-        for primitive in clone.iter("primitive")
+        if is_true(configuration.meta(clone).get("globally-unique"))
+        for member in configuration.members(clone)
     }
 
 
@@ -72,30 +71,21 @@ def _online(status: ET.Element, machine: Machine) -> ET.Element:
     return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **ONLINE})
 
 
-def _is_online(state: ET.Element) -> bool:
-    """Pacemaker 2.1.7 and later write the time of joining, or 0, in place of the words."""
-    member, controller = state.get("in_ccm", "true"), state.get("crmd", "")
-    return (is_true(member) or _is_time(member)) and (controller == "online" or _is_time(controller))
-
-
-def _is_time(value: str) -> bool:
-    return value.isdecimal() and value != "0"
-
-
-def _transient(state: ET.Element, unique: set[str]) -> dict[str, str]:
+def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
     """Pacemaker 1.1 numbered the promotion scores of anonymous clones; the twin's numbers would differ."""
     values = {}
-    for pair in state.iterfind("transient_attributes//nvpair"):
-        name = pair.get("name", "")
-        numbered = re.fullmatch(r"master-(.+):[0-9]+", name)
-        values[f"master-{numbered[1]}" if numbered and numbered[1] not in unique else name] = pair.get(
-            "value", ""
-        )
+    for pair in record.attributes:
+        numbered = re.fullmatch(r"master-(.+):[0-9]+", pair.name)
+        values[f"master-{numbered[1]}" if numbered and numbered[1] not in unique else pair.name] = pair.value
     return values
 
 
 def _attributes(
-    configuration: Configuration, values: dict[str, str], state: ET.Element, machine: Machine, report: Report
+    configuration: CibConfiguration,
+    values: dict[str, str],
+    state: ET.Element,
+    machine: Machine,
+    report: Report,
 ) -> None:
     """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
 
@@ -111,9 +101,8 @@ def _attributes(
     others = {name: value for name, value in values.items() if not (INTERNAL.match(name) or name in scores)}
     if not others:
         return
-    nodes = configuration.section("nodes")
-    node = next((one for one in nodes if one.get("uname") == machine.name), None)
-    if node is None:
+    if (node := configuration.nodes().get(machine.name)) is None:
+        nodes = configuration.section("nodes")
         node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
     for block in node.iterfind("instance_attributes"):
         block[:] = [pair for pair in block if pair.get("name") not in others]
@@ -122,16 +111,13 @@ def _attributes(
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
 
 
-def _warn_of_missing_attributes(configuration: Configuration, offline: set[str], report: Report) -> None:
+def _warn_of_missing_attributes(configuration: CibConfiguration, offline: set[str], report: Report) -> None:
     """Production's agents set them, but the CIB has no status, or none for a node that was offline."""
-    tested = {one.get("attribute", "") for one in configuration.section("constraints").iter("expression")}
+    tested = {test.get("attribute", "") for test in configuration.section("constraints").iter("expression")}
     for primitive in configuration.primitives():
         if configuration.agent(primitive).type in ("ping", "pingd", "ethmonitor", "attribute"):
-            tested.discard(configuration.values(primitive, "instance_attributes").get("name", "pingd"))
-    nodes = {
-        node.get("uname", ""): configuration.values(node, "instance_attributes")
-        for node in configuration.section("nodes")
-    }
+            tested.discard(configuration.declared(primitive, PARAMETERS).get("name", "pingd"))
+    nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
     for name in sorted(tested):
         lacking = [node for node, values in nodes.items() if name not in values]
         if len(lacking) < len(nodes):
@@ -144,23 +130,6 @@ def _warn_of_missing_attributes(configuration: Configuration, offline: set[str],
                 nodes=printable(", ".join(lacking)),
             )
             report.warn("import.missing_attribute", message)
-
-
-def _last_result(resource: ET.Element) -> str:
-    """OK or PROMOTED if the history ends with the resource running, else an empty string."""
-    result = ""
-    finished = (one for one in resource if re.fullmatch(r"[0-9]{1,10}", one.get("call-id", "")))
-    for operation in sorted(finished, key=lambda one: int(one.get("call-id", "0"))):
-        action, code = operation.get("operation"), operation.get("rc-code")
-        if operation.get("op-status") in ("-1", "1") or action in ("notify", "reload", "reload-agent"):
-            continue  # pending, cancelled, or without effect on the role
-        if code == PROMOTED or (action, code) == ("promote", OK):
-            result = PROMOTED
-        elif code != OK or action in ("stop", "migrate_to"):
-            result = ""
-        elif action != "monitor" or not result:
-            result = OK
-    return result
 
 
 def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:

@@ -12,7 +12,7 @@ from labctl.checks.result import CheckResult, Status
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.probe.facts import (
-    Configuration,
+    ClusterPolicy,
     Dependency,
     FailedAction,
     Location,
@@ -110,7 +110,7 @@ def mute(address: str) -> Edit:
     return lambda own: replace(own, reach={**own.reach, address: False})
 
 
-def added(*resources: Resource, told: Configuration | None = None, **changes: Any) -> Edit:
+def added(*resources: Resource, told: ClusterPolicy | None = None, **changes: Any) -> Edit:
     """The cluster with these resources, too, and this configuration."""
 
     def edit(own: NodeFacts) -> NodeFacts:
@@ -200,7 +200,7 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("resources.running", None, added(primitive("vip")), ()),
     ("resources.running", None, added(primitive("vip", N3, managed=False)), ()),
     ("resources.running", None, added(primitive("r0", N3, role="Unpromoted")), ()),
-    ("resources.moved", None, added(told=Configuration(locations=(BAN,))), ()),
+    ("resources.moved", None, added(told=ClusterPolicy(locations=(BAN,))), ()),
     ("resources.boot", None, lambda own: replace(SERVES(own), at_boot=frozenset({"httpd"})), ()),
     ("pcs.reach", "node1", pcsd_says("token"), ("node1",)),
     ("pcs.reach", "node1", pcsd_says("address"), ("node1",)),
@@ -295,7 +295,7 @@ def test_a_fence_device_that_may_run_nowhere_fences_nobody(lab: Lab) -> None:
 
     def ban(own: NodeFacts) -> NodeFacts:
         stopped = resource("fence-node1", role="Stopped", nodes=(), active=False)(own)
-        return device("fence-node1", banned=tuple(hosts))(added(told=Configuration(locations=bans))(stopped))
+        return device("fence-node1", banned=tuple(hosts))(added(told=ClusterPolicy(locations=bans))(stopped))
 
     found = {result.id: result for result in validate(lab, edited(ban), no_outside=NO_WAY) if result.failed}
     assert found.keys() == {"fencing.running", "resources.moved"}
@@ -355,7 +355,7 @@ def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: Lab)
     def opt_in(own: NodeFacts) -> NodeFacts:
         assert own.cluster is not None
         stopped = tuple(replace(one, role="Stopped", nodes=()) for one in own.cluster.resources)
-        told = Configuration(properties={"symmetric-cluster": "false"})
+        told = ClusterPolicy(properties={"symmetric-cluster": "false"})
         return replace(view(resources=stopped)(own), configuration=told)
 
     [wrong] = [result for result in validate(lab, edited(opt_in), no_outside=NO_WAY) if result.failed]
@@ -365,9 +365,9 @@ def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: Lab)
 
 def test_a_resource_whose_ticket_another_site_has_is_well(lab: Lab) -> None:
     """And one that waits for another resource is not brought up by `up`: its hint shows why."""
-    told = Configuration(tickets={"svc": ("T",)})
+    told = ClusterPolicy(tickets={"svc": ("T",)})
     assert failing(validate(lab, edited(added(primitive("svc"), told=told)), no_outside=NO_WAY)) == set()
-    after = Configuration(orders=(Dependency("o", "svc", "db", 1_000_000),))
+    after = ClusterPolicy(orders=(Dependency("o", "svc", "db", 1_000_000),))
     table = edited(added(primitive("svc"), primitive("db", disabled=True), told=after))
     [wrong] = [result for result in validate(lab, table, no_outside=NO_WAY) if result.failed]
     assert (wrong.id, wrong.hint) == ("resources.running", "labctl why svc --lab spike")

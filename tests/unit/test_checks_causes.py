@@ -14,7 +14,7 @@ from labctl.description.load import load_lab
 from labctl.faults.registry import KINDS
 from labctl.lab.heal import repairs, unrepaired
 from labctl.probe.facts import (
-    Configuration,
+    ClusterPolicy,
     Dependency,
     FailCount,
     FailedAction,
@@ -64,7 +64,7 @@ def test_a_second_cause_is_not_hidden_under_the_first():
 
 @pytest.mark.parametrize(("banned", "is_root"), [(HOSTS[:3], False), (HOSTS, True)])
 def test_a_stopped_resource_follows_from_a_lost_node_only_if_it_could_run_there(banned, is_root):
-    bans = Configuration(locations=tuple(Location(f"no-{host}", "vip", host, -1_000_000) for host in banned))
+    bans = ClusterPolicy(locations=tuple(Location(f"no-{host}", "vip", host, -1_000_000) for host in banned))
     table = recorded.facts("node4-off")
     for name in ("node1", "node2", "node3"):
         table[name] = added(primitive("vip"), told=bans)(table[name])
@@ -75,7 +75,7 @@ def test_a_failed_resource_explains_those_that_depend_on_it():
     edit = added(
         primitive("db"),
         primitive("web"),
-        told=Configuration(orders=(Dependency("o", "web", "db", 1_000_000),)),
+        told=ClusterPolicy(orders=(Dependency("o", "web", "db", 1_000_000),)),
         failures=tuple(FailedAction("db", "start", host, "error", "") for host in HOSTS),
         counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
     )

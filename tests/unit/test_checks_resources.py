@@ -11,8 +11,8 @@ from labctl.checks.placement import anywhere, first, on_node, why_stopped
 from labctl.checks.resource_state import find, stopped, unpromoted
 from labctl.checks.resources import moved, units_of
 from labctl.probe.facts import (
+    ClusterPolicy,
     ClusterView,
-    Configuration,
     Dependency,
     Location,
     NodeFacts,
@@ -34,7 +34,7 @@ def view() -> ClusterView:
 
 
 @pytest.fixture(scope="module")
-def told() -> Configuration:
+def told() -> ClusterPolicy:
     found = parse_configuration((FOLDER / "many-faults.cib.xml").read_text())
     assert found is not None
     return found
@@ -96,7 +96,7 @@ def test_reasons_that_hold_everywhere(view, told) -> None:
 def test_a_member_of_a_group_is_enabled_itself(view) -> None:
     """pcs enables a group alone, which leaves a member disabled."""
     [resource] = find(view, "d2")
-    [reason, *_] = anywhere(view, Configuration(), replace(resource, disabled=True))
+    [reason, *_] = anywhere(view, ClusterPolicy(), replace(resource, disabled=True))
     assert (reason.code, reason.argv[2:]) == ("disabled", ("enable", "g", "d2"))
 
 
@@ -141,11 +141,11 @@ def test_constraints_between_resources(view) -> None:
     }
     for tie, expected in rules.items():
         for code, host in expected.items():
-            found = {one.code for one in on_node(view, Configuration(together=(tie,)), resource, host)}
+            found = {one.code for one in on_node(view, ClusterPolicy(together=(tie,)), resource, host)}
             assert found - {"standby"} == ({code} if code else set())
-    after = Configuration(orders=(Dependency("o", "d1", "web", 1_000_000),))
+    after = ClusterPolicy(orders=(Dependency("o", "d1", "web", 1_000_000),))
     assert [reason.code for reason in anywhere(view, after, resource)] == ["after"]
-    fixed = Configuration(locations=(Location("mine", "g", N1, -1_000_000),))
+    fixed = ClusterPolicy(locations=(Location("mine", "g", N1, -1_000_000),))
     [reason] = on_node(view, fixed, resource, N1)
     assert (reason.code, reason.argv[-1]) == ("constraint", "mine")
 
@@ -207,7 +207,7 @@ def test_what_the_cluster_s_properties_keep_away(view) -> None:
     def codes(health: str = "green", host: str = N1, **properties: str) -> list[str]:
         nodes = tuple(replace(node, health=health) for node in view.nodes)
         allowed = (Location("a", "g", N1, 0),)
-        told = Configuration({name.replace("_", "-"): value for name, value in properties.items()}, allowed)
+        told = ClusterPolicy({name.replace("_", "-"): value for name, value in properties.items()}, allowed)
         return [one.code for one in on_node(replace(view, nodes=nodes), told, resource, host)]
 
     assert (codes(), codes("yellow"), codes("red")) == ([], [], ["health"])

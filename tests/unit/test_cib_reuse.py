@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.course.scheduler import resource_of
+from labctl.course.resource_names import resource_of
 from labctl.drills.evidence import evidence
 from labctl.drills.watchlist import watchlist_of
 from labctl.probe.facts import parse_cib, parse_configuration, parse_connections
@@ -56,7 +56,7 @@ CIB = f"""<configuration>
 @pytest.mark.parametrize(
     ("first", "second", "enabled"),
     [
-        ('id="a"', 'id="b"', True),
+        ('id="a"', 'id="b"', False),
         ('id="a"', 'id="b" score="-1"', True),
         ('id="a" score="1"', 'id="b" score="INFINITY"', False),
         ('id="a" score="INFINITY"', 'id="cib-bootstrap-options"', False),

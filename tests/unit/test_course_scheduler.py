@@ -10,11 +10,12 @@ from pydantic import TypeAdapter
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
-from labctl.course.scheduler import FAILURES, PRIMITIVES, failure, forget, move, resource_of, stop
+from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.course.scheduler_checks import ineffective_constraints, problems
 from labctl.errors import ActionFailed
 from labctl.run import Result
 from labctl.scheduler.simulation import parsed
+from labctl.scheduler.what_if import FAILURES, failure, forget, move, stop
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.unit.test_course_checks import ALL, LAB, TEXT, observed

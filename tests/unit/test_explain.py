@@ -13,7 +13,6 @@ from labctl.explain.answer import not_examined
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import BATCH_BYTES, Inquiry
 from labctl.explain.links import Links
-from labctl.explain.locations import locations
 from labctl.explain.resource import Story, of_live
 from labctl.explain.search import MOST_PARTS, Goal, Search
 from labctl.explain.suspect import without
@@ -193,9 +192,9 @@ def test_who_needs_whom(constraint, expected):
 )
 def test_rules(parts, nodes, is_certain):
     constraint = element("rsc_location", element("rule", *parts, id="rule", score=NEVER), rsc="a")
-    [found] = locations(
-        cluster_of(primitive("a"), constraint, node("n1", speed=9), node("n2", speed=10), node("n3"))
-    )
+    [found] = cluster_of(
+        primitive("a"), constraint, node("n1", speed=9), node("n2", speed=10), node("n3")
+    ).locations()
     assert (list(found.scores), found.is_certain) == (nodes, is_certain)
 
 
@@ -205,7 +204,7 @@ def test_rules(parts, nodes, is_certain):
 )
 def test_only_simple_patterns_are_evaluated(pattern, resources, is_certain):
     constraint = element("rsc_location", rsc_pattern=pattern, node="n1", score=NEVER)
-    [found] = locations(cluster_of(primitive("ab"), primitive("b"), constraint))
+    [found] = cluster_of(primitive("ab"), primitive("b"), constraint).locations()
     assert (found.resources, found.is_certain) == (resources, is_certain)
 
 

@@ -14,7 +14,7 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
-from labctl.probe.facts import Configuration, Location, NodeFacts, Unit, parse_cib
+from labctl.probe.facts import ClusterPolicy, Location, NodeFacts, Unit, parse_cib
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, edited, part, view
 
@@ -40,7 +40,7 @@ def lab() -> Lab:
         ),
         # What somebody wants is not undone.
         (view(maintenance=True), set()),
-        (lambda own: replace(own, configuration=Configuration(locations=(BAN,))), set()),
+        (lambda own: replace(own, configuration=ClusterPolicy(locations=(BAN,))), set()),
     ],
 )
 def test_what_is_repaired(lab: Lab, edit: Edit, expected: set[tuple[Do, str]]) -> None:

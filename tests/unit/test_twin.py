@@ -12,13 +12,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl import cibfile
-from labctl.cibfile.elements import FENCE_AGENT, Configuration
+from labctl.cibfile.elements import FENCE_AGENT
 from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
 from labctl.errors import BadFile, HostLacks, UsageError
 from labctl.lab.options import Options
 from labctl.lab.request import Request, asked_for
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.twin import output, passwords
 from labctl.twin.convert import convert
 from labctl.twin.report import Report
@@ -45,7 +46,7 @@ def lab_of(twin, folder, **options):
 
 
 def parameters(twin, name):
-    configuration = Configuration(twin.cib.find("configuration"))
+    configuration = CibConfiguration(twin.cib.find("configuration"))
     return configuration.values(twin.cib.find(f".//primitive[@id='{name}']"), "instance_attributes")
 
 
@@ -176,12 +177,12 @@ def test_templates_are_replaced_too():
 def test_a_bmc_takes_the_place_of_the_watchdog(name):
     twin = twin_of(cib(properties={name: "1"}))
     assert parameters(twin, "fence-lab") == {"pcmk_host_list": "a b"}
-    assert Configuration(twin.cib.find("configuration")).properties() == {}
+    assert CibConfiguration(twin.cib.find("configuration")).properties() == {}
 
 
 def test_new_property_names_get_their_old_ones(tmp_path):
     twin = twin_of(cib(properties={"stonith-enabled": "true", "fencing-enabled": "false"}))
-    assert Configuration(twin.cib.find("configuration")).properties() == {"stonith-enabled": "false"}
+    assert CibConfiguration(twin.cib.find("configuration")).properties() == {"stonith-enabled": "false"}
     assert not lab_of(twin, tmp_path).fencing.enabled
     assert warnings(twin_of(cib())) == {"import.no_fence_device"}
 
@@ -298,7 +299,7 @@ def test_the_lab_file_takes_precedence_over_the_cib_and_that_over_the_defaults(t
     twin = twin_of(cib(properties={"dc-deadtime": "20s", "batch-limit": "1", "dc-version": "1.1"}))
     (tmp_path / "more.yaml").write_text("x-lab: {cluster: {properties: {batch-limit: 2}}}")
     lab = lab_of(twin, tmp_path, overrides=[tmp_path / "more.yaml"])
-    found = Configuration(own_cib.for_lab(twin.cib[0], lab, {"dc-version": "3.0"})).properties()
+    found = CibConfiguration(own_cib.for_lab(twin.cib[0], lab, {"dc-version": "3.0"})).properties()
     assert [found[name] for name in ("dc-deadtime", "batch-limit", "dc-version")] == ["20s", "2", "3.0"]
     assert "load-threshold" in found
 

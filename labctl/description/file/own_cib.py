@@ -9,6 +9,7 @@ from labctl import cibfile
 from labctl.description.file.form import ComposePart, ServiceForm
 from labctl.description.model import Lab
 from labctl.errors import BadFile
+from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.text import Text
 from labctl.yamlfile.mistake import Problem
 
@@ -48,10 +49,10 @@ def with_cib(lab: Lab, folder: Path) -> Lab:
     path = folder / lab.cluster.cib
     cib = cibfile.read(path)
     members = {node.member_name.lower() for node in lab.members}
-    for node in cib.root.iterfind("configuration/nodes/node"):
-        if node.get("type") != "remote" and node.get("uname", "").lower() not in members:
+    for name, node in CibConfiguration(cib.root).nodes().items():
+        if node.get("type") != "remote" and name.lower() not in members:
             raise BadFile(
-                Text("{path} has a node {name!r}, but the lab does not.", path=path, name=node.get("uname")),
+                Text("{path} has a node {name!r}, but the lab does not.", path=path, name=name),
                 fix=Text("Add a service with this x-lab.node_name, or remove the node from the CIB."),
                 code="cib.unknown_node",
             )

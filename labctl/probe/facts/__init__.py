@@ -13,7 +13,7 @@ from labctl.probe.facts.cluster import (
     parse_crm_mon,
 )
 from labctl.probe.facts.configuration import (
-    Configuration,
+    ClusterPolicy,
     Dependency,
     FenceDevice,
     FenceSetup,
@@ -49,8 +49,8 @@ __all__ = [
     "UNPROMOTED",
     "Clone",
     "ClusterNode",
+    "ClusterPolicy",
     "ClusterView",
-    "Configuration",
     "Connection",
     "Corosync",
     "DataTestFacts",

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
-from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Configuration, is_true
+from labctl.cibfile.elements import is_true
+from labctl.pacemaker.cib_configuration import CibConfiguration, CibOptions
 from labctl.probe.facts.elements import read_configuration
 
 
@@ -40,21 +40,21 @@ def parse_clones(text: str) -> tuple[Clone, ...]:
     return () if configuration is None else tuple(_clones(configuration))
 
 
-def _clones(configuration: Configuration) -> Iterator[Clone]:
+def _clones(configuration: CibConfiguration) -> Iterator[Clone]:
     for item in configuration.element.iterfind("resources/*"):
-        members = tuple(each.get("id", "") for each in item.iter("primitive"))
+        members = tuple(configuration.members(item))
         if item.tag not in ("clone", "master") or not members:
             continue
-        meta, group = _Meta(item, configuration), item.find("group")
+        meta, group = configuration.meta(item), item.find("group")
         yield Clone(
             id=item.get("id", ""),
             members=members,
             group=group.get("id", "") if group is not None else "",
-            promotable=item.tag == "master" or meta.is_true("promotable"),
-            unique=meta.is_true("globally-unique"),
-            most=max(meta.numbers("clone-max"), default=None),
-            most_promoted=max(meta.numbers("promoted-max", "master-max"), default=1),
-            most_promoted_per_node=max(meta.numbers("promoted-node-max", "master-node-max"), default=1),
+            promotable=item.tag == "master" or any(map(is_true, meta.possible.get("promotable", ()))),
+            unique=any(map(is_true, meta.possible.get("globally-unique", ()))),
+            most=max(_numbers(meta, "clone-max"), default=None),
+            most_promoted=max(_numbers(meta, "promoted-max", "master-max"), default=1),
+            most_promoted_per_node=max(_numbers(meta, "promoted-node-max", "master-node-max"), default=1),
         )
 
 
@@ -63,33 +63,8 @@ def primitive_of(instance: str) -> str:
     return instance.partition(":")[0]
 
 
-class _Meta:
-    """A resource's meta-attributes: its own sets by score, then the defaults (get_meta_attributes()).
-
-    Rules are not evaluated, so an option can have several possible values.
-    """
-
-    def __init__(self, resource: ET.Element, configuration: Configuration) -> None:
-        self._configuration = configuration
-        owners = (resource, configuration.element.find("rsc_defaults"))
-        self._sets = [block for owner in owners for block in configuration.sets(owner, "meta_attributes")]
-
-    def is_true(self, name: str) -> bool:
-        return any(map(is_true, self._values(name)))
-
-    def numbers(self, name: str, former: str = "") -> list[int]:
-        """Like pcmk__scan_min_int(): text after the digits is ignored, and anything invalid is 0."""
-        found = (
-            re.match(r"\s*\+?([0-9]{1,10})", each) for each in self._values(name) or self._values(former)
-        )
-        return [int(each[1]) if each else 0 for each in found]
-
-    def _values(self, name: str) -> list[str]:
-        values = []
-        for each in self._sets:
-            given = [value for key, value in self._configuration.pairs_in(each) if key == name]
-            if given and given[0] not in ("", "#default"):
-                values.append(given[0])
-                if each.find("rule") is None:
-                    break
-        return values
+def _numbers(meta: CibOptions, name: str, former: str = "") -> list[int]:
+    """The possible values. As pcmk__scan_min_int(), it ignores text after the digits; invalid is 0."""
+    values = filter(None, meta.possible.get(name) or meta.possible.get(former, ()))
+    numbers = (re.match(r"\s*\+?([0-9]{1,10})", value) for value in values)
+    return [int(number[1]) if number else 0 for number in numbers]

@@ -6,13 +6,14 @@ Pacemaker Explained, https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemake
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import pairwise, product
+from itertools import product
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile import elements
 from labctl.cibfile.elements import INFINITY, is_true, score
+from labctl.pacemaker import constraints
+from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration
 from labctl.probe.facts.elements import PROMOTED, read_configuration
 
 
@@ -33,7 +34,7 @@ class Location:
     @property
     def by_command(self) -> bool:
         """Whether `pcs resource ban` or `move` made it, and `pcs resource clear` removes it."""
-        return self.id.startswith(("cli-ban-", "cli-prefer-", "cli-standby-"))
+        return self.id.startswith(constraints.BY_COMMAND)
 
 
 @dataclass(frozen=True)
@@ -99,7 +100,7 @@ class FenceSetup:
 
 
 @dataclass(frozen=True)
-class Configuration:
+class ClusterPolicy:
     """properties: those that somebody has set.  together: colocations.  orders: the mandatory ones.
 
     tickets: resource → the tickets without which it does not run.
@@ -142,7 +143,7 @@ def parse_cib(text: str) -> FenceSetup | None:
     devices = [
         FenceDevice(
             id=item.get("id", ""),
-            hosts=_hosts(options := cib.values(item, "instance_attributes")),
+            hosts=_hosts(options := cib.parameters(item)),
             banned=tuple(banned.get(item.get("id", ""), ())),
             options=options,
         )
@@ -156,37 +157,38 @@ def parse_cib(text: str) -> FenceSetup | None:
         topology=_topology(cib.element),
         cluster_name=properties.get("cluster-name", ""),
         switch="fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled",
-        attributes={
-            node.get("uname", ""): cib.values(node, "instance_attributes")
-            for node in cib.element.iterfind("nodes/node")
-        },
+        attributes={name: cib.values(node, PARAMETERS) for name, node in cib.nodes().items()},
         watchdog=is_true(properties.get("have-watchdog")) and bool(re.match("-?0*[1-9]", timeout)),
     )
 
 
-def parse_configuration(text: str) -> Configuration | None:
+def parse_configuration(text: str) -> ClusterPolicy | None:
     """The properties and constraints, from the same text."""
     cib = read_configuration(text)
     return None if cib is None else configuration_of(cib)
 
 
-def configuration_of(cib: elements.Configuration) -> Configuration:
+def configuration_of(cib: CibConfiguration) -> ClusterPolicy:
     properties = cib.properties()
     counts = properties.get("placement-strategy", "default") != "default"
-    return Configuration(
+    links = [
+        link for link in constraints.links(cib) if link.starts and link.needs_all and not link.to_promote
+    ]
+    primitives = {primitive.get("id", ""): primitive for primitive in cib.primitives()}
+    return ClusterPolicy(
         properties=properties,
         locations=tuple(_locations(cib)),
-        together=tuple(_together(cib)),
-        orders=tuple(_orders(cib)),
+        together=_dependencies(links, "with"),
+        orders=_dependencies(links, "after"),
         tickets=_tickets(cib),
         to_promote=frozenset(
             name
-            for item in cib.element.iterfind("constraints/rsc_ticket")
+            for item in cib.constraints("rsc_ticket")
             if item.get("rsc-role") in PROMOTED
-            for name in _resources(cib, item)
+            for name in constraints.constrained(cib, item)
         ),
-        needs=_utilization(cib, "resources//primitive", "id") if counts else {},
-        room=_utilization(cib, "nodes/node", "uname") if counts else {},
+        needs=_utilization(cib, primitives) if counts else {},
+        room=_utilization(cib, cib.nodes()) if counts else {},
     )
 
 
@@ -195,8 +197,8 @@ def is_fencing_on(properties: Mapping[str, str]) -> bool:
     return is_true(properties.get("fencing-enabled", properties.get("stonith-enabled", "true")))
 
 
-def _locations(cib: elements.Configuration) -> Iterator[Location]:
-    for item in cib.element.iterfind("constraints/rsc_location"):
+def _locations(cib: CibConfiguration) -> Iterator[Location]:
+    for item in cib.constraints("rsc_location"):
         rule = next(map(cib.resolved, item.iterfind("rule")), None)
         weight = item.get("score") or (rule.get("score", "0") if rule is not None else "0")
         role = item.get("role") or (rule.get("role") if rule is not None else None)
@@ -204,83 +206,43 @@ def _locations(cib: elements.Configuration) -> Iterator[Location]:
         limited = any(
             cib.resolved(each).find("date_expression") is not None for each in item.iterfind("rule")
         )
-        for resource in _resources(cib, item):
+        for resource in constraints.constrained(cib, item):
             yield Location(item.get("id", ""), resource, node, score(weight), role in PROMOTED, limited)
 
 
 def _node(rule: ET.Element | None) -> str:
     """The node that a rule names: alone, or until a time, as of `crm_resource --ban --lifetime`."""
     parts = [] if rule is None else list(rule)
-    named = [one.get("value", "") for one in parts
-             if (one.get("attribute"), one.get("operation")) == ("#uname", "eq")]  # fmt: skip
-    others = [one for one in parts if one.tag != "date_expression"]
+    named = [part.get("value", "") for part in parts
+             if (part.get("attribute"), part.get("operation")) == ("#uname", "eq")]  # fmt: skip
+    others = [part for part in parts if part.tag != "date_expression"]
     return named[0] if len(named) == len(others) == 1 else ""
 
 
-def _resources(cib: elements.Configuration, item: ET.Element) -> Iterator[str]:
-    """The resources that a constraint is for."""
-    for name in filter(None, [item.get("rsc")]):
-        yield from cib.referred(name)
-    for group in item.iterfind("resource_set"):
-        yield from _members(cib, cib.resolved(group))
+def _dependencies(links: Iterable[constraints.ResourceLink], kind: str) -> tuple[Dependency, ...]:
+    return tuple(
+        Dependency(link.id, resource, other, link.score, link.promoted)
+        for link in links
+        for resource, other in product(link.dependents, link.primaries)
+        if link.kind == kind and resource != other
+    )
 
 
-def _members(cib: elements.Configuration, group: ET.Element) -> Iterator[str]:
-    for reference in group.iterfind("resource_ref"):
-        yield from cib.referred(reference.get("id", ""))
-
-
-def _together(cib: elements.Configuration) -> Iterator[Dependency]:
-    for item in cib.element.iterfind("constraints/rsc_colocation"):
-        own, weight = item.get("id", ""), score(item.get("score", "0"))
-        if item.get("rsc") and item.get("rsc-role") not in PROMOTED:  # else it runs elsewhere, unpromoted
-            promoted = item.get("with-rsc-role") in PROMOTED
-            for resource, other in _ends(cib, item, "rsc", "with-rsc"):
-                yield Dependency(own, resource, other, weight, promoted)
-        for before, after in _sets(cib, item):
-            yield Dependency(own, after, before, weight or INFINITY)
-
-
-def _orders(cib: elements.Configuration) -> Iterator[Dependency]:
-    for item in cib.element.iterfind("constraints/rsc_order"):
-        if item.get("kind", "Mandatory") != "Mandatory" or item.get("score") == "0":
-            continue
-        first = item.get("first-action", "start")
-        if item.get("then") and first in ("start", "promote") and item.get("then-action", first) == "start":
-            own, promoted = item.get("id", ""), first == "promote"
-            for resource, other in _ends(cib, item, "then", "first"):
-                yield Dependency(own, resource, other, INFINITY, promoted)
-        for before, after in _sets(cib, item):
-            yield Dependency(item.get("id", ""), after, before, INFINITY)
-
-
-def _tickets(cib: elements.Configuration) -> dict[str, tuple[str, ...]]:
-    found: dict[str, list[str]] = {}
-    for item in cib.element.iterfind("constraints/rsc_ticket"):
+def _tickets(cib: CibConfiguration) -> dict[str, tuple[str, ...]]:
+    needed: dict[str, list[str]] = {}
+    for item in cib.constraints("rsc_ticket"):
         if item.get("rsc-role") in PROMOTED:  # without it, it runs unpromoted
             continue
-        for resource in _resources(cib, item):
-            found.setdefault(resource, []).append(item.get("ticket", ""))
-    return {resource: tuple(tickets) for resource, tickets in found.items()}
+        for resource in constraints.constrained(cib, item):
+            needed.setdefault(resource, []).append(item.get("ticket", ""))
+    return {resource: tuple(tickets) for resource, tickets in needed.items()}
 
 
-def _utilization(cib: elements.Configuration, path: str, name: str) -> dict[str, dict[str, int]]:
+def _utilization(cib: CibConfiguration, owners: Mapping[str, ET.Element]) -> dict[str, dict[str, int]]:
     return {
-        item.get(name, ""): {key: score(value) for key, value in cib.values(item, "utilization").items()}
-        for item in cib.element.iterfind(path)
+        name: {key: score(value) for key, value in cib.values(owner, "utilization").items()}
+        for name, owner in owners.items()
     }
-
-
-def _sets(cib: elements.Configuration, item: ET.Element) -> Iterator[tuple[str, str]]:
-    """Neighbours in a constraint's sets: the later one depends on the earlier."""
-    for group in map(cib.resolved, item.iterfind("resource_set")):
-        if is_true(group.get("sequential", "true")):
-            yield from pairwise(_members(cib, group))
-
-
-def _ends(cib: elements.Configuration, item: ET.Element, own: str, other: str) -> Iterator[tuple[str, str]]:
-    """Each pair of resources that these two attributes of a constraint refer to."""
-    return product(cib.referred(item.get(own, "")), cib.referred(item.get(other, "")))
 
 
 def _topology(configuration: ET.Element) -> dict[str, tuple[tuple[str, ...], ...]]:
@@ -290,7 +252,7 @@ def _topology(configuration: ET.Element) -> dict[str, tuple[tuple[str, ...], ...
         index = level.get("index", "")
         place = int(index) if index.isdecimal() else 0
         levels.setdefault(_target(level), []).append((place, devices))
-    return {target: tuple(devices for _, devices in sorted(found)) for target, found in levels.items()}
+    return {target: tuple(devices for _, devices in sorted(indexed)) for target, indexed in levels.items()}
 
 
 def _target(level: ET.Element) -> str:

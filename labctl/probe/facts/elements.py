@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Configuration
+from labctl.pacemaker.cib_configuration import CibConfiguration
 
 # Roles; the last ones are those of Pacemaker before 2.1.
 PROMOTED = frozenset({"Promoted", "Master"})
@@ -23,7 +23,7 @@ def yes(element: ET.Element, name: str) -> bool:
     return element.get(name, "false") == "true"
 
 
-def read_configuration(text: str) -> Configuration | None:
+def read_configuration(text: str) -> CibConfiguration | None:
     """From a whole CIB, its configuration section or its resources; None for anything else."""
     root = parse(text)
     if root is not None and root.tag == "resources":
@@ -31,4 +31,4 @@ def read_configuration(text: str) -> Configuration | None:
         root.append(section)
     if root is not None and root.tag != "configuration":
         root = root.find("configuration")
-    return None if root is None else Configuration(root)
+    return None if root is None else CibConfiguration(root)

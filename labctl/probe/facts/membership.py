@@ -80,9 +80,9 @@ def parse_connections(cib: str) -> tuple[Connection, ...]:
         return ()
     connections = []
     for item in configuration.primitives():
-        name, meta = item.get("id", ""), configuration.values(item, "meta_attributes")
+        name, meta = item.get("id", ""), configuration.declared(item, "meta_attributes")
         if configuration.agent(item) == REMOTE_AGENT:
-            server = configuration.values(item, "instance_attributes").get("server")
+            server = configuration.parameters(item).get("server")
             connections.append(Connection(name, server or name))
         elif guest := meta.get("remote-node"):
             connections.append(Connection(guest, meta.get("remote-addr") or guest, guest=True))

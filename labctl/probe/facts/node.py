@@ -14,7 +14,7 @@ from typing import Any, TypeAlias
 
 from labctl.probe.facts.clones import Clone, parse_clones
 from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
-from labctl.probe.facts.configuration import Configuration, FenceSetup, parse_cib, parse_configuration
+from labctl.probe.facts.configuration import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
 from labctl.probe.facts.corosync import Corosync, parse_corosync
 from labctl.probe.facts.disks import DiskFacts, parse_disks
 from labctl.probe.facts.membership import Connection, Membership, parse_connections, parse_hosts
@@ -123,7 +123,7 @@ class NodeFacts:
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
     power: Mapping[str, str] = field(default_factory=dict)
     silent: Mapping[str, str] = field(default_factory=dict)
-    configuration: Configuration | None = None
+    configuration: ClusterPolicy | None = None
     clones: tuple[Clone, ...] = ()
     pcsd: Mapping[str, str] = field(default_factory=dict)
     qnetd: Mapping[str, str] = field(default_factory=dict)

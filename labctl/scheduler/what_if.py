@@ -1,0 +1,84 @@
+"""Changes a copy of a CIB, so that a simulation shows what the scheduler would do."""
+
+from __future__ import annotations
+
+import copy
+import re
+from xml.etree import ElementTree as ET
+
+from labctl.cibfile.elements import ONLINE
+from labctl.cibfile.schema import Runner
+from labctl.pacemaker.cib_building import option_set
+from labctl.pacemaker.cib_configuration import META, CibConfiguration
+from labctl.pacemaker.cib_status import NOT_RUNNING, node_records
+from labctl.scheduler.simulation import simulate
+
+FAILURES = re.compile("fail-count-|last-failure-")
+GONE = frozenset({"stop", "migrate_to"})
+
+
+def can_run(runner: Runner, cib: ET.Element, resource: str, there: str) -> bool:
+    """Whether the resource would run on a node if it were banned from all others. Raises LabError.
+
+    A node that is down counts as online, so that the answer depends on the configuration.
+    """
+    alone = copy.deepcopy(cib)
+    if record := node_records(alone).get(there.lower()):
+        record.element.attrib.update(ONLINE)  # as `crm_simulate --node-up` does
+    move(alone, resource, there)
+    return simulate(runner, alone).where.get(resource, frozenset()) == {there}
+
+
+def forget(cib: ET.Element, names: re.Pattern[str]) -> None:
+    """Remove all matching options and attributes, also from the status section."""
+    for parent in cib.iter():
+        for pair in parent.findall("nvpair"):
+            if names.match(pair.get("name", "")):
+                parent.remove(pair)
+
+
+def stop(cib: ET.Element, resource: str) -> None:
+    """As `pcs resource disable` would. The last set with the highest score takes precedence."""
+    if (element := CibConfiguration(cib).resources().get(resource)) is not None:
+        element.append(
+            option_set(META, f"labctl-stop-{resource}", {"target-role": "Stopped"}, score="INFINITY")
+        )
+
+
+def never_ran(cib: ET.Element, resource: str) -> None:
+    """Remove the resource's operation history."""
+    _remove_history(cib, f"lrm_resource[@id='{resource}']")
+
+
+def never_failed(cib: ET.Element, resource: str) -> None:
+    """As `pcs resource cleanup` would: drop the resource's fail counts, and its history where it failed."""
+    forget(cib, re.compile(f"({FAILURES.pattern}){re.escape(resource)}#"))
+    _remove_history(cib, f"lrm_resource/lrm_rsc_op[@id='{resource}_last_failure_0']/..")
+
+
+def _remove_history(cib: ET.Element, path: str) -> None:
+    for histories in cib.iter("lrm_resources"):
+        for history in histories.findall(path):
+            histories.remove(history)
+
+
+def move(cib: ET.Element, resource: str, node: str) -> None:
+    """Ban the resource from all other nodes."""
+    configuration = CibConfiguration(cib)
+    for other in configuration.nodes():
+        if other != node:
+            ban = {"rsc": resource, "node": other, "score": "-INFINITY"}
+            configuration.add(configuration.section("constraints"), "rsc_location", "labctl-ban", **ban)
+
+
+def failure(cib: ET.Element, resource: str) -> list[str]:
+    """The crm_simulate option that fails the resource's recurring monitor where it runs; [] without one.
+
+    Nodes that the resource has left still have the monitor in their history, and are skipped.
+    """
+    for node in node_records(cib).values():
+        operations = [op for history in node.resources if history.id == resource for op in history.operations]
+        has_left = any(op.id == f"{resource}_last_0" and op.name in GONE for op in operations)
+        if not has_left and (monitor := next((op for op in operations if op.task == "monitor"), None)):
+            return ["--op-inject", f"{resource}_monitor_{monitor.interval}@{node.name}={NOT_RUNNING}"]
+    return []

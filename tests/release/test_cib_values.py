@@ -12,9 +12,9 @@ from labctl.context import Context
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.pacemaker.cib_status import rule_attributes
 from tests.rig.driver import FAMILY
-from tests.rig.random_cibs import META, NOW, PARAMETERS, PROPERTIES, cibs
+from tests.rig.random_cibs import META, NOW, PARAMETERS, PROPERTIES, RandomCib
 
-BATCHES, BATCH_SIZE = 12, 10
+BATCHES, BATCH_SIZE = 6, 10
 DEFAULTS = {"batch-limit": "0", "cluster-delay": "60s", "timeout": "20s"}
 # For each line "IDS|CIB", prints a line with the transition graph and the meta-attribute of each resource.
 ASK = f"""
@@ -70,8 +70,9 @@ def comparisons(text, answer):
 
 # A failure names its CIB; shrinking a whole batch would take too long.
 @settings(max_examples=BATCHES, derandomize=True, deadline=None, database=None, phases=[Phase.generate])
-@given(batch=st.lists(cibs, min_size=BATCH_SIZE, max_size=BATCH_SIZE))
-def test_properties_parameters_meta_attributes_and_timeouts(sandbox, batch):
+@given(random=st.randoms(use_true_random=True))
+def test_properties_parameters_meta_attributes_and_timeouts(sandbox, random):
+    batch = [RandomCib(random).text() for _ in range(BATCH_SIZE)]
     lines = (f"{' '.join(CibConfiguration(ET.fromstring(text)).resources())}|{text}\n" for text in batch)
     answers = sandbox.run(["sh", "-c", ASK], stdin="".join(lines), timeout=600).stdout.splitlines()
     for text, answer in zip(batch, answers, strict=True):

@@ -1,15 +1,14 @@
-"""Valid CIBs for Hypothesis, in which few names are set in many competing places.
+"""Random valid CIBs, in which few names are set in many competing places.
 
-They avoid what Pacemaker 2.1.5 resolves differently from later versions: scores on the sets of an operation,
-an rsc_expression for an OCF agent without a provider, and the value #default.
+They avoid what Pacemaker 2.1.5 does not resolve as documented: scores on the sets of an operation, an
+rsc_expression for an OCF agent without a provider, the value #default, and a rule's id-ref in a clone or with
+a template, where it looks for the rule only in its copy of the resource.
 """
 
 from collections import defaultdict
 from datetime import UTC, datetime
 from itertools import count
 from xml.etree import ElementTree as ET
-
-from hypothesis import strategies as st
 
 from labctl.cibfile.elements import ONLINE
 from tests.rig.cibs import cib
@@ -44,10 +43,10 @@ DATE_SPECS = [
 ]  # fmt: skip
 
 
-class Builder:
+class RandomCib:
     def __init__(self, random):
         self.random, self.pick = random, random.choice
-        self.numbers = count(1)
+        self.numbers, self.is_copied = count(1), False
         self.finished = defaultdict(list)  # the ids that an id-ref may name, by tag and place
 
     def add(self, parent, tag, attributes=()):
@@ -79,7 +78,7 @@ class Builder:
             self.finished[tag, place].append(block.get("id"))
 
     def rule(self, parent, place, depth=0):
-        if self.reuse(parent, "rule", place):
+        if not self.is_copied and self.reuse(parent, "rule", place):
             return
         rule = self.add(parent, "rule", {"score": "0", **self.maybe("boolean-op", "or", "or", "and")})
         parts = {
@@ -131,7 +130,8 @@ class Builder:
         if tag in ("primitive", "template"):
             templates = self.finished["template"] if tag == "primitive" else []
             definition = self.pick([*AGENTS, *({"template": name} for name in templates * 2)])
-        element = self.add(parent, tag, definition)
+        element, was_copied = self.add(parent, tag, definition), self.is_copied
+        self.is_copied = was_copied or tag in ("clone", "template") or "template" in definition
         self.sets(element, "parameter", most=3)
         self.sets(element, "meta")
         if definition:
@@ -146,6 +146,7 @@ class Builder:
         if tag == "clone":
             self.resource(element, self.pick(["primitive", "group"]))
         self.finished[tag].append(element.get("id"))
+        self.is_copied = was_copied
 
     def node_attributes(self, owner):
         values = self.maybe("speed", *VALUES) | self.maybe("release", "1.9", "1.10", "2.0")
@@ -153,7 +154,7 @@ class Builder:
         for name, value in (values | self.maybe("site-name", "x", "y")).items():
             self.add(block, "nvpair", {"name": name, "value": value})
 
-    def cib(self):
+    def text(self):
         # Without fencing, the resources start although there is no fence device.
         root = ET.fromstring(cib(properties={"stonith-enabled": "false", **self.maybe("batch-limit", "77")}))
         root.attrib.update({"admin_epoch": "0", "epoch": "1", "num_updates": "0", "have-quorum": "1"})
@@ -171,6 +172,3 @@ class Builder:
         for place in ("rsc_defaults", "op_defaults"):
             self.sets(ET.SubElement(configuration, place), place, most=4)
         return ET.tostring(root, encoding="unicode")
-
-
-cibs = st.randoms(use_true_random=True).map(lambda random: Builder(random).cib())

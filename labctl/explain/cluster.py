@@ -67,17 +67,15 @@ class Cluster:
 
     def locations(self) -> Iterator[constraints.LocationScores]:
         nodes = {node: self.attributes(node) for node in self.nodes}
-        return constraints.locations(
-            self.configuration, nodes, tuple(dict.fromkeys(map(self.top, self.parents)))
-        )
+        tops = tuple(dict.fromkeys(map(self.top, self.parents)))
+        return constraints.locations(self.configuration, nodes, tops)
 
     # -- options ------------------------------------------------------------------------------------
 
     def element_of(self, name: str) -> ET.Element:
-        """A resource's element. One that Pacemaker derives has its bundle's, or an empty resource."""
-        return next(
-            (self.elements[own] for own in self.names(name) if own in self.elements), ET.Element("primitive")
-        )
+        """A resource's element. One that Pacemaker derives has its bundle's, or else a blank element."""
+        configured = (self.elements[own] for own in self.names(name) if own in self.elements)
+        return next(configured, ET.Element("primitive"))
 
     def meta(self, name: str, *options: str) -> str:
         """The value of a meta-attribute, inherited if necessary. options: its name and former names."""
@@ -127,10 +125,8 @@ class Cluster:
     def attribute_pairs(self, node: str) -> list[CibPair]:
         """A node's transient attributes, then its permanent ones, whatever their rules."""
         record = self.node_record(node)
-        return [
-            *(record.attributes if record else ()),
-            *self.configuration.pairs(self.node_element(node), PARAMETERS),
-        ]
+        permanent = self.configuration.pairs(self.node_element(node), PARAMETERS)
+        return [*(record.attributes if record else ()), *permanent]
 
     def attributes(self, node: str) -> dict[str, str]:
         """The attributes that rules see."""

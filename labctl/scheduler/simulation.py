@@ -12,7 +12,7 @@ from xml.etree import ElementTree as ET
 from labctl.cibfile.elements import parse_xml
 from labctl.cibfile.schema import Runner
 from labctl.errors import ActionFailed
-from labctl.probe.facts import PROMOTED
+from labctl.probe.facts import PROMOTED, primitive_of
 from labctl.probe.facts.cluster import STARTED
 from labctl.text import Text
 
@@ -80,7 +80,7 @@ def parsed(xml: str) -> Simulation:
 
 def _plain(element: ET.Element, key: str = "id") -> str:
     """The resource id without a clone's instance number, as in web:0."""
-    return element.get(key, "").partition(":")[0]
+    return primitive_of(element.get(key, ""))
 
 
 def _action(element: ET.Element) -> str:

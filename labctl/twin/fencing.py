@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 
 from labctl.cibfile.elements import FENCE_AGENT, is_true
 from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.probe.facts import is_fencing_on
+from labctl.probe.facts.configuration import fence_hosts, is_fencing_on
 from labctl.text import Text
 from labctl.twin.passwords import SECRET_NAME
 from labctl.twin.report import Report
@@ -65,12 +65,9 @@ def _is_kept(name: str, value: str) -> bool:
 
 def _targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[str]:
     """A device without a list asks its hardware, which is assumed to know every node."""
-    mapped = re.findall(r"(?<![^\s;])([^\s;:=]+)[:=]", parameters.get("pcmk_host_map", ""))
-    listed = [*_words(parameters.get("pcmk_host_list", "")), *mapped]
-    if parameters.get("pcmk_host_check") in ("none", "dynamic-list", "status"):
-        listed = []
-    if listed:
-        return list(dict.fromkeys(listed))
+    is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
+    if is_listed and (listed := fence_hosts(parameters)):
+        return list(listed)
     own = {word.lower() for key in TARGETS for word in _words(parameters.get(key, ""))}
     return [node for node in nodes if node.lower() in own] or list(nodes)
 

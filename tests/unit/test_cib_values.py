@@ -75,6 +75,16 @@ def test_operation_defaults_apply_only_to_the_operations_that_their_rule_selects
     assert [configuration.operation(app, *op).get("timeout") for op in operations] == ["5", None, None]
 
 
+def test_an_operation_hides_that_of_the_template_whatever_its_interval():
+    monitor = '<operations><op name="monitor" interval="{}" timeout="5"/></operations>'.format
+    resources = f'<template id="t">{monitor(10)}</template>'
+    configuration, app = read(cib(f'{resources}<primitive id="app" template="t">{monitor(20)}</primitive>'))
+    assert ["timeout" in configuration.operation(app, "monitor", ms) for ms in (10_000, 20_000)] == [
+        False,
+        True,
+    ]
+
+
 def test_the_facts_ignore_sets_that_have_expired():
     expired = '<date_expression operation="lt" end="2001-01-01"/>'
     properties = ruled("cluster_property_set", expired, **{"stonith-enabled": "false"})

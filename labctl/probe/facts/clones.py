@@ -65,6 +65,6 @@ def primitive_of(instance: str) -> str:
 
 def _numbers(meta: CibOptions, name: str, former: str = "") -> list[int]:
     """The possible values. As pcmk__scan_min_int(), it ignores text after the digits; invalid is 0."""
-    values = filter(None, meta.possible.get(name) or meta.possible.get(former, ()))
+    values = filter(None, meta.possible.get(name) or meta.possible.get(former, []))
     numbers = (re.match(r"\s*\+?([0-9]{1,10})", value) for value in values)
     return [int(number[1]) if number else 0 for number in numbers]

@@ -143,7 +143,7 @@ def parse_cib(text: str) -> FenceSetup | None:
     devices = [
         FenceDevice(
             id=item.get("id", ""),
-            hosts=_hosts(options := cib.parameters(item)),
+            hosts=fence_hosts(options := cib.parameters(item)),
             banned=tuple(banned.get(item.get("id", ""), ())),
             options=options,
         )
@@ -263,8 +263,8 @@ def _target(level: ET.Element) -> str:
     return level.get("target", "")
 
 
-def _hosts(options: Mapping[str, str]) -> tuple[str, ...]:
+def fence_hosts(options: Mapping[str, str]) -> tuple[str, ...]:
     """pcmk_host_list, and the names of pcmk_host_map ("node1:1;node2:2"), pacemaker-fenced(7)."""
     listed = options.get("pcmk_host_list", "").replace(",", " ").replace(";", " ").split()
-    mapped = re.findall(r"([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
+    mapped = re.findall(r"(?<![^\s;])([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
     return tuple(dict.fromkeys([*listed, *mapped]))

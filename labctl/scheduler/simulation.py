@@ -9,9 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
+from labctl.cibfile.elements import parse_xml
 from labctl.cibfile.schema import Runner
 from labctl.errors import ActionFailed
-from labctl.probe.facts import PROMOTED
+from labctl.probe.facts import PROMOTED, primitive_of
 from labctl.probe.facts.cluster import STARTED
 from labctl.text import Text
 
@@ -42,7 +43,7 @@ class Simulation:
 
 def live_cib(node: Runner) -> ET.Element:
     """The live CIB, including its status section. Raises LabError."""
-    return ET.fromstring(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)  # noqa: S314 - our own nodes'
+    return parse_xml(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)
 
 
 def simulate(runner: Runner, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
@@ -55,7 +56,7 @@ def simulate(runner: Runner, cib: ET.Element, events: Sequence[str] = ()) -> Sim
 
 def parsed(xml: str) -> Simulation:
     """Parse `crm_simulate --simulate --show-scores --output-as=xml`. Raises ActionFailed."""
-    root = ET.fromstring(xml)  # noqa: S314 - Pacemaker's output
+    root = parse_xml(xml)
     if root.find("revised_cluster_status") is None:  # must not be read as "nothing would run"
         raise ActionFailed(Text("crm_simulate did not report the resulting cluster status."))
     where: dict[str, set[str]] = {}
@@ -79,7 +80,7 @@ def parsed(xml: str) -> Simulation:
 
 def _plain(element: ET.Element, key: str = "id") -> str:
     """The resource id without a clone's instance number, as in web:0."""
-    return element.get(key, "").partition(":")[0]
+    return primitive_of(element.get(key, ""))
 
 
 def _action(element: ET.Element) -> str:

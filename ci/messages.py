@@ -9,7 +9,6 @@ from __future__ import annotations
 import ast
 import contextlib
 import io
-import re
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -25,7 +24,6 @@ from labctl.host import packages
 
 ROOT = Path(__file__).resolve().parents[1]
 FOLDER = ROOT / "labctl/locale/ko/LC_MESSAGES"
-LAUNCHER = re.compile(r'\b(?:told|say) "([^"$]+)"')
 NO_DATE = datetime.fromtimestamp(0, UTC)  # else the compiled catalogue would differ with each call
 SOURCE, COMPILED = FOLDER / "labctl.po", FOLDER / "labctl.mo"
 
@@ -45,8 +43,6 @@ def said() -> Catalog:
     for path in sorted((ROOT / "labctl").rglob("*.py")):
         for template in templates(path.read_text(encoding="utf-8")):
             found.add(template, locations=[(str(path.relative_to(ROOT)), 0)])
-    for template in LAUNCHER.findall((ROOT / "lab").read_text(encoding="utf-8")):
-        found.add(template, locations=[("lab", 0)])
     for text in helps():
         found.add(text, locations=[("--help", 0)])
     for need in packages.table():

@@ -78,6 +78,7 @@ class Context:
     student: whose course record is used. Default: LABCTL_STUDENT, else the owner's login name.
     students_dir: directory of the course records. Default: `students` in the state directory.
     language: used by translate().
+    install_packages: whether operations may install missing host packages, as the command line does.
     cancel: stops the operations that run with this context.
     on_event: receives progress events, possibly from several threads.
     """
@@ -87,6 +88,7 @@ class Context:
     student: str | None = None
     students_dir: Path | None = None
     language: Code = "en"
+    install_packages: bool = False
     cancel: Cancellation = field(default_factory=Cancellation)
     on_event: Callable[[events.Event], object] | None = None
 

@@ -16,7 +16,7 @@ from labctl.api.result import Message, Result
 from labctl.context import Context
 from labctl.description.load import load_lab
 from labctl.errors import ActionFailed, HostLacks, UsageError
-from labctl.host import capacity, doctor, vm_needs
+from labctl.host import capacity, doctor, packages, vm_needs
 from labctl.host.needs import Finding
 from labctl.image.family import auto_families, families, load_family
 from labctl.lab import trial_container
@@ -80,6 +80,8 @@ def check_host(
     if report:
         require_output_path(Path(report))
     with context.active():
+        if accept:
+            packages.install_missing(packages.lab_groups(mode))
         findings = _findings()
         if fix:
             doctor.fix(findings, context.say)

@@ -14,6 +14,7 @@ from labctl.api.handle import operation
 from labctl.api.result import Result
 from labctl.context import Context
 from labctl.errors import HostLacks, is_full
+from labctl.host import packages
 from labctl.host.needs import require_podman
 from labctl.image import archive, registry
 from labctl.image import build as builder
@@ -128,6 +129,7 @@ def build(
     from labctl.host import vm_needs
     from labctl.image.vm import build_vm_image
 
+    packages.install_missing(packages.lab_groups(mode))
     if mode == "vm":
         vm_needs.require()
     store = ImageStore(image_store())
@@ -191,7 +193,7 @@ def list_images(_context: Context, /) -> ImageList:
 @operation
 def prune(context: Context, *, everything: bool = False, dry_run: bool = False) -> ImagesPruned:
     """Remove outdated images, or with `everything` all unused ones. Raises Busy while a lab is changing."""
-    with _store() as store:
+    with _store(dry_run=dry_run) as store:
         removed, freed = images.prune(store, context.say, everything=everything, dry_run=dry_run)
     return ImagesPruned(removed=[ImageInfo.of(image) for image in removed], freed=freed, dry_run=dry_run)
 
@@ -203,7 +205,9 @@ def _preferred(family: str) -> str:
 
 
 @contextmanager
-def _store() -> Iterator[ImageStore]:
+def _store(*, dry_run: bool = False) -> Iterator[ImageStore]:
+    if not dry_run:
+        packages.install_missing(["up"])
     require_podman()
     try:
         yield ImageStore(image_store())

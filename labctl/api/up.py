@@ -14,14 +14,15 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.context import Interrupted
 from labctl.description.model import Lab as Description
-from labctl.errors import BadFile, HostLacks, LabError, unknown
+from labctl.engine.hypervisors import hypervisor_of
+from labctl.errors import BadFile, LabError, unknown
 from labctl.host import packages
 from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import Mode, Options, Storage
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
-from labctl.lab.request import Request
+from labctl.lab.request import Request, asked_for
 from labctl.lab.up import bring_up
 from labctl.text import Text
 
@@ -123,7 +124,7 @@ def up(
         lock_timeout=lock_timeout,
         select=_select,
     )
-    _require_programs()
+    _provide_programs(lab, request, mode)
     progress = Progress(lab.context.say, lab.context.stage)
     try:
         _clean_up_drill(lab, dry_run=dry_run)  # its resources would be checked as the lab's own
@@ -209,14 +210,13 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
         log.info("cannot clean up after a drill yet: %s", error)
 
 
-def _require_programs() -> None:
-    if missing := packages.missing(["up"]):
-        programs = ", ".join("|".join(need.programs) for need in missing)
-        raise HostLacks(
-            Text("Required programs are not installed: {programs}.", programs=programs),
-            fix=packages.install_hint(missing, packages.manager()) or "labctl doctor --fix",
-            code="host.program_missing",
-        )
+def _provide_programs(lab: LabHandle, request: Request, mode: Mode | None) -> None:
+    groups = packages.lab_groups(mode)
+    if not request.dry_run and packages.missing(groups):
+        # A mistake in the options or the lab file must not cost an installation.
+        asked_for(request, resolved.load(lab.paths, lab.paths.root), hypervisor_of(lab.paths))
+        packages.install_missing(groups)
+    packages.require(["up"])
 
 
 def _result(outcome: Outcome, progress: Progress, until: Until, exercise: str) -> UpResult:

@@ -16,6 +16,7 @@ from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, 
 from labctl.classroom.results import ClassStarted, Link, Links, Outcome, Outcomes
 from labctl.context import Context
 from labctl.errors import Busy, TimedOut, UsageError
+from labctl.host import packages
 from labctl.paths import DEFAULT_CLASS, class_flag
 from labctl.text import Text
 
@@ -52,6 +53,8 @@ def up(
             context.warn(_not_on_roster(before, student))
         record = described(before)
         _check(before, record, context)
+        if not dry_run:
+            packages.install_missing(["incus" if record.incus else "up"])
         place = place_of(store, record)
         pending = place.pending(record)
         place.check(record, pending, overcommit=overcommit)

@@ -7,6 +7,7 @@ import json
 import signal
 import time
 from contextlib import AbstractContextManager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -281,7 +282,7 @@ def serve(
     from labctl.classroom import grades, lifecycle
     from labctl.classroom.serve import serve as run_gateway
 
-    context = cli_context()
+    context = replace(cli_context(), install_packages=False)  # students must not change the host
     changes = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
     if stop:
         if changes:

@@ -80,7 +80,8 @@ NodeArgument = Annotated[str, typer.Argument(metavar="NODE", help="Node name, e.
 
 def cli_context() -> Context:
     """The context of a command: notes and warnings go to standard error."""
-    return Context(language=known(console.language().code) or "en", on_event=console.show_event)
+    language = known(console.language().code) or "en"
+    return Context(language=language, install_packages=True, on_event=console.show_event)
 
 
 @contextmanager

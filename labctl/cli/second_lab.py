@@ -50,7 +50,7 @@ def _ask(offer: LabOffer, home: str) -> bool:
 
 
 def _create_with(launcher: str, offer: LabOffer) -> None:
-    """Only the launcher installs QEMU and libvirt, and it does so only for `up --mode vm`."""
+    """Run `up` as a command of its own. Scripts that call ./lab rely on the code of its failure."""
     if run.attach(["sh", "-c", 'exec "$@" >&2', "sh", launcher, *offer.up]):
         raise ActionFailed(
             Text("Lab {lab} could not be started.", lab=offer.lab),

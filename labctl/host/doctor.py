@@ -61,7 +61,7 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
 
 
 def fix(findings: Sequence[Finding], on_line: ProgressCallback) -> None:
-    """Fix what a command can fix; each command and its output goes to on_line.
+    """Fix what a command can fix; each command goes to on_line.
 
     Raises HostLacks when a command fails.  The caller shows what has no fix.
     """
@@ -98,7 +98,7 @@ def try_out(argv: Sequence[str | Path], *, stdin: str | None = None) -> str | No
             timeout=TRIAL_SECONDS,
             check=False,
             stdin=stdin,
-            env=_search_path(),
+            env={"PATH": packages.search_path()},
         )
     except LabError as error:
         return error.message
@@ -106,10 +106,6 @@ def try_out(argv: Sequence[str | Path], *, stdin: str | None = None) -> str | No
         return None
     output = (result.stderr.strip() or result.stdout.strip()).splitlines()
     return output[-1] if output else f"exit code {result.rc}"
-
-
-def _search_path() -> dict[str, str]:
-    return {"PATH": os.pathsep.join([os.environ.get("PATH", os.defpath), *packages.MORE_PATH])}
 
 
 def _root() -> Finding:
@@ -150,7 +146,7 @@ def _programs() -> Iterator[Finding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.storage.choose report vm and iscsi. No user needs release.
-        if need.group in ("python", "vm", "iscsi", "release"):
+        if need.group in ("vm", "iscsi", "release"):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

@@ -1,10 +1,11 @@
 """Which programs the lab needs, which package has them here, and how to install it.
 
-The table is packages.txt next to this file; the launcher ./lab reads the same one.
+The table is packages.txt next to this file.
 """
 
 from __future__ import annotations
 
+import importlib.util
 import os
 import shlex
 import shutil
@@ -12,13 +13,15 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.context import current
 from labctl.errors import HostLacks
-from labctl.run import run, stream
-from labctl.text import ProgressCallback, Text
+from labctl.paths import state_root
+from labctl.run import Result, run, spawn
+from labctl.text import Joined, ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
-GROUPS = ("python", "up", "debian", "vm", "iscsi", "incus", "test", "browser", "release")
+GROUPS = ("up", "debian", "vm", "iscsi", "incus", "test", "browser", "release")
 # podman's helpers are not on PATH, and a user's PATH may lack the sbin directories.
 MORE_PATH = (
     "/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/sbin",
@@ -80,21 +83,23 @@ def table() -> tuple[Need, ...]:
     return read_table(TABLE.read_text())
 
 
+def search_path() -> str:
+    return os.pathsep.join([os.environ.get("PATH", os.defpath), *MORE_PATH])
+
+
 def find_program(name: str) -> Path | None:
     """Where a program (or, for an absolute path or a pattern of one, a file) is; None when it is not."""
     if name.startswith("/"):
         return next(iter(sorted(Path("/").glob(name[1:]))), None)
-    found = shutil.which(name, path=os.pathsep.join([os.environ.get("PATH", os.defpath), *MORE_PATH]))
-    return Path(found) if found else None
+    program = shutil.which(name, path=search_path())
+    return Path(program) if program else None
 
 
 def missing(
     groups: Collection[str], *, find: Callable[[str], Path | None] = find_program
 ) -> tuple[Need, ...]:
     """The needs of these groups (of GROUPS) that the host does not meet."""
-    return tuple(
-        need for need in table() if need.group in groups and not any(find(one) for one in need.programs)
-    )
+    return tuple(need for need in table() if need.group in groups and not any(map(find, need.programs)))
 
 
 def manager(
@@ -133,7 +138,7 @@ def install_hint(needs: Sequence[Need], manager_name: str | None) -> str:
 
 
 def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
-    """Install packages; every command and its output goes to on_line.
+    """Install as many of these packages as possible; every command goes to on_line.
 
     Raises HostLacks when there is no package manager or it fails.
     """
@@ -146,20 +151,44 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
             ),
             code="host.no_package_manager",
         )
-    argv = install_command(name, packages)
-    refresh = refresh_command(name, argv)
-    if refresh:
-        on_line(f"$ {shlex.join(refresh)}")
-        stream(refresh, timeout=600, on_line=on_line, env=_ENVIRONMENT)
-    on_line(f"$ {shlex.join(argv)}")
-    result = stream(argv, timeout=_INSTALL_SECONDS, on_line=on_line, env=_ENVIRONMENT)
-    if not result.ok:
+    argv, log = install_command(name, packages), state_root() / "packages.log"
+    if refresh := refresh_command(name, argv):
+        _run_logged(refresh, log, on_line)
+    if _run_logged(argv, log, on_line).ok:
+        return
+    if name == "apt":  # old lists name versions that the mirror has dropped
+        _run_logged(_APT_LISTS, log, on_line)
+    # One at a time: a name that this release lacks must not keep the others out.
+    results = [_run_logged(install_command(name, [package]), log, on_line) for package in packages]
+    if failures := [result for result in results if not result.ok]:
+        failed = [result.argv[-1] for result in failures]
         raise HostLacks(
-            Text("{program} could not install {packages}.", program=argv[0], packages=" ".join(packages)),
-            details=result.describe(),
-            fix=shlex.join(argv),
+            Text("{program} could not install {packages}.", program=argv[0], packages=" ".join(failed)),
+            details=Joined("\n", [failures[0].describe(), Text("Full log: {path}", path=log)]),
+            fix=shlex.join(install_command(name, failed)),
             code="host.install_failed",
         )
+
+
+def _run_logged(argv: tuple[str, ...], log: Path, on_line: ProgressCallback) -> Result:
+    """Run a package manager. It is never killed, because that would leave packages half installed."""
+    from labctl.wait import wait_until  # slow to import, and rarely needed
+
+    def wait() -> None:
+        wait_until(argv[0], lambda: process.poll() is not None, timeout=_INSTALL_SECONDS)
+
+    on_line(f"$ {shlex.join(argv)}")
+    log.parent.mkdir(parents=True, exist_ok=True)
+    with log.open("a+", errors="replace") as output:
+        print("$", shlex.join(argv), file=output, flush=True)
+        process = spawn(argv, log_file=log, env={**_ENVIRONMENT, "PATH": search_path()})
+        try:
+            wait()
+        except KeyboardInterrupt:
+            current().note(Text("Waiting for {program} to finish.", program=argv[0]))
+            wait()
+            raise
+        return Result(argv, process.returncode, output.read(), "")
 
 
 def refresh_command(
@@ -174,14 +203,19 @@ def refresh_command(
     return ()
 
 
-def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
-    """Install what these groups (of GROUPS) lack, after saying what. Raises HostLacks."""
-    lacking = missing(groups)
-    if not lacking:
+def lab_groups(mode: str | None) -> tuple[str, ...]:
+    """The groups for a lab. Those of virtual machines are large, and need an explicit `--mode vm`."""
+    return ("up", "vm") if mode == "vm" else ("up",)
+
+
+def install_missing(groups: Collection[str]) -> None:
+    """Name and install what these groups (of GROUPS) lack, if the context permits it. Raises HostLacks."""
+    context = current()
+    if not context.install_packages or not (lacking := _unmet(groups)):
         return
     name = manager()
     for need in lacking:
-        on_line(
+        context.note(
             Text("missing program: {program} (purpose: {purposes})", program=need.name, purposes=need.purpose)
         )
     if os.environ.get("LABCTL_NO_INSTALL"):
@@ -190,19 +224,36 @@ def ensure(groups: Collection[str], *, on_line: ProgressCallback) -> None:
             fix=install_hint(lacking, name),
             code="host.install_disabled",
         )
-    packages = packages_for(lacking, name)
-    if packages:
-        install(packages, on_line=on_line)
-    still = missing(groups)
-    if still:
+    # Without podman there is no image, and building one probably needs mmdebstrap. That saves a call of apt.
+    if name == "apt" and any(need.name == "podman" for need in lacking):
+        lacking += missing(["debian"])
+    if packages := packages_for(lacking, name):
+        try:
+            install(packages, on_line=context.note)
+        except HostLacks:
+            if _unmet(groups):
+                raise
+    require(groups)
+
+
+def require(groups: Collection[str]) -> None:
+    """Raises HostLacks if these groups (of GROUPS) lack a program."""
+    if lacking := _unmet(groups):
+        programs = ", ".join(need.name for need in lacking)
         raise HostLacks(
-            Text(
-                "These programs are missing on the host: {programs}.",
-                programs=", ".join(need.name for need in still),
-            ),
-            fix=install_hint(still, name),
+            Text("Required programs are not installed: {programs}.", programs=programs),
+            fix=install_hint(lacking, manager()),
             code="host.program_missing",
         )
+
+
+def _unmet(groups: Collection[str]) -> list[Need]:
+    """Like missing(), but a libvirt binding that pip has built counts, too."""
+    return [
+        need
+        for need in missing(groups)
+        if not ("libvirt.py" in need.name and importlib.util.find_spec("libvirt"))
+    ]
 
 
 def _distribution(os_release: Path) -> set[str]:

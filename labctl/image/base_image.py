@@ -7,7 +7,6 @@ once instead of twice.
 from __future__ import annotations
 
 import contextlib
-import os
 import platform
 import sys
 import tempfile
@@ -246,19 +245,6 @@ def have_mmdebstrap() -> bool:
         return False
 
 
-def _install_mmdebstrap(on_line: ProgressCallback) -> None:
-    """Install mmdebstrap, unless labctl was called without the launcher. Raises HostLacks.
-
-    The launcher installs what a lab needs; labctl itself changes no host without being asked.
-    """
-    if not os.environ.get("LABCTL_INVOKED_AS"):
-        raise HostLacks(
-            Text("Missing packages are installed automatically only when you run labctl through ./lab."),
-            code="host.install_disabled",
-        )
-    packages.ensure(["debian"], on_line=on_line)
-
-
 def get_base(
     store: ImageStore, family: Family, on_line: ProgressCallback, *, fresh: bool = False, bare: bool = False
 ) -> BaseImage:
@@ -282,7 +268,8 @@ def get_base(
     on_line(missing.message)
     if not have_mmdebstrap():
         try:
-            _install_mmdebstrap(on_line)
+            packages.install_missing(["debian"])
+            packages.require(["debian"])
         except HostLacks as error:
             reason = Text(
                 "cannot build the base image from packages instead: mmdebstrap is not installed ({refused})",

@@ -227,8 +227,7 @@ class ContinueElsewhere(ExerciseAction):
         return [*super().words(), "--yes"]
 
     def run(self, lab: Lab, settings: Settings) -> Result:
-        by_launcher = settings.program != "labctl"  # an installed labctl never installs packages unasked
-        return start_anywhere(settings.course(lab.context), self.name, reset=self.reset, install=by_launcher)
+        return start_anywhere(settings.course(lab.context), self.name, reset=self.reset)
 
 
 class SolveExercise(CourseAction):

@@ -11,6 +11,7 @@ from labctl.api import handle
 from labctl.bubble import start
 from labctl.course import student
 from labctl.description.load import load_lab
+from labctl.host import packages
 from labctl.lab import engine, resolved
 from labctl.lab.options import Options
 from labctl.paths import LabPaths
@@ -29,6 +30,12 @@ def plain_root(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("LABCTL_STUDENT", "SUDO_USER"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setattr(student, "caller_account", lambda: None)
+
+
+@pytest.fixture(autouse=True)
+def no_installation(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Commands that run in the tests' process must not install packages on this host."""
+    monkeypatch.setattr(packages, "install_missing", lambda groups: None)
 
 
 @pytest.fixture

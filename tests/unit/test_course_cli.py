@@ -143,7 +143,6 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
 
 
 def test_the_launcher_creates_a_lab_of_machines(known, capsys, monkeypatch, tmp_path):
-    """It installs QEMU and libvirt first."""
     known(*IN_CONTAINERS)
     launcher = tmp_path / "lab"
     launcher.write_text('#!/bin/sh\necho "$@" >"$0.arguments"; exit 69\n')

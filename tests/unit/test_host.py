@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import resource
-from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import pytest
@@ -15,7 +14,6 @@ from hypothesis import strategies as st
 from labctl.errors import HostLacks
 from labctl.host import doctor, limits, needs, packages
 from labctl.host.needs import GIB, MIB, Cgroups, Finding
-from labctl.run import Result
 
 
 @pytest.mark.parametrize(
@@ -194,38 +192,6 @@ def test_pacman_without_lists_fetches_them_first(tmp_path: Path) -> None:
     (tmp_path / "core.db").touch()
     assert packages.refresh_command("pacman", [], lists=tmp_path) == ()
     assert packages.refresh_command("dnf", [], lists=tmp_path / "none") == ()
-
-
-def test_zypper_is_told_to_wait_for_another(monkeypatch: pytest.MonkeyPatch) -> None:
-    told: list[Mapping[str, str]] = []
-
-    def stream(argv: Sequence[str], *, env: Mapping[str, str], **_: object) -> Result:
-        told.append(env)
-        return Result(tuple(argv), 0, "", "")
-
-    monkeypatch.setattr(packages, "manager", lambda: "zypper")
-    monkeypatch.setattr(packages, "stream", stream)
-    packages.install(["podman"], on_line=lambda _: None)
-    assert [int(env["ZYPP_LOCK_TIMEOUT"]) > 0 for env in told] == [True]
-
-
-def test_ensure_with_nothing_missing_runs_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(packages, "missing", lambda groups: ())
-    said: list[str] = []
-    packages.ensure(["up"], on_line=said.append)
-    assert said == []
-
-
-def test_ensure_respects_no_install(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("LABCTL_NO_INSTALL", "1")
-    everywhere = dict.fromkeys(packages.MANAGERS, ("nonesuch-package",))
-    row = packages.Need("up", ("nonesuch",), everywhere, "a test")
-    monkeypatch.setattr(packages, "missing", lambda groups: (row,))
-    said: list[str] = []
-    with pytest.raises(HostLacks) as caught:
-        packages.ensure(["up"], on_line=said.append)
-    assert said == ["missing program: nonesuch (purpose: a test)"]
-    assert "nonesuch" in caught.value.fix
 
 
 # ---- limits ----------------------------------------------------------------------------------

@@ -11,8 +11,7 @@ import pytest
 from labctl.errors import FAILED, HOST_LACKS, HostLacks
 from labctl.host import packages
 from labctl.host.cgroups import is_pure_v2
-from labctl.image import base_image
-from labctl.image.base_image import BaseImage, get_base, host_mirrors, pull_reason
+from labctl.image.base_image import host_mirrors, pull_reason
 from labctl.image.build import image_from_inspect, node_tag
 from labctl.image.build_log import BuildLog
 from labctl.image.family import load_family, sources
@@ -183,7 +182,7 @@ def test_pure_v2_is_told_from_the_rest(mounts: str, pure: bool) -> None:
     assert is_pure_v2(mounts) is pure
 
 
-def test_the_launcher_installs_the_programs_that_start_a_build(tmp_path: Path) -> None:
+def test_the_programs_that_start_a_build_are_host_requirements(tmp_path: Path) -> None:
     installed = {program for need in packages.table() if need.group == "up" for program in need.programs}
     assert ImageStore(tmp_path).isolated("podman")[0] in installed
 
@@ -196,40 +195,6 @@ def test_pull_reason_is_the_last_cause() -> None:
     )
     assert pull_reason(output) == "no such host"
     assert pull_reason("") == "podman gave no reason"
-
-
-@pytest.fixture
-def packages_only(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """No base in the store, no registry, no mmdebstrap; what is asked to be installed meanwhile."""
-    asked: list[str] = []
-    monkeypatch.setattr(base_image, "local_base", lambda *_, **__: None)
-    monkeypatch.setattr(base_image, "pull", lambda *_: (None, "no such host"))
-    monkeypatch.setattr(base_image, "have_mmdebstrap", lambda: bool(asked))
-    monkeypatch.setattr(packages, "ensure", lambda groups, **_: asked.extend(groups))
-    monkeypatch.setattr(base_image, "from_packages", lambda *_, **__: BaseImage("made", "packages"))
-    return asked
-
-
-def test_the_launcher_has_mmdebstrap_installed_once_it_is_needed(
-    packages_only: list[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("LABCTL_INVOKED_AS", "./lab")
-    for _ in range(2):
-        made = get_base(ImageStore(Path("/nowhere")), load_family("debian"), lambda _: None)
-        assert made == BaseImage("made", "packages")
-    assert packages_only == ["debian"]
-
-
-def test_a_labctl_called_by_itself_installs_nothing_and_says_what_would(
-    packages_only: list[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.delenv("LABCTL_INVOKED_AS", raising=False)
-    with pytest.raises(HostLacks) as caught:
-        get_base(ImageStore(Path("/nowhere")), load_family("debian"), lambda _: None)
-    assert packages_only == []
-    assert "no such host" in caught.value.message
-    assert "mmdebstrap is not installed" in caught.value.details
-    assert caught.value.fix == "labctl doctor --fix (installs mmdebstrap)"
 
 
 def test_mirrors_are_the_hosts_only_for_the_same_release() -> None:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from labctl.host.packages import MORE_PATH
 from labctl.run import Result, run
 
 ROOT = Path(__file__).parents[2]
@@ -20,10 +21,6 @@ ROOT = Path(__file__).parents[2]
 TOOLS = (
     "sh", "env", "sed", "readlink", "dirname", "cksum", "cat", "tail", "mkdir", "rm", "find", "ls", "tr",
     "sort", "flock", "cp", "chmod", "basename",
-)  # fmt: skip
-HOST_PROGRAMS = (
-    "podman", "crun", "conmon", "netavark", "aardvark-dns", "slirp4netns", "nft", "ip", "unshare",
-    "nsenter", "setpriv", "mount", "tar", "ssh",
 )  # fmt: skip
 
 # python -c …: fits or not; -m venv -- DIR: copies itself; -m pip install: makes bin/labctl.
@@ -51,7 +48,7 @@ case "$*" in
         [ -z "$STANDIN_PIP_FAILS" ] || { echo "no matching distribution" >&2; exit 1; }
         printf '#!/bin/sh\nprintf "labctl[%%s]" "$@"\nexit "${STANDIN_LABCTL_RC:-0}"\n' >"${0%/*}/labctl"
         chmod +x "${0%/*}/labctl" ;;
-    "-m pytest"*) log "$*"; exit "${STANDIN_PYTEST_RC:-0}" ;;
+    */ci/*.py*) printf '[%s]' "$@"; exit "${STANDIN_SCRIPT_RC:-0}" ;;
 esac
 """
 
@@ -104,9 +101,9 @@ class Clone:
 @pytest.fixture
 def clone(tmp_path: Path) -> Clone:
     made = Clone(tmp_path)
-    (made.root / "labctl/host").mkdir(parents=True)
+    made.root.mkdir()
     made.bin.mkdir()
-    for name in ("lab", "pyproject.toml", "constraints.txt", "labctl/host/packages.txt"):
+    for name in ("lab", "pyproject.toml", "constraints.txt"):
         shutil.copy2(ROOT / name, made.root / name)
     for tool in TOOLS:
         found = shutil.which(tool)
@@ -114,8 +111,6 @@ def clone(tmp_path: Path) -> Clone:
         (made.bin / tool).symlink_to(found)
     made.put("id", "echo 0")
     made.put("python3", PYTHON)
-    for program in HOST_PROGRAMS:
-        made.put(program)
     return made
 
 
@@ -233,6 +228,11 @@ def test_the_python_named_is_taken(clone: Clone) -> None:
     assert clone.lab("ls", LABCTL_PYTHON=str(clone.bin / "my-python")).stdout == "labctl[ls]"
 
 
+def test_an_incomplete_clone_is_69(clone: Clone) -> None:
+    (clone.root / "pyproject.toml").unlink()
+    assert (clone.lab("ls").rc, clone.log()) == (69, [])
+
+
 # ---- becoming root -------------------------------------------------------------------------
 
 
@@ -283,7 +283,9 @@ def test_no_way_to_root_is_77(clone: Clone) -> None:
     assert clone.log() == []
 
 
-@pytest.mark.parametrize("words", [(), ("--version",), ("up", "--help"), ("completion", "bash")])
+@pytest.mark.parametrize(
+    "words", [(), ("--version",), ("up", "--help"), ("completion", "bash"), ("class", "handout")]
+)
 def test_being_told_something_needs_no_root(clone: Clone, words: tuple[str, ...]) -> None:
     clone.put("id", "echo 1000")
     assert clone.lab(*words).rc == 0
@@ -307,246 +309,63 @@ def test_a_nodes_option_is_not_ours(clone: Clone) -> None:
     assert clone.lab("exec", "node1", "--", "ls", "--help").rc == 77
 
 
-# ---- host packages ---------------------------------------------------------------------------
+# ---- installing Python -----------------------------------------------------------------------
 
-
-def lacking(clone: Clone, program: str, **stand_in: str) -> None:
-    """Take a program away (the real one too: sbin folders are searched) and note what apt-get is told."""
-    table = clone.root / "labctl/host/packages.txt"
-    table.write_text(table.read_text().replace(f"up      {program} ", f"up      {program}-stand-in ", 1))
-    (clone.bin / program).unlink()
-    for name, script in stand_in.items():
-        clone.put(name.replace("_", "-"), script)
-
-
-def apt_get(clone: Clone, *, installs: str = "", knows: bool = True) -> str:
-    lists = clone.base / "lists"
-    if knows:
-        lists.touch()
-    return f"""
-case "$*" in
-    *update*) echo "apt update" >>"$STANDIN_LOG"; : >"{lists}" ;;
-    *--dry-run*) [ -e "{lists}" ] ;;
-    *install*) echo "apt $DEBIAN_FRONTEND $*" >>"$STANDIN_LOG"
-        [ -z "{installs}" ] || cp "{clone.bin}/ip" "{clone.bin}/{installs}" ;;
-esac"""
+MANAGERS = ("apt-get", "dnf", "zypper", "pacman")
 
 
 @pytest.fixture
-def only_apt(clone: Clone) -> Clone:
-    for other in ("dnf", "zypper", "pacman"):
-        if shutil.which(other):
-            pytest.skip(f"this host has {other}: the launcher would take that one")
+def no_python(clone: Clone) -> Clone:
+    """The launcher also searches sbin and /usr/local, where it must find nothing real."""
+    for manager in MANAGERS:
+        if shutil.which(manager, path=os.pathsep.join(MORE_PATH)):
+            pytest.skip(f"the launcher would find this host's {manager}")
+    for name in ("python3", "python3.11", "python3.12", "python3.13", "python3.14"):
+        clone.put(name, "exit 1")
+    clone.put("packaged-python", PYTHON)
     return clone
 
 
-def test_installs_what_is_missing_and_says_so(only_apt: Clone) -> None:
-    lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in"))
-    result = only_apt.lab("up")
-    assert result.stdout == "labctl[up]"
-    assert "conmon-stand-in (container monitor)" in result.stderr
-    (call,) = [line for line in only_apt.log() if line.startswith("apt")]
-    assert call.startswith("apt noninteractive -y --no-install-recommends")
-    assert call.endswith("install conmon")
-    assert call.removeprefix("apt noninteractive ") in result.stderr
-
-
-@pytest.mark.parametrize("words", [("up",), ("image", "load", "node.tar.zst"), ("doctor", "--accept")])
-def test_the_package_managers_output_goes_to_a_log(only_apt: Clone, words: tuple[str, ...]) -> None:
-    lacking(only_apt, "conmon", apt_get="echo Unpacking" + apt_get(only_apt, installs="conmon-stand-in"))
-    result = only_apt.lab(*words)
-    assert result.rc == 0
-    assert "Unpacking" not in result.stderr
-    assert "Unpacking" in (only_apt.root / ".venv-packages.log").read_text()
-
-
 @pytest.mark.parametrize(
-    ("group", "other", "installing"), [("class", "status", "up"), ("exercise", "list", "test")]
+    ("manager", "package"),
+    [("apt-get", "python3.12-venv"), ("dnf", "python3.12"), ("zypper", "python311"), ("pacman", "python")],
 )
-def test_only_the_subcommand_that_creates_labs_installs(only_apt: Clone, group, other, installing) -> None:
-    lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in"))
-    for words, calls in (((other,), 0), ((installing, "argument"), 1)):
-        assert only_apt.lab(group, *words).rc == 0
-        assert sum(line.startswith("apt") for line in only_apt.log()) == calls
+def test_installs_pythons_until_one_fits(no_python: Clone, manager: str, package: str) -> None:
+    install = f'cp "{no_python.bin}/packaged-python" "{no_python.bin}/python3.12"'
+    no_python.put(manager, f'echo Unpacking; case "$*" in *" {package}") {install} ;; esac')
+    result = no_python.lab("ls")
+    assert result.stdout == "labctl[ls]"
+    assert "Unpacking" not in result.stderr
+    assert (no_python.root / ".venv-packages.log").read_text().endswith(f" {package}\nUnpacking\n")
 
 
-def test_a_class_on_incus_needs_its_client_and_no_container_engine(only_apt: Clone) -> None:
-    lacking(only_apt, "conmon", apt_get="exit 100")
-    table = only_apt.root / "labctl/host/packages.txt"
-    table.write_text(table.read_text().replace("incus   incus ", "incus   incus-stand-in "))
-    (only_apt.root / "class.yaml").write_text("roster: roster.csv\nincus:\n  remote: school\n")
-    for words in (("roster.csv", "--incus", "school"), (str(only_apt.root / "class.yaml"),)):
-        result = only_apt.lab("class", "up", *words)
-        assert (result.rc, "incus-client" in result.stderr, "conmon" in result.stderr) == (69, True, False)
-
-
-def test_a_failed_installation_shows_its_reason_and_names_the_log(only_apt: Clone) -> None:
-    lacking(only_apt, "conmon", apt_get="echo 'E: broken mirror'; exit 100")
-    result = only_apt.lab("up")
+def test_a_failed_installation_of_python_shows_its_reason(no_python: Clone) -> None:
+    no_python.put("apt-get", "echo 'E: broken mirror'; exit 100")
+    result = no_python.lab("ls")
     assert result.rc == 69
     assert "E: broken mirror" in result.stderr
-    assert str(only_apt.root / ".venv-packages.log") in result.stderr
 
 
-def test_fetches_the_lists_only_when_they_do_not_know(only_apt: Clone) -> None:
-    lacking(only_apt, "conmon", apt_get=apt_get(only_apt, installs="conmon-stand-in", knows=False))
-    only_apt.lab("up")
-    calls = [line.split()[1] for line in only_apt.log() if line.startswith("apt")]
-    assert calls == ["update", "noninteractive"]
-
-
-def test_a_host_without_podman_gets_what_makes_a_base_along(only_apt: Clone) -> None:
-    """It has no image either, and most likely builds one next."""
-    lacking(only_apt, "podman", apt_get=apt_get(only_apt, installs="podman-stand-in"))
-    only_apt.lab("up")
-    (call,) = [line for line in only_apt.log() if line.startswith("apt")]
-    assert {"podman", "mmdebstrap"} <= set(call.split())
-
-
-@pytest.mark.parametrize(
-    ("manager", "script"),
-    [
-        # Without lists, as in Arch's container images; and one that another zypper keeps waiting.
-        ("pacman", 'case $1 in -Sy) : >"{lists}" ;; *) [ -e "{lists}" ] ;; esac && '),
-        ("zypper", '[ "${{ZYPP_LOCK_TIMEOUT:-0}}" -gt 0 ] && '),
-    ],
-)
-def test_other_managers_are_asked_so_that_they_can_answer(clone: Clone, manager: str, script: str) -> None:
-    if any(map(shutil.which, ("dnf", "zypper", "pacman"))):
-        pytest.skip("this host has one of its own")
-    installs = script.format(lists=clone.base / "lists")
-    lacking(clone, "podman", **{manager: f'{installs}cp "{clone.bin}/ip" "{clone.bin}/podman-stand-in"'})
-    assert clone.lab("up").stdout == "labctl[up]"
-
-
-def test_still_missing_is_69_with_the_command(only_apt: Clone) -> None:
-    lacking(only_apt, "podman", apt_get=apt_get(only_apt))
-    result = only_apt.lab("up")
-    assert result.rc == 69
-    assert result.stdout == ""
-    assert "Fix: apt-get -y" in result.stderr
-
-
-@pytest.mark.parametrize("words", [("up", "--dry-run"), ("up", "--help"), ("down",), ("ls",), ("doctor",)])
-def test_only_what_makes_a_lab_installs(only_apt: Clone, words: tuple[str, ...]) -> None:
-    lacking(only_apt, "podman", apt_get=apt_get(only_apt))
-    assert only_apt.lab(*words).rc == 0
-    assert [line for line in only_apt.log() if line.startswith("apt")] == []
-
-
-def test_no_install_only_says(only_apt: Clone) -> None:
-    lacking(only_apt, "podman", apt_get=apt_get(only_apt))
-    result = only_apt.lab("up", LABCTL_NO_INSTALL="1")
-    assert result.rc == 69
-    assert [line for line in only_apt.log() if line.startswith("apt")] == []
-
-
-def lacking_machines(clone: Clone) -> None:
-    """One row of the group vm, met by a file that lies elsewhere in each distribution, and not here."""
-    table = clone.root / "labctl/host/packages.txt"
-    rows = [line for line in table.read_text().splitlines() if not line.startswith("vm ")]
-    pattern = f"/nonexistent/*|{clone.base}/site*/machines.?y"
-    table.write_text("\n".join([*rows, f"vm {pattern} vm-package - - - runs machines", ""]))
-    (clone.base / "site-12").mkdir()
-    clone.put(
-        "apt-get",
-        f"""case "$*" in
-        *--dry-run*) ;;
-        *install*) echo "apt $*" >>"$STANDIN_LOG"; : >"{clone.base}/site-12/machines.py" ;;
-    esac""",
-    )
-
-
-@pytest.mark.parametrize(
-    ("words", "mode"),
-    [
-        (("up", "--mode", "vm"), ""),
-        (("--mode", "vm", "up"), ""),
-        (("up", "--mode=vm"), ""),
-        (("build", "--lab", "x", "--mode=vm"), ""),
-        (("doctor", "--accept", "--mode=vm"), ""),
-        (("up", "--mode", "container", "--mode", "vm"), "container"),
-        (("up",), "vm"),
-    ],
-)
-def test_machines_programs_are_installed_when_asked_for(
-    only_apt: Clone, words: tuple[str, ...], mode: str
+@pytest.mark.parametrize(("uid", "forbidden"), [("0", "1"), ("1000", "")])
+def test_python_is_installed_only_by_root_and_if_permitted(
+    no_python: Clone, uid: str, forbidden: str
 ) -> None:
-    lacking_machines(only_apt)
-    result = only_apt.lab(*words, LABCTL_MODE=mode)
-    assert result.rc == 0
-    assert [line.split()[-1] for line in only_apt.log() if line.startswith("apt")] == ["vm-package"]
-    only_apt.lab(*words, LABCTL_MODE=mode)  # and the file that is there now counts
-    assert sum(line.startswith("apt") for line in only_apt.log()) == 1
+    no_python.put("apt-get", 'echo apt >>"$STANDIN_LOG"')
+    no_python.put("id", f"echo {uid}")
+    assert (no_python.lab("--version", LABCTL_NO_INSTALL=forbidden).rc, no_python.log()) == (69, [])
 
 
-@pytest.mark.parametrize(
-    ("words", "mode"),
-    [
-        (("up",), ""),
-        (("up", "--mode", "container"), "vm"),
-        (("up", "--dry-run", "--mode", "vm"), ""),
-        (("up", "--lab", "vm"), ""),
-        (("exec", "node1", "--", "up", "--mode", "vm"), ""),
-        (("down", "--mode", "vm"), "vm"),
-        (("image", "ls", "--mode", "vm"), ""),
-    ],
-)
-def test_nobody_else_gets_them(only_apt: Clone, words: tuple[str, ...], mode: str) -> None:
-    lacking_machines(only_apt)
-    assert only_apt.lab(*words, LABCTL_MODE=mode).rc == 0
-    assert [line for line in only_apt.log() if line.startswith("apt")] == []
-
-
-def test_no_machines_without_their_programs(only_apt: Clone) -> None:
-    lacking_machines(only_apt)
-    result = only_apt.lab("up", "--mode", "vm", LABCTL_NO_INSTALL="1")
-    assert result.rc == 69
-    assert "runs machines" in result.stderr
-    assert "install vm-package" in result.stderr
-
-
-# ---- ./lab test --------------------------------------------------------------------------------
-
-
-@pytest.mark.parametrize(
-    ("words", "machines"),
-    [
-        ((), False),
-        (("-x", "--junitxml=x"), False),
-        (("-k", "vm"), True),
-        (("tests/machines",), True),
-        (("release",), True),
-    ],
-)
-def test_lab_test_gets_what_its_tests_need(only_apt: Clone, words: tuple[str, ...], machines: bool) -> None:
-    lacking_machines(only_apt)
-    only_apt.lab("test", *words)
-    asked_for = {word for line in only_apt.log() if line.startswith("apt") for word in line.split()}
-    assert ("vm-package" in asked_for) == machines
+# ---- ./lab test and ./lab messages -------------------------------------------------------------
 
 
 @pytest.mark.parametrize("code", ["0", "1", "5"])
-def test_lab_test_hands_its_words_to_pytest_and_returns_its_code(only_apt: Clone, code: str) -> None:
-    only_apt.put("apt-get", "exit 0")
-    result = only_apt.lab("test", "-k", "a b", STANDIN_PYTEST_RC=code)
-    assert result.rc == int(code)
-    log = only_apt.log()
-    assert log[1].startswith("pip")
-    assert log[1].endswith(".[dev]")
-    assert [line for line in log if line.startswith("-m")] == ["-m pytest -k a b"]
+def test_lab_test_passes_its_words_on_and_returns_the_exit_code(clone: Clone, code: str) -> None:
+    result = clone.lab("test", "-k", "a b", STANDIN_SCRIPT_RC=code)
+    assert (result.rc, result.stdout) == (int(code), f"[{clone.root}/ci/run_tests.py][-k][a b]")
 
 
-@pytest.mark.parametrize("tier", ["release", "all"])
-def test_a_tier_of_lab_test_is_an_option_of_pytest(only_apt: Clone, tier: str) -> None:
-    only_apt.put("apt-get", "exit 0")
-    only_apt.lab("test", tier, "--resume")
-    assert f"-m pytest --{tier} --resume" in only_apt.log()
-
-
-def test_tests_stay_possible_after_another_command(only_apt: Clone) -> None:
-    only_apt.put("apt-get", "exit 0")
-    only_apt.lab("test")
-    only_apt.lab("ls")
-    only_apt.lab("test")
-    assert sum(line.startswith("pip") for line in only_apt.log()) == 1
+@pytest.mark.parametrize("command", ["test", "messages"])
+def test_development_tools_are_added_once_and_kept(clone: Clone, command: str) -> None:
+    for word in ("ls", command, "ls", command):
+        assert clone.lab(word).rc == 0
+    assert [line.split()[-1] for line in clone.log() if line.startswith("pip")] == [".", ".[dev]"]

@@ -1,31 +1,17 @@
-"""./lab speaks the language asked for, by the catalogue of labctl itself."""
+"""./lab speaks the language that labctl would choose."""
 
 from __future__ import annotations
 
-import shutil
+import re
 
 import pytest
 
 from labctl.course.bilingual import HANGUL
 from labctl.language import from_locale
 from tests.unit import test_launcher
-from tests.unit.test_launcher import ROOT, Clone, apt_get, lacking
+from tests.unit.test_launcher import ROOT, Clone
 
-clone, only_apt = test_launcher.clone, test_launcher.only_apt
-
-CATALOGUE = "labctl/locale/ko/LC_MESSAGES/labctl.po"
-
-# ---- as it runs ----------------------------------------------------------------------------
-
-
-@pytest.fixture
-def whole(clone: Clone) -> Clone:
-    """The clone with the catalogue that the launcher reads."""
-    target = clone.root / CATALOGUE
-    target.parent.mkdir(parents=True)
-    shutil.copy2(ROOT / CATALOGUE, target)
-    return clone
-
+clone = test_launcher.clone
 
 LOCALES = [
     {"LC_ALL": "ko_KR.UTF-8"},
@@ -39,9 +25,9 @@ LOCALES = [
 
 
 @pytest.mark.parametrize("locale", LOCALES)
-def test_the_locale_chooses_as_it_does_for_labctl(whole: Clone, locale: dict[str, str]) -> None:
-    whole.env.update(locale)
-    said = whole.lab("ls").stderr
+def test_the_locale_chooses_as_it_does_for_labctl(clone: Clone, locale: dict[str, str]) -> None:
+    clone.env.update(locale)
+    said = clone.lab("ls").stderr
     assert bool(HANGUL.search(said)) == (from_locale(locale) == "ko")
     assert ("creating" in said) == (from_locale(locale) == "en")
 
@@ -58,25 +44,23 @@ def test_the_locale_chooses_as_it_does_for_labctl(whole: Clone, locale: dict[str
     ],
 )
 def test_what_is_asked_for_comes_before_the_locale(
-    whole: Clone, words: tuple[str, ...], asked: str, locale: str, korean: bool
+    clone: Clone, words: tuple[str, ...], asked: str, locale: str, korean: bool
 ) -> None:
-    result = whole.lab(*words, LABCTL_LANG=asked, LC_ALL=locale)
+    result = clone.lab(*words, LABCTL_LANG=asked, LC_ALL=locale)
     assert bool(HANGUL.search(result.stderr)) == korean
     assert result.stdout == "".join(f"labctl[{word}]" for word in words)
 
 
-def test_what_is_missing_is_told_in_korean_with_the_command(whole: Clone, only_apt: Clone) -> None:
-    lacking(only_apt, "podman", apt_get=apt_get(only_apt))
-    result = only_apt.lab("up", LABCTL_LANG="ko")
-    assert result.rc == 69
-    assert "lab:   podman-stand-in (컨테이너 엔진)" in result.stderr
-    assert "해결: apt-get -y" in result.stderr
-    for line in result.stderr.splitlines():
-        assert HANGUL.search(line) or line.startswith("lab: apt-get "), line
+def test_a_failure_is_explained_in_korean(clone: Clone) -> None:
+    result = clone.lab("up", LABCTL_LANG="ko", STANDIN_PIP_FAILS="1")
+    messages = [line for line in result.stderr.splitlines() if line.startswith("lab: ")]
+    assert messages[-1] == f"lab: 해결: {clone.root}/lab up"
+    assert all(map(HANGUL.search, messages))
 
 
-def test_a_clone_without_the_catalogue_speaks_english(clone: Clone) -> None:
-    assert not (clone.root / CATALOGUE).exists()
-    result = clone.lab("ls", LABCTL_LANG="ko")
-    assert result.stdout == "labctl[ls]"
-    assert "creating" in result.stderr
+def test_every_message_has_korean() -> None:
+    """Except for commands, which start with a variable."""
+    script = (ROOT / "lab").read_text(encoding="utf-8").replace("\\\n", "")
+    messages = re.findall(r'\b(?:say|die \d+) "(?!\$\*|\$self|LABCTL_).*', script)
+    assert messages
+    assert [message for message in messages if not HANGUL.search(message)] == []

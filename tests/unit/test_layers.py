@@ -100,7 +100,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "web": (("labctl.web",), ("api", "text", "errors", "context", "paths", "files")),
     "classroom": (
         ("labctl.classroom",),
-        ("api", "web", "yamlfile", "text", "errors", "context", "run", "wait", "paths", "packaged", "files"),
+        ("api", "web", "yamlfile", "host", *GROUND),
     ),
     "cli": (
         ("labctl.cli", "labctl.__main__"),

@@ -13,7 +13,6 @@ from labctl.api.course.results import Started
 from labctl.api.course.session import Course
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
-from labctl.host import packages
 
 
 class AttemptState(Result):
@@ -54,12 +53,7 @@ def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
 
 
 @operation
-def start_anywhere(course: Course, name: str | None, *, reset: bool, install: bool) -> Started:
-    """Start an exercise, if necessary in the second lab that the course offers.
-
-    install: first install the host's packages for virtual machines, as `./lab up --mode vm` does.
-    """
+def start_anywhere(course: Course, name: str | None, *, reset: bool) -> Started:
+    """Start an exercise, if necessary in the second lab that the course offers."""
     offer = course.offer(name, reset=reset)
-    if offer and offer.machines and install:
-        packages.ensure(["vm"], on_line=course.context.say)
     return course.start(name, reset=reset, other_lab=offer.lab if offer else None)

@@ -24,6 +24,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import Fingerprint
 from labctl.description.load import load_lab
 from labctl.errors import Cancelled, LabError
+from labctl.host import vm_needs
 from labctl.lab.options import Mode, Storage
 from labctl.lab.snapshots.starts import STARTS
 from labctl.text import Text
@@ -148,6 +149,8 @@ class ExerciseTester:
             self.context.say(Text("starting the temporary lab {lab}", lab=handle.name))
             self._removal.enter_context(removed_on_exit(handle))
             try:
+                if options.get("mode") == "vm" and self._choice.mode != "vm":
+                    vm_needs.require()  # `up` would install QEMU, which the user has not asked for
                 up(handle, **options, until=STARTS[exercise.start].value)
                 progress.update(handle.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
             except LabError as error:

@@ -11,6 +11,7 @@ import shlex
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from labctl import console
@@ -54,7 +55,7 @@ def install_browser() -> None:
 def install_packages(arguments: Sequence[str]) -> None:
     """Raises HostLacks if no lab can run. Without one of the other programs, only some tests fail."""
     packages.install_missing(["up"])
-    for install in (lambda: packages.install_missing(optional_groups(arguments)), install_browser):
+    for install in (partial(packages.install_missing, optional_groups(arguments)), install_browser):
         try:
             install()
         except LabError as error:

@@ -22,6 +22,7 @@ from labctl.course.fingerprint import Fingerprint
 from labctl.description.load import load_lab
 from labctl.description.model import Lab as Description
 from labctl.errors import Cancelled, LabError
+from labctl.host import vm_needs
 from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
 from labctl.paths import DEFAULT_LAB
@@ -91,6 +92,8 @@ class ExerciseTester:
         """Start the lab for this exercise if necessary. Raises LabError."""
         options = self._choice.options_for(exercise)
         try:
+            if options.get("mode") == "vm" and self._choice.mode != "vm":
+                vm_needs.require()  # `up` would install QEMU, which the user has not asked for
             is_new = self._temporary.provide(options, until=STARTS[exercise.start].value)
         except LabError as error:
             if self._lab.name in error.fix:  # the lab will be gone when the user reads it

@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.agents.agent import Agent
 from labctl.agents.environment import Host
 from labctl.agents.metadata import PROMOTED, SUCCESS
-from labctl.agents.observation import Observation, observe
+from labctl.agents.observation import AgentResourceState, observe
 from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
 from labctl.cluster.removal import removal_command
 from labctl.deadline import Deadline
@@ -51,19 +51,19 @@ class Cluster:
     def wait(
         self,
         what: str,
-        condition: Callable[[Observation], object],
+        condition: Callable[[AgentResourceState], object],
         *,
         timeout: float = 0,
         tolerated: Collection[str] = (),
         final: bool = False,
-    ) -> Observation:
+    ) -> AgentResourceState:
         """Wait for a state. Raises ActionFailed at once if an action fails that is not tolerated.
 
         final: the scheduler must also have nothing left to do for the resource.
         """
-        last: Observation | None = None
+        last: AgentResourceState | None = None
 
-        def reached() -> Observation | None:
+        def reached() -> AgentResourceState | None:
             nonlocal last
             last = observe(self.agent.engine, [host.name for host in self.hosts], schedule=final)
             if last is None:
@@ -85,7 +85,7 @@ class Cluster:
         self.source = found.source if found.source in healthy or not healthy else healthy[0]
         return found
 
-    def _raise_failures(self, now: Observation, tolerated: Collection[str]) -> None:
+    def _raise_failures(self, now: AgentResourceState, tolerated: Collection[str]) -> None:
         for one in now.failures:
             if one.task not in tolerated:
                 raise ActionFailed(_describe(one), details=one.reason)
@@ -102,7 +102,7 @@ class Cluster:
         """The time for which Pacemaker may wait for the agent during a recovery."""
         return 2 * sum(self.agent.metadata.actions.get(action, 0) for action in ACTIONS)
 
-    def observe(self) -> Observation:
+    def observe(self) -> AgentResourceState:
         """The current state. After a failed stop, a node may be in the middle of being fenced."""
         return self.wait(
             Text("the cluster to respond"), lambda _: True, timeout=FENCING_SECONDS, tolerated=ACTIONS
@@ -110,7 +110,7 @@ class Cluster:
 
     def settle(
         self, *, without: Host | None = None, promoted: bool = True, tolerated: Collection[str] = ()
-    ) -> Observation:
+    ) -> AgentResourceState:
         """Wait until all instances run in their roles, and Pacemaker's monitor has confirmed each."""
         configuration = self.agent.configuration
         nodes = [host.uname for host in self.hosts if host != without]
@@ -133,7 +133,7 @@ class Cluster:
             advice = Text("An agent sets it with `crm_attribute --promotion --update SCORE`.")
             raise ActionFailed(problem, details=advice) from error
 
-    def await_successor(self, now: Observation) -> None:
+    def await_successor(self, now: AgentResourceState) -> None:
         """Wait until an unpromoted instance could take over. A replica may first have to catch up."""
         if now.promoted and (others := set(now.nodes) - set(now.promoted)):
             self.await_score(
@@ -190,7 +190,7 @@ class Cluster:
             tolerated=ACTIONS,
         )
 
-    def stop(self) -> Observation:
+    def stop(self) -> AgentResourceState:
         """Stop the resource if it exists, whatever has failed, and wait for nodes that this fences."""
         now = self.observe()
         if not now.configured:
@@ -201,7 +201,7 @@ class Cluster:
             Text("the cluster to stop the resource"), lambda now: all(each.blocked for each in now.active)
         )
 
-    def delete(self, stopped: Observation) -> None:
+    def delete(self, stopped: AgentResourceState) -> None:
         """Delete the resource with its constraints and history. stopped: the result of stop().
 
         Pacemaker would stop a deleted clone without its options and notifications.
@@ -218,7 +218,9 @@ class Cluster:
     def remove(self) -> None:
         self.delete(self.stop())
 
-    def _await_members(self, what: str, condition: Callable[[Observation], bool]) -> Observation:
+    def _await_members(
+        self, what: str, condition: Callable[[AgentResourceState], bool]
+    ) -> AgentResourceState:
         members = {host.uname for host in self.hosts}
         return self.wait(
             what,

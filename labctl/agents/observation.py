@@ -43,7 +43,7 @@ class Attribute:
 
 
 @dataclass(frozen=True)
-class Observation:
+class AgentResourceState:
     """source: the lab node that answered.
 
     scheduled: the actions that the scheduler still wants for the resource, if they were asked for.
@@ -167,7 +167,7 @@ def is_promoted(instance: Resource) -> bool:
     return instance.role in PROMOTED and instance.pending in ("", "Monitoring")
 
 
-def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> Observation | None:
+def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> AgentResourceState | None:
     """Ask these lab nodes in turn, until one with quorum answers."""
     script = SCHEDULE + QUERY if schedule else QUERY
     for name in names:
@@ -178,13 +178,13 @@ def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> 
     return None
 
 
-def parse_observation(source: str, text: str) -> Observation | None:
+def parse_observation(source: str, text: str) -> AgentResourceState | None:
     simulation, _, text = text.rpartition(SCHEDULE_SEPARATOR)
     status, _, configuration = text.partition(SEPARATOR)
     view, cib = parse_crm_mon(status.strip()), parse(configuration.strip())
     if not (view and view.quorate) or cib is None:
         return None
-    return Observation(source, view, cib, _scheduled(simulation))
+    return AgentResourceState(source, view, cib, _scheduled(simulation))
 
 
 def _scheduled(simulation: str) -> tuple[str, ...]:

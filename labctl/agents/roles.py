@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from labctl.agents.agent import output
 from labctl.agents.environment import Host
 from labctl.agents.metadata import NOT_CONFIGURED
-from labctl.agents.observation import Observation, is_promoted
+from labctl.agents.observation import AgentResourceState, is_promoted
 from labctl.agents.standalone import refuse, repeat_failed
 from labctl.agents.steps import Outcome, Skipped, Steps
 from labctl.errors import ActionFailed
@@ -60,7 +60,7 @@ class Roles:
     def recover(self) -> Outcome:
         return self.steps.fail(next(each for each in self._settle().active if is_promoted(each)))
 
-    def _settle(self) -> Observation:
+    def _settle(self) -> AgentResourceState:
         if self.steps.agent.configuration.mode != "promotable":
             raise Skipped(Text("the resource is not a promotable clone"))
         return self.steps.cluster.settle()

@@ -18,7 +18,7 @@ from labctl.agents.cluster import FENCING_SECONDS, Cluster
 from labctl.agents.environment import PROBE, Host
 from labctl.agents.metadata import NOT_RUNNING, RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.notifications import Notification
-from labctl.agents.observation import Observation, is_promoted
+from labctl.agents.observation import AgentResourceState, is_promoted
 from labctl.agents.resource import Mode
 from labctl.agents.standalone import Refused, describe_refusal, mode_name, validate
 from labctl.bubble.switch import switch
@@ -242,10 +242,10 @@ class Steps:
     def _least_important(self) -> Resource:
         return min(self.cluster.settle().active, key=is_promoted)
 
-    def _only_node(self, now: Observation) -> str | None:
+    def _only_node(self, now: AgentResourceState) -> str | None:
         return self.cluster.host(now.nodes[0]).name if len(now.nodes) == 1 else None
 
-    def _require_stopped(self, now: Observation) -> None:
+    def _require_stopped(self, now: AgentResourceState) -> None:
         """Probe the resource on the nodes that must not run it."""
         for host in self.cluster.hosts:
             for instance in self.agent.configuration.instance_ids if host.uname not in now.nodes else ():

@@ -9,7 +9,7 @@ from pydantic import Field
 
 from labctl.api.result import Message, Result
 from labctl.checks.timeline import sentence
-from labctl.probe.facts import Event
+from labctl.probe.facts import LogEvent
 
 HISTORY_SECONDS = 6 * 3600.0  # half a day of a course
 
@@ -24,7 +24,7 @@ class ClusterEvent(Result):
     message: Message
 
     @classmethod
-    def of(cls, event: Event) -> Self:
+    def of(cls, event: LogEvent) -> Self:
         return cls(
             time=datetime.fromtimestamp(event.at, UTC).isoformat(timespec="milliseconds"),
             kind=event.kind,

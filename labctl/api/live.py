@@ -11,7 +11,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.live_state import live_state
 from labctl.checks.failovers import describe, failovers
 from labctl.context import cancellation
-from labctl.lab.watch.observer import Observation, Observer
+from labctl.lab.watch.observer import Observer, WatchedLab
 
 TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes
 MIN_PAUSE_SECONDS = 0.05
@@ -25,7 +25,7 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
     The lab need not exist, and may be stopped, restored or removed meanwhile.
     """
     cancel = cancellation()
-    last: Observation | None = None
+    last: WatchedLab | None = None
     timeline: results.Timeline | None = None
     with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
         while True:
@@ -43,11 +43,11 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
 
 def unobservable(name: str, problem: str) -> results.Update:
     """An update for the time after watch() has failed."""
-    seen = Observation(exists=True, problem=problem)
+    seen = WatchedLab(exists=True, problem=problem)
     return results.Update(state=live_state(name, seen), timeline=_timeline(seen))
 
 
-def _timeline(seen: Observation) -> results.Timeline:
+def _timeline(seen: WatchedLab) -> results.Timeline:
     resources = (one for _, sides in seen.clusters for side in sides for one in side.view.resources)
     devices = {one.id for one in resources if one.fences}
     outside = seen.machines.keys() - {

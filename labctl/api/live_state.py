@@ -15,7 +15,7 @@ from labctl.engine.base import State
 from labctl.faults.record import ActiveFault
 from labctl.lab.status import LabState, machine_state, member_state
 from labctl.lab.watch.feed import NodeReport
-from labctl.lab.watch.observer import Observation
+from labctl.lab.watch.observer import WatchedLab
 from labctl.probe.facts import Corosync, Resource
 from labctl.storage.base import NONE, PORT
 from labctl.storage.saveconfig import stable_path
@@ -23,7 +23,7 @@ from labctl.storage.saveconfig import stable_path
 MAX_FENCE_ACTIONS = 20
 
 
-def live_state(name: str, seen: Observation) -> results.LiveState:
+def live_state(name: str, seen: WatchedLab) -> results.LiveState:
     lab = seen.known.lab if seen.known else None
     clusters = [_cluster(roster, sides, seen, _name(roster, seen)) for roster, sides in seen.clusters]
     nodes = [_node(node, seen) for node in lab.nodes] if lab else []
@@ -44,7 +44,7 @@ def live_state(name: str, seen: Observation) -> results.LiveState:
 
 
 def _health(
-    seen: Observation, nodes: Sequence[results.LiveNode], clusters: Sequence[results.LiveCluster]
+    seen: WatchedLab, nodes: Sequence[results.LiveNode], clusters: Sequence[results.LiveCluster]
 ) -> LabState:
     """With the meanings of `status`."""
     if not nodes:
@@ -64,17 +64,17 @@ def _health(
     return "up"
 
 
-def _name(roster: Roster, seen: Observation) -> str:
+def _name(roster: Roster, seen: WatchedLab) -> str:
     """The cluster's own name. Its first machine tells it from another cluster of that name."""
     twins = [other for other, _ in seen.clusters if other.name == roster.name]
     return roster.name if len(twins) == 1 else f"{roster.name} ({roster.lab.nodes[0].name})"
 
 
-def _power(node: NodeSpec, seen: Observation) -> State:
+def _power(node: NodeSpec, seen: WatchedLab) -> State:
     return machine_state(seen.machines, node.name) if seen.running else State.OFF
 
 
-def _node(node: NodeSpec, seen: Observation) -> results.LiveNode:
+def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
     roster = next((one for one, _ in seen.clusters if one.entry(node.name)), None)
     entry, report = roster and roster.entry(node.name), seen.reports.get(node.name)
     return results.LiveNode(
@@ -93,7 +93,7 @@ def _node(node: NodeSpec, seen: Observation) -> results.LiveNode:
     )
 
 
-def _networks(lab: Lab, seen: Observation) -> list[results.LiveNetwork]:
+def _networks(lab: Lab, seen: WatchedLab) -> list[results.LiveNetwork]:
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
         if report := seen.reports.get(node.name):
             return "up" if report.interfaces.get(interface) else "down"
@@ -114,7 +114,7 @@ def _networks(lab: Lab, seen: Observation) -> list[results.LiveNetwork]:
     ]
 
 
-def _cluster(roster: Roster, sides: Sequence[Partition], seen: Observation, name: str) -> results.LiveCluster:
+def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name: str) -> results.LiveCluster:
     return results.LiveCluster(
         name=name,
         configured=roster.found,
@@ -200,7 +200,7 @@ def _votes(corosync: Corosync) -> results.Votes:
     )
 
 
-def _storage(lab: Lab, seen: Observation) -> results.LiveStorage:
+def _storage(lab: Lab, seen: WatchedLab) -> results.LiveStorage:
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)

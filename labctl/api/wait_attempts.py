@@ -33,7 +33,7 @@ class NotYet(Exception):
 
 
 @dataclass(frozen=True)
-class Observation:
+class WaitAttempt:
     """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
 
     engine: Engine
@@ -69,7 +69,7 @@ class Observation:
 
 
 def repeat(
-    lab: LabHandle, what: Text, attempt: Callable[[Observation], T], timeout: float | None
+    lab: LabHandle, what: Text, attempt: Callable[[WaitAttempt], T], timeout: float | None
 ) -> tuple[T, float]:
     """Repeat the attempt until it no longer raises NotYet; its result, and the seconds that took."""
     lab.require_running()
@@ -81,7 +81,7 @@ def repeat(
             lab.require_running()
             try:
                 on = {name for name, machine in engine.observe().items() if machine.state is State.ON}
-                return (attempt(Observation(engine, description, on)),)
+                return (attempt(WaitAttempt(engine, description, on)),)
             except NotYet as found:
                 seen = found.args[0]
             except LabError as error:  # a node may lose power during a command

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
-from labctl.api.wait_attempts import NotYet, Observation, repeat
+from labctl.api.wait_attempts import NotYet, WaitAttempt, repeat
 from labctl.checks.resource_state import find, short
 from labctl.checks.roster import Roster, find_machine, roster_of
 from labctl.cluster import state
@@ -90,7 +90,7 @@ def wait_for_resource(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
         )
 
-    def attempt(now: Observation) -> list[str]:
+    def attempt(now: WaitAttempt) -> list[str]:
         roster, view = _cluster_with(now, resource)
         nodes = _nodes_in_state(roster, view, find(view, resource), state)
         if (wanted and wanted not in nodes) or avoided in nodes:
@@ -106,7 +106,7 @@ def wait_for_resource(
     return ResourceWaited(lab=lab.name, seconds=seconds, resource=resource, state=state, nodes=nodes)
 
 
-def _cluster_with(now: Observation, resource: str) -> tuple[Roster, ClusterView]:
+def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]:
     """The cluster that has this resource, and its status; if several do, one that runs it."""
     views, problem = [], None
     for roster in now.clusters:
@@ -182,7 +182,7 @@ def _was_added(lab: LabHandle, node: NodeSpec) -> bool:
         return roster_of(current_rosters(engine, lab.description()), node.name) is not None
 
 
-def _require_node_state(now: Observation, node: NodeSpec, wanted: NodeState) -> None:
+def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
     if wanted != "offline" and node.name not in now.on:
         raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
@@ -196,7 +196,7 @@ def _require_node_state(now: Observation, node: NodeSpec, wanted: NodeState) -> 
         await_pcsd(now.engine.node(node.name), ASK_SECONDS)
 
 
-def _membership(now: Observation, machine: str, *, confirmed: bool) -> str:
+def _membership(now: WaitAttempt, machine: str, *, confirmed: bool) -> str:
     """A machine's state in its cluster; "offline" if it is in none.
 
     confirmed: by the member itself, because the others may still list one that has just rebooted.
@@ -223,7 +223,7 @@ def _membership(now: Observation, machine: str, *, confirmed: bool) -> str:
 def wait_for_quorum(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until every cluster of the lab has quorum and a DC."""
 
-    def attempt(now: Observation) -> None:
+    def attempt(now: WaitAttempt) -> None:
         for roster in now.clusters:
             if not now.view(roster).quorate:
                 raise NotYet(Text("cluster {name} has no quorum", name=roster.name))
@@ -235,7 +235,7 @@ def wait_for_quorum(lab: LabHandle, *, timeout: float | None = None) -> Waited:
 def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     """Wait until no cluster of the lab has an action to run."""
 
-    def attempt(now: Observation) -> None:
+    def attempt(now: WaitAttempt) -> None:
         for roster in now.clusters:
             now.view(roster)
             if not (roster.reference and is_idle(now.engine.node(roster.reference))):

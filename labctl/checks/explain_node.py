@@ -12,7 +12,7 @@ from labctl.checks.result import CheckResult
 from labctl.checks.roster import roster_of, rosters
 from labctl.checks.timeline import concerning, last_fencing
 from labctl.description.model import Lab, NodeSpec
-from labctl.probe.facts import Event, Facts, ProbeFailure
+from labctl.probe.facts import Facts, LogEvent, ProbeFailure
 from labctl.text import Text
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
@@ -26,11 +26,11 @@ class Answer:
     name: str
     runs_on: tuple[str, ...]
     lines: tuple[tuple[str, str], ...]
-    events: tuple[Event, ...] = ()
+    events: tuple[LogEvent, ...] = ()
 
 
 def of_node(
-    lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[Event]
+    lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[LogEvent]
 ) -> Answer:
     """Explain a machine's state in its cluster, the root causes of its problems, and its last fencing."""
     roster, own = roster_of(rosters(lab, facts), node.name), facts.get(node.name)

@@ -14,7 +14,7 @@ from pydantic import Field
 
 from labctl.checks.timeline import sentence
 from labctl.deadline import scaled
-from labctl.probe.facts import Event
+from labctl.probe.facts import LogEvent
 from labctl.result_model import Message, Result
 from labctl.text import Text
 
@@ -54,10 +54,10 @@ class Failover(Result):
 class _Episode:
     """The events from a cause, or from the start of a transition, until the cluster is idle."""
 
-    events: list[Event] = field(default_factory=list)
+    events: list[LogEvent] = field(default_factory=list)
     done: bool = False
 
-    def of(self, kinds: Container[str]) -> list[Event]:
+    def of(self, kinds: Container[str]) -> list[LogEvent]:
         return [event for event in self.events if event.kind in kinds]
 
     @property
@@ -75,14 +75,14 @@ class _Episode:
             UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS, pace
         )
 
-    def is_superseded_by(self, event: Event) -> bool:
+    def is_superseded_by(self, event: LogEvent) -> bool:
         """Whether a cause follows an ordinary transition, or a fault that the cluster has not noticed."""
         if event.kind not in CAUSES:
             return False
         later = event.at > self.events[0].at + SAME_CAUSE_SECONDS
         return not self.of(CAUSES | DETECTIONS) or (self.is_undetected and later)
 
-    def is_ended_by(self, event: Event) -> bool:
+    def is_ended_by(self, event: LogEvent) -> bool:
         if event.kind in ("healed", "thawed"):
             return self.is_undetected
         minority = {one.about for one in self.of({"quorum-lost"})}
@@ -92,7 +92,7 @@ class _Episode:
 
 
 def failovers(
-    events: Sequence[Event], now: float, *, ignored: Container[str] = (), pace: float = 1.0
+    events: Sequence[LogEvent], now: float, *, ignored: Container[str] = (), pace: float = 1.0
 ) -> list[Failover]:
     """The failovers and resource moves in these events, oldest first. ignored: e.g. the fence devices."""
     relevant = [one for one in events if not (one.kind in RESULTS and one.about in ignored)]
@@ -100,7 +100,7 @@ def failovers(
     return [one for one in found if one]
 
 
-def describe(event: Event) -> str:
+def describe(event: LogEvent) -> str:
     """Like timeline.sentence(), for the host's events too."""
     own = {
         "fault": Text("fault injected: {fault}", fault=event.task),
@@ -113,7 +113,7 @@ def describe(event: Event) -> str:
     return own.get(event.kind) or sentence(event)
 
 
-def _episodes(events: Sequence[Event], now: float, pace: float) -> Iterator[_Episode]:
+def _episodes(events: Sequence[LogEvent], now: float, pace: float) -> Iterator[_Episode]:
     current = None
     for event in events:
         if current and (current.has_expired(event.at, pace) or current.is_superseded_by(event)):
@@ -140,7 +140,9 @@ def _failover(episode: _Episode) -> Failover | None:
         start, cause = first.at, describe(first)
     else:
         return None
-    ends: dict[PhaseKind, Event] = {RESULTS[one.kind]: one for one in episode.of(RESULTS) if one.at >= start}
+    ends: dict[PhaseKind, LogEvent] = {
+        RESULTS[one.kind]: one for one in episode.of(RESULTS) if one.at >= start
+    }
     if first and first.kind in CAUSES and (detections := episode.of(DETECTIONS)):
         ends["detect"] = detections[0]
     phases, reached = [], 0.0
@@ -156,7 +158,7 @@ def _failover(episode: _Episode) -> Failover | None:
     return Failover(start=start, cause=cause, done=episode.done, seconds=reached, phases=phases)
 
 
-def _moved(episode: _Episode) -> Event | None:
+def _moved(episode: _Episode) -> LogEvent | None:
     """The last start or promotion of a resource that has left another node."""
     left = {one.about: one.node for one in episode.of({"stopped", "demoted"})}
     arrivals = reversed(episode.of({"started", "promoted"}))

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from labctl.checks.resource_state import short
-from labctl.probe.facts import OF_NODES, Event
+from labctl.probe.facts import OF_NODES, LogEvent
 from labctl.text import Text
 
 # Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
@@ -21,7 +21,7 @@ REASONS = {
 }
 
 
-def sentence(event: Event) -> str:
+def sentence(event: LogEvent) -> str:
     """Describe an event in one sentence."""
     values = {
         "about": short(event.about) if event.kind in OF_NODES else event.about,
@@ -55,7 +55,7 @@ def why_fenced(reason: str) -> str:
     return REASONS.get(reason, reason)
 
 
-def concerning(events: Sequence[Event], name: str, also: Sequence[str] = ()) -> list[Event]:
+def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) -> list[LogEvent]:
     """The events that concern a resource or node. also: further names of it."""
     wanted = {name, *also}
     return [
@@ -65,7 +65,7 @@ def concerning(events: Sequence[Event], name: str, also: Sequence[str] = ()) -> 
     ]
 
 
-def last_fencing(events: Sequence[Event], host: str) -> tuple[Event, str] | None:
+def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] | None:
     """When a node was last fenced, and why: the decision before it, or who asked for it."""
     fenced = [event for event in events if (event.kind, event.about) == ("fenced", host)]
     if not fenced:

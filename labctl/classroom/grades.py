@@ -12,7 +12,7 @@ from labctl.api.course.teaching import course_timetable
 from labctl.api.handle import operation
 from labctl.classroom import process
 from labctl.classroom.labs import place_of
-from labctl.classroom.place import Observation, Place
+from labctl.classroom.place import Place, PlacedLab
 from labctl.classroom.record import Store, Student
 from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
@@ -21,7 +21,7 @@ from labctl.errors import ActionFailed, HostLacks
 from labctl.text import Text
 from labctl.web.protocol import Problem
 
-Survey = tuple[Mapping[str, Observation], Problem | None]
+Survey = tuple[Mapping[str, PlacedLab], Problem | None]
 
 
 @operation
@@ -44,14 +44,14 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
         students=[
-            _status(record.lab_of(one), one, observed.get(one.id, Observation("unknown")), context)
+            _status(record.lab_of(one), one, observed.get(one.id, PlacedLab("unknown")), context)
             for one in record.enrolled
         ],
         problem=problem,
     )
 
 
-def _status(lab: str, student: Student, observed: Observation, context: Context) -> StudentStatus:
+def _status(lab: str, student: Student, observed: PlacedLab, context: Context) -> StudentStatus:
     export = progress.record(context, lab)
     name = progress.current_exercise(export) or ""
     attempt = export.exercises.get(name)

@@ -10,7 +10,7 @@ from labctl.api.handle import operation
 from labctl.api.lab import Lab
 from labctl.classroom import capacity, class_file, process
 from labctl.classroom.labs import place_of
-from labctl.classroom.place import Observation, outcome
+from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
 from labctl.classroom.results import ClassStarted, Link, Links, Outcome, Outcomes
 from labctl.context import Context
@@ -70,7 +70,7 @@ def up(
     return ClassStarted(name=record.name, dry_run=dry_run, students=students, links=given)
 
 
-def _with_step(result: Outcome, found: Observation | None) -> Outcome:
+def _with_step(result: Outcome, found: PlacedLab | None) -> Outcome:
     if found and found.state == "lost":
         return result.model_copy(update={"step": "recover", "copied": found.copied})
     return result.model_copy(update={"step": "start"}) if found else result

@@ -14,7 +14,7 @@ from starlette.types import Receive, Scope, Send
 from labctl.api.lab import Lab
 from labctl.api.ls import states
 from labctl.classroom import capacity
-from labctl.classroom.place import CPUS_PER_START, Observation, Page, Place
+from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
 from labctl.classroom.record import ClassRecord, Student, new_token
 from labctl.classroom.results import LabState, Outcome
 from labctl.classroom.tasks import LabSpec, Remove, Start, Task
@@ -49,11 +49,11 @@ class LocalPage:
 
 
 class ThisHost(Place):
-    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+    def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         running = states(current())
-        return {one.id: Observation(_state(one, running.get(record.lab_of(one)))) for one in record.enrolled}
+        return {one.id: PlacedLab(_state(one, running.get(record.lab_of(one)))) for one in record.enrolled}
 
-    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+    def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         if overcommit:
             return
         nodes, found = capacity.nodes(record), [one.state for one in pending.values()]
@@ -62,7 +62,7 @@ class ThisHost(Place):
         capacity.require_memory(len(found) - found.count("starting"), nodes * capacity.NODE_MEMORY, [memory])
         capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [disk])
 
-    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
         """The first lab starts alone: it builds the image and decides the family for all."""
         record, on_event = self.store.load(), current().on_event
         rest = [one for one in record.enrolled if one.id in pending]

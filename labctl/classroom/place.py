@@ -23,7 +23,7 @@ CPUS_PER_START = 2  # a starting lab keeps two busy; more at once would only run
 
 
 @dataclass(frozen=True)
-class Observation:
+class PlacedLab:
     """host: the Incus member.  copied: the time of the state in the latest usable copy."""
 
     state: LabState
@@ -46,19 +46,19 @@ class Place(ABC):
         self.store = store
 
     @abstractmethod
-    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+    def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """By the id of each enrolled student."""
 
-    def pending(self, record: ClassRecord) -> dict[str, Observation]:
+    def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """The students whose labs have to be started."""
         return {key: one for key, one in self.observe(record).items() if one.state != "running"}
 
     @abstractmethod
-    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+    def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         """Raises HostLacks if these students' labs cannot be started."""
 
     @abstractmethod
-    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
         """Start these students' labs, and mark the students as ready."""
 
     @abstractmethod

@@ -11,7 +11,7 @@ from labctl.checks.timeline import sentence
 from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import Observation, silent
+from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
 from labctl.errors import LabError
@@ -25,7 +25,7 @@ Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resou
 
 
 def problems(
-    env: ExerciseEnv, observed: Observation, check: EventsCheck, members: Sequence[str]
+    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
 ) -> list[str]:
     """members: the nodes that can be asked for the CIB."""
     programs = {one.program for one in (*check.happened, *check.never) if one.program}
@@ -59,7 +59,7 @@ def _filled(env: ExerciseEnv, pattern: EventPattern) -> EventPattern:
     )
 
 
-def _node_names(observed: Observation, node: str) -> Mapping[int, str]:
+def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     """Names by corosync's id: as configured on the node, and for removed nodes as the lab has them."""
     facts = observed.facts[node]
     nodelist = facts.corosync.nodelist if isinstance(facts, NodeFacts) and facts.corosync else {}

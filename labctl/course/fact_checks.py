@@ -32,7 +32,7 @@ MAX_PROBLEMS = 4
 
 
 @dataclass(frozen=True)
-class Observation:
+class ExerciseFacts:
     """The facts of a lab at one moment.
 
     nodes: those of the exercise.  units: the family's systemd units by logical name.
@@ -57,7 +57,7 @@ class PointResult(CheckResult):
     task: int | None = None
 
 
-def result(observed: Observation, check: BaseCheck, node: str | None, problems: list[str]) -> PointResult:
+def result(observed: ExerciseFacts, check: BaseCheck, node: str | None, problems: list[str]) -> PointResult:
     """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
     point = check.point.text
     if not problems:
@@ -81,7 +81,7 @@ def skipped(check: BaseCheck, reason: str) -> PointResult:
     return PointResult(check.id, None, Status.SKIPPED, reason, expected=check.point.text, task=check.task)
 
 
-def silent(observed: Observation, node: str) -> str:
+def silent(observed: ExerciseFacts, node: str) -> str:
     """Why a node has no facts; "" if it responded."""
     facts = observed.facts.get(node)
     if isinstance(facts, NodeFacts):
@@ -90,13 +90,13 @@ def silent(observed: Observation, node: str) -> str:
     return Text("{node} does not answer: {reason}", node=node, reason=reason)
 
 
-def _is_off(observed: Observation, node: str | None) -> bool:
+def _is_off(observed: ExerciseFacts, node: str | None) -> bool:
     """Whether the node must be powered on before anything else can work."""
     facts = observed.facts.get(node) if node else None
     return isinstance(facts, ProbeFailure) and facts.state == State.OFF
 
 
-def judge(observed: Observation, check: FactCheck) -> list[PointResult]:
+def judge(observed: ExerciseFacts, check: FactCheck) -> list[PointResult]:
     """Evaluate a check: one result for each node, or a single one (node None) for the lab."""
     if isinstance(check, ClusterCheck):
         return [result(observed, check, None, list(_cluster(observed, check)))]
@@ -114,7 +114,7 @@ def judge(observed: Observation, check: FactCheck) -> list[PointResult]:
     return results
 
 
-def _of_node(observed: Observation, check: FactCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
+def _of_node(observed: ExerciseFacts, check: FactCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
     if isinstance(check, HostnameCheck):
         if facts.hostname != node.hostname:
             words = {"right": node.hostname, "found": facts.hostname}
@@ -145,7 +145,7 @@ def _of_node(observed: Observation, check: FactCheck, node: NodeSpec, facts: Nod
         yield from _links(check, node, facts)
 
 
-def _resolve(observed: Observation, check: ResolveCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
+def _resolve(observed: ExerciseFacts, check: ResolveCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]:
     others = [observed.lab.node(name) for name in observed.nodes]
     yield from name_problems(observed.lab, others, facts)
     for other in others if check.reach else ():
@@ -154,7 +154,7 @@ def _resolve(observed: Observation, check: ResolveCheck, node: NodeSpec, facts: 
             yield Text("{name} ({address}) does not answer a ping", name=other.name, address=address)
 
 
-def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterator[str]:
+def _units(observed: ExerciseFacts, check: UnitCheck, facts: NodeFacts) -> Iterator[str]:
     for logical in check.units:
         name = observed.units.get(logical, logical).removesuffix(".service")
         unit = facts.units.get(name)
@@ -181,7 +181,7 @@ def _units(observed: Observation, check: UnitCheck, facts: NodeFacts) -> Iterato
             )
 
 
-def _time(observed: Observation, check: TimeSourceCheck, facts: NodeFacts) -> Iterator[str]:
+def _time(observed: ExerciseFacts, check: TimeSourceCheck, facts: NodeFacts) -> Iterator[str]:
     daemon, server = facts.unit("chronyd", "chrony"), observed.lab.node(check.server)
     if daemon is None or daemon.active != "active" or facts.stratum is None:
         yield Text("chronyd is not responding")
@@ -240,7 +240,7 @@ def _links(check: LinksCheck, node: NodeSpec, facts: NodeFacts) -> Iterator[str]
             )
 
 
-def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
+def _cluster(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
     for name in check.members:
         if why := silent(observed, name):
             yield why
@@ -285,7 +285,7 @@ def _cluster(observed: Observation, check: ClusterCheck) -> Iterator[str]:
         yield Text("{name} is an extra member of the cluster", name=name)
 
 
-def _quorum(observed: Observation, check: QuorumCheck) -> Iterator[str]:
+def _quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
     """A node that is off, or whose corosync does not run, has no quorum."""
     facts = [
         own for name in observed.targets(check) if isinstance(own := observed.facts.get(name), NodeFacts)
@@ -303,7 +303,7 @@ def _quorum(observed: Observation, check: QuorumCheck) -> Iterator[str]:
         yield Text("the quorate partition has {found} nodes, not {right}", **words)
 
 
-def _is_down(observed: Observation, hostname: str) -> bool:
+def _is_down(observed: ExerciseFacts, hostname: str) -> bool:
     """Whether the node responds and reports that Pacemaker is stopped."""
     facts = next(
         (observed.facts.get(node.name) for node in observed.lab.nodes if node.hostname == hostname), None
@@ -312,7 +312,7 @@ def _is_down(observed: Observation, hostname: str) -> bool:
     return daemon is not None and daemon.active == "inactive"
 
 
-def _cluster_name(observed: Observation, check: ClusterCheck) -> Iterator[str]:
+def _cluster_name(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
     if check.name is not None:
         own = [
             fact.corosync for name in check.members if isinstance(fact := observed.facts.get(name), NodeFacts)

@@ -11,7 +11,7 @@ from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation, PointResult, judge, skipped
+from labctl.course.fact_checks import ExerciseFacts, PointResult, judge, skipped
 from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
@@ -92,7 +92,7 @@ def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
 
 def _once(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check]
-) -> tuple[Observation, list[PointResult]]:
+) -> tuple[ExerciseFacts, list[PointResult]]:
     """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
     observed = observe(env, exercise)
     found: dict[str, list[PointResult]] = {}
@@ -109,7 +109,7 @@ def _once(
 
 
 def _one(
-    env: ExerciseEnv, observed: Observation, check: Check, known: list[PointResult]
+    env: ExerciseEnv, observed: ExerciseFacts, check: Check, known: list[PointResult]
 ) -> list[PointResult]:
     if missing := _missing(known, check.requires):
         return [_blocked(check, missing)]
@@ -122,9 +122,9 @@ def _one(
 
 def _until_stable(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
-) -> tuple[Observation, list[PointResult]]:
+) -> tuple[ExerciseFacts, list[PointResult]]:
     """Evaluate the checks until all pass or the lab has stopped changing."""
-    observed = Observation(env.lab, exercise.nodes, {}, env.units)
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
     results: list[PointResult] = []
     reported = ""
     retries = 0

@@ -24,7 +24,7 @@ from labctl.probe.facts.history import (
     EVENT_MARKERS,
     OF_NODES,
     PLACEMENT_MARKERS,
-    Event,
+    LogEvent,
     merged,
     read_events,
     read_messages,
@@ -53,7 +53,7 @@ class ExerciseEvent:
     running: the resources that were active on that node just before.
     """
 
-    event: Event
+    event: LogEvent
     node: str
     running: frozenset[str] = frozenset()
 
@@ -135,7 +135,7 @@ def records(
     ]
 
 
-def _record(event: Event, reporter: str) -> ExerciseEvent:
+def _record(event: LogEvent, reporter: str) -> ExerciseEvent:
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)
     return ExerciseEvent(event, short(event.about if event.kind in OF_NODES else event.node))

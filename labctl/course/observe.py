@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation
+from labctl.course.fact_checks import ExerciseFacts
 from labctl.probe.facts import Facts
 from labctl.probe.gather import gather
 
@@ -21,10 +21,10 @@ def pause(env: ExerciseEnv, seconds: float) -> float:
     return seconds + (env.engine.pace - 1)
 
 
-def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = None) -> Observation:
+def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = None) -> ExerciseFacts:
     """The facts of the exercise's nodes, right now."""
     facts = gather_facts(env, exercise.nodes if nodes is None else nodes)
-    return Observation(env.lab, exercise.nodes, facts, env.units, env.engine.pace)
+    return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.pace)
 
 
 def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from labctl.course.check_types import Check, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation, PointResult, result
+from labctl.course.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, pause
 from labctl.course.problem import PROBLEM, reported
@@ -35,7 +35,7 @@ def prove(
     """again: repeats checks once the lab is stable."""
     wanted = [each for each in exercise.checks if each.id in check.checks]
     nodes = check.on or ()
-    observed = Observation(env.lab, exercise.nodes, {}, env.units)
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
     try:
         if check.moves is not None:
             service = env.fill(check.moves, shell=False)

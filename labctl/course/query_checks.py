@@ -21,7 +21,7 @@ from labctl.course.check_types import (
     SchedulerCheck,
 )
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import Observation, PointResult, result, silent
+from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
@@ -57,7 +57,7 @@ done
 UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
 
 
-def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[PointResult]:
+def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[PointResult]:
     """Evaluate a check. A broken lab gives failed results, not an exception."""
     if isinstance(check, CibCheck):
         return [result(observed, check, None, _cib(env, observed, check))]
@@ -80,14 +80,14 @@ def ask(env: ExerciseEnv, observed: Observation, check: QueryCheck) -> list[Poin
     return _each(observed, check, lambda name: _port(env, observed, check, name))
 
 
-def _each(observed: Observation, check: QueryCheck, one: Callable[[str], list[str]]) -> list[PointResult]:
+def _each(observed: ExerciseFacts, check: QueryCheck, one: Callable[[str], list[str]]) -> list[PointResult]:
     names = observed.targets(check)
     with ThreadPool(len(names)) as pool:
         problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
         return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
 
 
-def _any(observed: Observation, check: CommandCheck, results: list[PointResult]) -> PointResult:
+def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
     """One result that fails only if the check has failed on every node."""
     found = (
         [problem for one in results for problem in one.found] if all(one.failed for one in results) else []
@@ -95,7 +95,7 @@ def _any(observed: Observation, check: CommandCheck, results: list[PointResult])
     return result(observed, check, None, list(dict.fromkeys(found)))
 
 
-def _command(env: ExerciseEnv, observed: Observation, check: CommandCheck, node: str) -> list[str]:
+def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> list[str]:
     command = env.fill(check.run)
     short = command if "\n" not in command and len(command) <= 60 else ""
     what = Text("`{run}`", run=short) if short else Text("the check's command")
@@ -183,7 +183,7 @@ def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
     return [] if verdict == "match" else [Text("{user} has a different password, or none", user=user)]
 
 
-def _login(env: ExerciseEnv, observed: Observation, check: LoginCheck, name: str) -> list[str]:
+def _login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: str) -> list[str]:
     node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
@@ -220,7 +220,7 @@ def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
     return answer.ok and not answer.stdout.strip()
 
 
-def _port(env: ExerciseEnv, observed: Observation, check: PortCheck, name: str) -> list[str]:
+def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = check.source if name != check.source else next(one for one in observed.nodes if one != name)
@@ -242,22 +242,22 @@ def _port(env: ExerciseEnv, observed: Observation, check: PortCheck, name: str) 
     ]
 
 
-def _members(observed: Observation, check: QueryCheck) -> list[str]:
+def _members(observed: ExerciseFacts, check: QueryCheck) -> list[str]:
     """The check's nodes on which a cluster is running."""
     return [name for name in views(observed.lab, observed.facts) if name in observed.targets(check)]
 
 
-def _no_cluster(observed: Observation, check: QueryCheck) -> list[str]:
+def _no_cluster(observed: ExerciseFacts, check: QueryCheck) -> list[str]:
     return [Text("no cluster is running on {names}", names=", ".join(observed.targets(check)))]
 
 
-def _scheduler(env: ExerciseEnv, observed: Observation, check: SchedulerCheck) -> list[str]:
+def _scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) -> list[str]:
     running = _members(observed, check)
     check = check.renamed(lambda name: env.fill(name, shell=False))
     return problems(observed, check, env.node(running[0])) if running else _no_cluster(observed, check)
 
 
-def _cib(env: ExerciseEnv, observed: Observation, check: CibCheck) -> list[str]:
+def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
     running = _members(observed, check)
     if not running:
         return _no_cluster(observed, check)
@@ -314,7 +314,7 @@ def _elements(xml: str) -> list[ET.Element]:
     return list(root) if root.tag == "xpath-query" else [root]
 
 
-def _restored(env: ExerciseEnv, observed: Observation, check: RestoredCheck) -> list[str]:
+def _restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
     age = env.host.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]

@@ -10,7 +10,7 @@ from labctl.checks.cluster import best_view, views
 from labctl.course.check_types import Check, Proof, TimeSourceCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import Observation
+from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.observe import observe, pause
 from labctl.deadline import Deadline, scaled
 from labctl.errors import TimedOut
@@ -28,7 +28,7 @@ RECOVERY_SECONDS, RECOVERY_MAX_SECONDS = 180.0, 600.0
 
 
 def recovered(
-    env: ExerciseEnv, exercise: Exercise, before: Observation, proof: Proof, say: ProgressCallback
+    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
 ) -> None:
     """Wait, for a limited time, until the lab has recovered from the previous proof.
 
@@ -51,7 +51,7 @@ def recovered(
         )
 
 
-def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
+def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
     """Why the proof cannot start yet; "" if it can.
 
     A node fenced from its disk stays out of the cluster until it reboots, so a proof that reboots it does not
@@ -63,7 +63,7 @@ def not_ready(before: Observation, observed: Observation, proof: Proof) -> str:
     return unsettled(observed, (), out=out)
 
 
-def _stays_out(observed: Observation, name: str) -> bool:
+def _stays_out(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
     fact = observed.facts.get(name)
     if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
@@ -72,7 +72,7 @@ def _stays_out(observed: Observation, name: str) -> bool:
     return daemon is not None and daemon.active in ("inactive", "failed")
 
 
-def away(before: Observation, observed: Observation) -> list[str]:
+def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
     """The nodes that have stopped responding or gone offline since `before`."""
     return [
         node.name
@@ -81,11 +81,11 @@ def away(before: Observation, observed: Observation) -> list[str]:
     ]
 
 
-def _answers(observed: Observation, name: str) -> bool:
+def _answers(observed: ExerciseFacts, name: str) -> bool:
     return isinstance(observed.facts.get(name), NodeFacts)
 
 
-def _online(observed: Observation, name: str) -> bool:
+def _online(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is online in its cluster and not about to be fenced."""
     node = observed.lab.node(name)
     seen = best_view(observed.lab.cluster_of(node), observed.facts)
@@ -94,7 +94,7 @@ def _online(observed: Observation, name: str) -> bool:
     )
 
 
-def too_slow(observed: Observation) -> list[str]:
+def too_slow(observed: ExerciseFacts) -> list[str]:
     """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
     return [
         name
@@ -104,7 +104,7 @@ def too_slow(observed: Observation) -> list[str]:
     ]
 
 
-def still_booting(observed: Observation) -> list[str]:
+def still_booting(observed: ExerciseFacts) -> list[str]:
     """The nodes that were powered on recently and still have systemd jobs."""
     return [
         name
@@ -113,7 +113,7 @@ def still_booting(observed: Observation) -> list[str]:
     ]
 
 
-def coming_back(observed: Observation) -> list[str]:
+def coming_back(observed: ExerciseFacts) -> list[str]:
     """The unresponsive nodes that were recently rebooted by fencing."""
     names = {
         node.hostname: node.name
@@ -132,7 +132,7 @@ def coming_back(observed: Observation) -> list[str]:
     ]
 
 
-def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
+def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
     """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
     if fenced := coming_back(observed):
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
@@ -161,7 +161,7 @@ def unsettled(observed: Observation, wrong: Sequence[Check], *, out: Sequence[st
     return ""
 
 
-def _joining(observed: Observation, fact: NodeFacts) -> bool:
+def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
     if daemon is None:

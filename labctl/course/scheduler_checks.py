@@ -13,7 +13,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.cibfile import elements
 from labctl.course.check_types import SchedulerCheck
-from labctl.course.fact_checks import Observation
+from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.engine.base import Node
 from labctl.errors import LabError
@@ -24,7 +24,7 @@ from labctl.scheduler.what_if import can_run, failure, forget, move, never_faile
 from labctl.text import Joined, Text
 
 
-def problems(observed: Observation, check: SchedulerCheck, node: Node) -> list[str]:
+def problems(observed: ExerciseFacts, check: SchedulerCheck, node: Node) -> list[str]:
     """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
         cib = live_cib(node)
@@ -62,7 +62,7 @@ def ineffective_constraints_on(node: Node) -> list[str]:
 class _Evaluation:
     """Evaluates one check on a copy of the CIB."""
 
-    def __init__(self, observed: Observation, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
+    def __init__(self, observed: ExerciseFacts, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
         self._scene = observed
         self._check = check
         self._node = node

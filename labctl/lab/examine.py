@@ -16,7 +16,7 @@ from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
 from labctl.paths import lab_paths
-from labctl.probe.facts import TIMED_OUT, Event, Facts, NodeFacts, StorageFacts, history
+from labctl.probe.facts import TIMED_OUT, Facts, LogEvent, NodeFacts, StorageFacts, history
 from labctl.probe.gather import gather, why_no_outside
 from labctl.storage.base import NONE
 from labctl.text import Text
@@ -35,7 +35,7 @@ class Examined:
     facts: Facts
     storage: StorageFacts
     results: tuple[CheckResult, ...]
-    events: tuple[Event, ...] = ()
+    events: tuple[LogEvent, ...] = ()
 
     @property
     def failures(self) -> tuple[CheckResult, ...]:
@@ -107,11 +107,11 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
 
 
-def _events(lab: Lab, facts: Facts) -> tuple[Event, ...]:
+def _events(lab: Lab, facts: Facts) -> tuple[LogEvent, ...]:
     """Cluster by cluster, because corosync logs node ids, which each cluster assigns itself."""
     journals = {name: own.journal for name, own in facts.items() if isinstance(own, NodeFacts)}
     first, *others = rosters(lab, facts)
-    events: list[Event] = []
+    events: list[LogEvent] = []
     for roster in others:
         own = {name: journals.pop(name) for name in roster.machines if name in journals}
         events += history(own, {one.id: one.name for one in roster.members})

@@ -63,7 +63,7 @@ def convert(
     """Pure, and linear in the size of the CIB, whose configuration it changes. Raises BadFile, UsageError."""
     configuration = CibConfiguration(cib)
     nodes.refuse_unsupported(configuration)
-    settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.Settings()
+    settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.CorosyncSettings()
     machines = nodes.machines(configuration, settings, report)
     if not corosync_conf:
         report.warn(

@@ -27,7 +27,7 @@ SAME = {
 
 
 @dataclass
-class Settings:
+class CorosyncSettings:
     """cluster: further keys of x-lab.cluster. quorum_device: None without one."""
 
     name: str = ""
@@ -42,7 +42,7 @@ class Settings:
         return min(max([1, *(len(node.addresses) for node in self.nodes)]), MAX_LINKS)
 
 
-def read(text: str, report: Report) -> Settings:
+def read(text: str, report: Report) -> CorosyncSettings:
     """Raises BadFile."""
     conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
     if not (conf.is_complete and conf.has("totem")):
@@ -55,7 +55,7 @@ def read(text: str, report: Report) -> Settings:
             code="import.invalid_corosync_conf",
         )
     nodes = [replace(node, votes=1) if node.votes > MAX_VOTES else node for node in conf.nodelist]
-    settings = Settings(nodes=nodes)
+    settings = CorosyncSettings(nodes=nodes)
     if conf.value("quorum.device", "model") == "net":
         settings.quorum_device = {}
     for path, values in conf.sections:
@@ -68,7 +68,7 @@ def read(text: str, report: Report) -> Settings:
     return settings
 
 
-def _keep(settings: Settings, path: str, key: str, value: str) -> bool:
+def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
     number, device = unsigned(value), settings.quorum_device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from labctl.twin.corosync import Settings
+from labctl.twin.corosync import CorosyncSettings
 from labctl.twin.nodes import Machine
 
 CIB_NAME = "cib.xml"
@@ -24,7 +24,7 @@ class _Dumper(yaml.SafeDumper):
 _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile("[0-9]"), list("0123456789"))
 
 
-def lab_file(machines: Sequence[Machine], corosync: Settings, *, fencing: bool, family: str) -> str:
+def lab_file(machines: Sequence[Machine], corosync: CorosyncSettings, *, fencing: bool, family: str) -> str:
     """Every name in it has passed a pattern, so none has a `$` for Compose to substitute."""
     links = [f"link{number}" for number in range(corosync.links)]
     quorum = {key: int(value) if value.isdecimal() else value for key, value in corosync.quorum.items()}

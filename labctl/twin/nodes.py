@@ -16,7 +16,7 @@ from labctl.errors import BadFile
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.text import Joined, Text, printable
-from labctl.twin.corosync import Settings
+from labctl.twin.corosync import CorosyncSettings
 from labctl.twin.report import Report
 
 LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
@@ -60,7 +60,7 @@ def refuse_unsupported(configuration: CibConfiguration) -> None:
         )
 
 
-def machines(configuration: CibConfiguration, corosync: Settings, report: Report) -> list[Machine]:
+def machines(configuration: CibConfiguration, corosync: CorosyncSettings, report: Report) -> list[Machine]:
     """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
     remotes = [one for one in configuration.primitives() if configuration.agent(one) == REMOTE_AGENT]
     remote_names = [one.get("id", "") for one in remotes]
@@ -197,7 +197,7 @@ def _connect(
 
 
 def _renumber(
-    configuration: CibConfiguration, corosync: Settings, ids: dict[str, str], report: Report
+    configuration: CibConfiguration, corosync: CorosyncSettings, ids: dict[str, str], report: Report
 ) -> None:
     for expression in configuration.element.iterfind(".//expression[@attribute='#id']"):
         old = expression.get("value", "")

@@ -10,20 +10,20 @@ from labctl.description.load import load_lab
 from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.feed import NodeReport
-from labctl.lab.watch.observer import Observation
-from labctl.probe.facts import ClusterView, Corosync, Event, Membership
+from labctl.lab.watch.observer import WatchedLab
+from labctl.probe.facts import ClusterView, Corosync, LogEvent, Membership
 
 LOSS = [
-    Event(100, "fault", "power-off-1", task="power-off node1"),
-    Event(100.5, "power-off", "node1", "node1"),
-    Event(106, "left", "node1"),
-    Event(106.1, "busy", "node2", "node2"),
-    Event(107, "to-fence", "node1", task="will be fenced"),
-    Event(107.5, "started", "fence-node3", "node2"),
-    Event(109, "fenced", "node1", "node2"),
-    Event(110, "started", "ip", "node2"),
-    Event(112, "started", "web", "node2"),
-    Event(112.1, "idle", "node2", "node2"),
+    LogEvent(100, "fault", "power-off-1", task="power-off node1"),
+    LogEvent(100.5, "power-off", "node1", "node1"),
+    LogEvent(106, "left", "node1"),
+    LogEvent(106.1, "busy", "node2", "node2"),
+    LogEvent(107, "to-fence", "node1", task="will be fenced"),
+    LogEvent(107.5, "started", "fence-node3", "node2"),
+    LogEvent(109, "fenced", "node1", "node2"),
+    LogEvent(110, "started", "ip", "node2"),
+    LogEvent(112, "started", "web", "node2"),
+    LogEvent(112.1, "idle", "node2", "node2"),
 ]
 
 
@@ -33,7 +33,7 @@ def phases(events, now=1000):
 
 
 def test_the_phases_of_a_lost_node():
-    later = [Event(120, "busy", "node2", "node2"), Event(121, "started", "new", "node2")]
+    later = [LogEvent(120, "busy", "node2", "node2"), LogEvent(121, "started", "new", "node2")]
     assert phases([*LOSS, *later]) == [(True, [("detect", 0, 6), ("fence", 6, 9), ("start", 9, 12)])]
 
 
@@ -44,27 +44,28 @@ def test_the_last_phase_is_open_while_it_lasts():
 
 
 def test_a_fault_without_effect_is_no_failover():
-    delay = Event(10, "fault", "delay-1")
-    assert phases([delay]) == phases([delay, Event(20, "healed", "delay-1")], now=21) == []
+    delay = LogEvent(10, "fault", "delay-1")
+    assert phases([delay]) == phases([delay, LogEvent(20, "healed", "delay-1")], now=21) == []
     assert phases([delay, *LOSS]) == phases(LOSS)
 
 
 def test_a_snapshots_pause_is_no_failover():
     assert (
-        phases([Event(10, "frozen", "node1", "node1"), Event(11, "thawed", "node1", "node1")], now=12) == []
+        phases([LogEvent(10, "frozen", "node1", "node1"), LogEvent(11, "thawed", "node1", "node1")], now=12)
+        == []
     )
 
 
 def test_a_fault_during_a_transition_is_still_the_cause():
-    before = [Event(98, "busy", "node2", "node2"), Event(99, "started", "web", "node1")]
-    assert phases([*before, *LOSS[:2], Event(101, "idle", "node2", "node2"), *LOSS[2:]]) == phases(LOSS)
+    before = [LogEvent(98, "busy", "node2", "node2"), LogEvent(99, "started", "web", "node1")]
+    assert phases([*before, *LOSS[:2], LogEvent(101, "idle", "node2", "node2"), *LOSS[2:]]) == phases(LOSS)
 
 
 def test_an_idle_minority_does_not_end_the_failover():
     minority = [
-        Event(106.2, "quorum-lost", "node1", "node1"),
-        Event(106.3, "stopped", "web", "node1"),
-        Event(106.4, "idle", "node1", "node1"),
+        LogEvent(106.2, "quorum-lost", "node1", "node1"),
+        LogEvent(106.3, "stopped", "web", "node1"),
+        LogEvent(106.4, "idle", "node1", "node1"),
     ]
     [(_, found)] = phases(sorted([*LOSS, *minority], key=lambda event: event.at))
     assert [kind for kind, *_ in found] == ["detect", "stop", "fence", "start"]
@@ -73,10 +74,10 @@ def test_an_idle_minority_does_not_end_the_failover():
 def test_a_move_is_shown_and_a_restart_is_not():
     def transition(node):
         return [
-            Event(10, "busy", "node1", "node1"),
-            Event(11, "stopped", "web", "node1"),
-            Event(13, "started", "web", node),
-            Event(14, "idle", "node1", "node1"),
+            LogEvent(10, "busy", "node1", "node1"),
+            LogEvent(11, "stopped", "web", "node1"),
+            LogEvent(13, "started", "web", node),
+            LogEvent(14, "idle", "node1", "node1"),
         ]
 
     assert phases(transition("node2")) == [(True, [("stop", 0, 1), ("start", 1, 3)])]
@@ -116,7 +117,7 @@ def test_each_site_has_its_own_view_although_node_ids_repeat():
     known = {name: report.membership for name, report in reports.items()}
     clusters = tuple((roster, partitions(roster, known)) for roster in rosters_from(lab, known))
     resolved = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
-    state = live_state("x", Observation(running=True, known=resolved, reports=reports, clusters=clusters))
+    state = live_state("x", WatchedLab(running=True, known=resolved, reports=reports, clusters=clusters))
     found = [(one.name, side.observers, side.dc) for one in state.clusters for side in one.sides]
     assert len(found) == 2
     assert found == [

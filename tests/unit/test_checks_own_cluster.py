@@ -19,7 +19,15 @@ from labctl.engine.base import Machine, State
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do, Until
 from labctl.lab.status import status_document
-from labctl.probe.facts import ClusterNode, Connection, FailedAction, FenceDevice, Unit, parse_cib, parse_node
+from labctl.probe.facts import (
+    ClusterNode,
+    FailedAction,
+    FenceDevice,
+    RemoteConnection,
+    Unit,
+    parse_cib,
+    parse_node,
+)
 from tests.fakes import recorded
 from tests.fakes.recorded import view
 from tests.unit.test_checks import added, cib, corosync, failing, primitive, resource, with_unit
@@ -140,7 +148,7 @@ def with_remote(*, online):
         connection = primitive("node4", *(["Alice"] if online else []), agent="ocf:pacemaker:remote")
         failures = () if online else (FailedAction("node4", "monitor", "Alice", "error", ""),)
         own = added(connection, nodes=(*own.cluster.nodes, node), failures=failures)(own)
-        return replace(own, connections=(Connection("node4", "192.168.90.140"),))
+        return replace(own, connections=(RemoteConnection("node4", "192.168.90.140"),))
 
     return edit
 

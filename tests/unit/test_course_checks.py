@@ -13,7 +13,7 @@ from pydantic import TypeAdapter
 from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv, with_lab
-from labctl.course.fact_checks import MAX_PROBLEMS, Observation, for_lab, judge
+from labctl.course.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab, judge
 from labctl.course.fingerprint import differences, fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled
@@ -44,8 +44,8 @@ def check(kind: str, **words: object) -> Any:
     return CHECK.validate_python(base | words)
 
 
-def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> Observation:
-    return Observation(LAB, ALL, recorded.facts("healthy") if facts is None else facts, UNITS)
+def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> ExerciseFacts:
+    return ExerciseFacts(LAB, ALL, recorded.facts("healthy") if facts is None else facts, UNITS)
 
 
 def failing(results: Sequence[CheckResult]) -> list[str]:

@@ -206,5 +206,5 @@ def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
 
 
 def test_the_status_of_a_large_cluster_is_not_cut_short() -> None:
-    asked = drill_watch.Asked(("head", "-c", "20000000", "/dev/zero"), pace=10)
+    asked = drill_watch.StatusPoller(("head", "-c", "20000000", "/dev/zero"), pace=10)
     assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000

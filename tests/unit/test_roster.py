@@ -12,9 +12,9 @@ from labctl.description.load import load_lab
 from labctl.probe.facts import (
     ClusterNode,
     ClusterView,
-    Connection,
     Corosync,
     Membership,
+    RemoteConnection,
     parse_connections,
     parse_hosts,
 )
@@ -158,4 +158,4 @@ def test_the_short_query_has_the_same_knowledge():
     xml = '<pacemaker-result><summary><current_dc present="true" name="a"/></summary></pacemaker-result>'
     own = state.parse(f"conf totem {{\n\nhosts 10.0.0.1 A\n\nxml\n{xml}\ncib\n{RESOURCES}").membership
     assert (own.conf, own.hosts, own.view.dc) == ("totem {\n", {"a": "10.0.0.1"}, "a")
-    assert own.connections[1] == Connection("edge", "192.168.90.140")
+    assert own.connections[1] == RemoteConnection("edge", "192.168.90.140")

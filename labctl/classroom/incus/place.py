@@ -17,7 +17,7 @@ from labctl.classroom.incus import copies, image, material, resources, source
 from labctl.classroom.incus.client import STANDALONE, Found, Incus
 from labctl.classroom.incus.connection import Target, run_task
 from labctl.classroom.incus.instances import Instances
-from labctl.classroom.place import CPUS_PER_START, Observation, Page, Place
+from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
 from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store, Student
 from labctl.classroom.results import LabState, Outcome
 from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, StartExercise, Task
@@ -42,11 +42,11 @@ class OnIncus(Place):
         self._creating = threading.Lock()
         self._failed_copies: dict[str, float] = {}
 
-    def observe(self, record: ClassRecord) -> dict[str, Observation]:
+    def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         members, found = self._incus.members(), self._instances.find()
         return {one.id: _observation(one, self._instances.of(one, found), members) for one in record.enrolled}
 
-    def pending(self, record: ClassRecord) -> dict[str, Observation]:
+    def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """Replacing a lab loses work, so it must stay lost for a whole round of heartbeats."""
         last = super().pending(record)
         if not any(one.state in ("lost", "unknown") for one in last.values()):
@@ -68,7 +68,7 @@ class OnIncus(Place):
         )
         return last
 
-    def check(self, record: ClassRecord, pending: Mapping[str, Observation], *, overcommit: bool) -> None:
+    def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         resources.require_machines(self._instances)
         material.pack(LabSpec.of(record))
         if any(one.source != source.digest() for one in image.find(self._instances)):
@@ -80,7 +80,7 @@ class OnIncus(Place):
             new = sum(map(_needs_image, pending.values()))
             resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
 
-    def start(self, pending: Mapping[str, Observation]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
         """All instances are created first: Incus places them by counting, and would count the copies."""
         record = self.store.load()
         if any(map(_needs_image, pending.values())):
@@ -98,7 +98,7 @@ class OnIncus(Place):
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
-            self._provide(student, Observation("absent"))
+            self._provide(student, PlacedLab("absent"))
             self._start(student)
             return None
         return run_task(self._target(record, student), task)
@@ -162,7 +162,7 @@ class OnIncus(Place):
     def _record(self, student: Student, **values: object) -> Student:
         return self.store.change(lambda now: now.with_student(student.id, **values)).student(student.id)
 
-    def _provide(self, student: Student, observed: Observation) -> None:
+    def _provide(self, student: Student, observed: PlacedLab) -> None:
         """Give the student an instance: a new one, the copy of their lost one, or the one they have."""
         with self._locked(student) as (now, found):
             instance = now.instance
@@ -269,9 +269,9 @@ def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
     return [one for number, one in found.items() if number not in used and one.state != "silent"]
 
 
-def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> Observation:
+def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> PlacedLab:
     if student.instance is None:
-        return Observation("absent")
+        return PlacedLab("absent")
     own, copy = found.get(student.instance.number), copies.usable(student.instance, found)
     state: LabState
     if own is None:
@@ -281,10 +281,10 @@ def _observation(student: Student, found: Mapping[int, Found], members: Mapping[
     else:
         state = "starting" if own.state == "running" and not student.ready else own.state
     host = own.member if own and own.member != STANDALONE else None
-    return Observation(state, host, copy.time if copy else None)
+    return PlacedLab(state, host, copy.time if copy else None)
 
 
-def _needs_image(observed: Observation) -> bool:
+def _needs_image(observed: PlacedLab) -> bool:
     return observed.state in ("absent", "lost") and observed.copied is None
 
 

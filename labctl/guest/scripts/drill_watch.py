@@ -179,7 +179,7 @@ def view(xml: bytes) -> dict[str, Any] | None:
     }
 
 
-class Asked:
+class StatusPoller:
     """crm_mon, asked again and again, and never waited for. since: when its last call began."""
 
     def __init__(self, argv: Sequence[str], pace: float) -> None:
@@ -237,7 +237,7 @@ class Record:
 
 def watch(configuration: Mapping[str, Any], path: str) -> None:
     pace = configuration["pace"]
-    record, asked = Record(path), Asked(configuration["crm_mon"], pace)
+    record, asked = Record(path), StatusPoller(configuration["crm_mon"], pace)
     afresh: list[bool] = []
     signal.signal(signal.SIGUSR1, lambda *_: afresh.append(True))
     runs: list[str] | None = None

@@ -6,17 +6,17 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from labctl.checks.roster import Roster
-from labctl.probe.facts import OF_NODES, Event, history
+from labctl.probe.facts import OF_NODES, LogEvent, history
 from labctl.probe.facts.history import read_transitions, shifted
 
 MAX_LINES = 500  # of each node
 
 
-class Journal:
+class ReportedJournals:
     def __init__(self) -> None:
         self._lines: dict[str, dict[str, str]] = {}  # node → line as reported → with the host's time
         self._names: list[dict[int, str]] = []
-        self._events: list[Event] | None = None
+        self._events: list[LogEvent] | None = None
 
     def add(self, node: str, lines: Iterable[tuple[str, float]]) -> None:
         """lines: each with the seconds to add to its time. Known lines are ignored."""
@@ -28,7 +28,7 @@ class Journal:
         for line in sorted(known, key=known.__getitem__)[:-MAX_LINES] if len(known) > MAX_LINES else ():
             del known[line]
 
-    def events(self, rosters: Sequence[Roster]) -> list[Event]:
+    def events(self, rosters: Sequence[Roster]) -> list[LogEvent]:
         """The events of all clusters, with the lab's names for nodes; also the kinds "busy" and "idle"."""
         names = [{member.id: member.name for member in roster.members} for roster in rosters]
         if self._events is None or names != self._names:
@@ -41,7 +41,7 @@ class Journal:
         return self._events
 
 
-def _renamed(event: Event, roster: Roster) -> Event:
+def _renamed(event: LogEvent, roster: Roster) -> LogEvent:
     def machine(name: str) -> str:
         by_host = (node.name for node in roster.lab.nodes if node.hostname == name)
         return roster.machine_of(name) or next(by_host, name)

@@ -23,9 +23,9 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed, NodeReport
-from labctl.lab.watch.journal import Journal
+from labctl.lab.watch.journal import ReportedJournals
 from labctl.paths import LabPaths
-from labctl.probe.facts import Event
+from labctl.probe.facts import LogEvent
 from labctl.storage.base import TARGET
 
 MAX_EVENTS = 200
@@ -39,7 +39,7 @@ POWER_EVENTS = {State.OFF: "power-off", State.MISSING: "power-off", State.FROZEN
 
 
 @dataclass(frozen=True)
-class Observation:
+class WatchedLab:
     """A lab at one moment.
 
     known: None if the lab has no record yet.  reports: of the nodes that respond.
@@ -57,7 +57,7 @@ class Observation:
     target: State = State.MISSING
     reports: Mapping[str, NodeReport] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
-    events: tuple[Event, ...] = ()
+    events: tuple[LogEvent, ...] = ()
 
 
 class Observer:
@@ -70,9 +70,9 @@ class Observer:
         self._known: ResolvedLab | None = None
         self._run: _Run | None = None
 
-    def observe(self) -> Observation:
+    def observe(self) -> WatchedLab:
         self.changed.clear()
-        seen = Observation(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
+        seen = WatchedLab(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
         try:
             self._follow_lab()
             seen = replace(
@@ -108,9 +108,9 @@ class _Run:
         self._transport, self._known, self._changed = transport, known, changed
         self._engine: Engine = engine_of(transport.paths, known)
         self._feeds: dict[str, Feed] = {}
-        self._journal = Journal()
-        self._events: deque[Event] = deque(maxlen=MAX_EVENTS)
-        self._last: Observation | None = None
+        self._journal = ReportedJournals()
+        self._events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
+        self._last: WatchedLab | None = None
         self._listed = 0.0
         self._power_changed = time.monotonic()
 
@@ -125,7 +125,7 @@ class _Run:
             feed.close(wait=True)
         self._engine.close()
 
-    def observe(self, seen: Observation) -> Observation:
+    def observe(self, seen: WatchedLab) -> WatchedLab:
         last = self._last or seen
         faults = record.active(self._transport.paths)
         seen = replace(seen, faults=faults, machines=last.machines, target=last.target, problem=last.problem)
@@ -146,7 +146,7 @@ class _Run:
         self._last = replace(seen, reports=reports, clusters=clusters, events=events)
         return self._last
 
-    def _with_machines(self, seen: Observation) -> Observation:
+    def _with_machines(self, seen: WatchedLab) -> WatchedLab:
         """If the engine does not answer, the machines keep their last known state."""
         self._listed = time.monotonic()
         try:
@@ -172,7 +172,7 @@ class _Run:
     def _is_silent(self, feed: Feed, seconds: float) -> bool:
         return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
-    def _should_list(self, last: Observation, seen: Observation) -> bool:
+    def _should_list(self, last: WatchedLab, seen: WatchedLab) -> bool:
         lost = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
         if lost or (last.faults, last.holder) != (seen.faults, seen.holder):
             return True
@@ -213,7 +213,7 @@ class _Run:
             else:
                 kinds = [] if new.state is old.state else [POWER_EVENTS.get(new.state, "thawed")]
             for kind in kinds:
-                self._events.append(Event(went if kind == "power-off" else time.time(), kind, name, name))
+                self._events.append(LogEvent(went if kind == "power-off" else time.time(), kind, name, name))
                 self._power_changed = time.monotonic()
 
     def _note_faults(
@@ -221,10 +221,10 @@ class _Run:
     ) -> None:
         old, new = ({one.id: one for one in faults} for faults in (before, active))
         for one in (new[name] for name in new.keys() - old.keys()):
-            self._events.append(Event(one.since, "fault", one.id, task=one.fault.words))
+            self._events.append(LogEvent(one.since, "fault", one.id, task=one.fault.words))
         for one in (old[name] for name in old.keys() - new.keys()):
             if one.fault.kind not in KINDS or KINDS[one.fault.kind].lasts:
-                self._events.append(Event(time.time(), "healed", one.id, task=one.fault.words))
+                self._events.append(LogEvent(time.time(), "healed", one.id, task=one.fault.words))
 
 
 def _same_boot(old: Machine | None, new: Machine | None) -> bool:

@@ -25,8 +25,8 @@ from labctl.probe.facts.configuration import (
 from labctl.probe.facts.corosync import Corosync, CorosyncLink, parse_corosync
 from labctl.probe.facts.disks import DataTestFacts, DiskFacts, StorageFacts, TargetFacts
 from labctl.probe.facts.elements import PROMOTED, UNPROMOTED
-from labctl.probe.facts.history import OF_NODES, Event, history
-from labctl.probe.facts.membership import Connection, Membership, parse_connections, parse_hosts
+from labctl.probe.facts.history import OF_NODES, LogEvent, history
+from labctl.probe.facts.membership import Membership, RemoteConnection, parse_connections, parse_hosts
 from labctl.probe.facts.node import (
     FORMAT,
     TIMED_OUT,
@@ -51,13 +51,11 @@ __all__ = [
     "ClusterNode",
     "ClusterPolicy",
     "ClusterView",
-    "Connection",
     "Corosync",
     "CorosyncLink",
     "DataTestFacts",
     "Dependency",
     "DiskFacts",
-    "Event",
     "Facts",
     "FailCount",
     "FailedAction",
@@ -65,10 +63,12 @@ __all__ = [
     "FenceSetup",
     "Fencing",
     "Location",
+    "LogEvent",
     "Membership",
     "Nic",
     "NodeFacts",
     "ProbeFailure",
+    "RemoteConnection",
     "Resource",
     "Scores",
     "StorageFacts",

@@ -44,7 +44,7 @@ OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "no
 
 
 @dataclass(frozen=True)
-class Event:
+class LogEvent:
     """Something that happened, at so many seconds since 1970.
 
     kind: one of OF_NODES, or started, stopped, promoted, demoted, failed; other readers name their own.
@@ -64,13 +64,13 @@ class Event:
 DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": "demoted"}
 
 
-def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[Event, ...]:
+def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[LogEvent, ...]:
     """The events of all nodes' journals, oldest first. names: corosync's node ids → host names."""
     reports = ((event, node) for node, lines in journals.items() for event in read_events(lines, names))
     return tuple(event for event, _ in merged(reports))
 
 
-def merged(reports: Iterable[tuple[Event, str]]) -> Iterator[tuple[Event, str]]:
+def merged(reports: Iterable[tuple[LogEvent, str]]) -> Iterator[tuple[LogEvent, str]]:
     """The first report of each event, oldest first. A report is an event and the node that logged it.
 
     Every node logs a fencing or a change of membership. A node that logs it again has seen another one.
@@ -94,7 +94,7 @@ def merged(reports: Iterable[tuple[Event, str]]) -> Iterator[tuple[Event, str]]:
             yield event, reporter
 
 
-def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Event]:
+def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogEvent]:
     """The events of one journal, from its lines with EVENT_MARKERS."""
     members: frozenset[str] | None = None
     lost = False  # a node without quorum has left the others, not they it
@@ -108,18 +108,18 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[Even
             lost = False
         elif NO_QUORUM in words:
             lost = True
-            yield Event(at, "quorum-lost", line["host"], line["host"])
+            yield LogEvent(at, "quorum-lost", line["host"], line["host"])
         elif listed := MEMBERS.search(words):
             present = frozenset(names.get(int(number), f"node {number}") for number in listed[1].split())
             if members is None and len(present) < 2:
                 continue  # it has found nobody yet
             if members is not None and not lost:
-                yield from (Event(at, "left", name) for name in sorted(members - present))
-                yield from (Event(at, "joined", name) for name in sorted(present - members))
+                yield from (LogEvent(at, "left", name) for name in sorted(members - present))
+                yield from (LogEvent(at, "joined", name) for name in sorted(present - members))
             members = present
 
 
-def read_placements(lines: Iterable[str]) -> Iterator[Event]:
+def read_placements(lines: Iterable[str]) -> Iterator[LogEvent]:
     """Where resources are, from the lines with PLACEMENT_MARKERS.
 
     The kinds: "active" and "inactive" as a probe found it, and "leaves" as the scheduler decided.
@@ -127,24 +127,24 @@ def read_placements(lines: Iterable[str]) -> Iterator[Event]:
     for line in _parsed(lines):
         at, words = float(line["at"]), line["words"]
         if (result := RESULT.match(words)) and result[1] == "probe":
-            yield Event(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
+            yield LogEvent(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
         elif leaves := LEAVES.match(words):
-            yield Event(at, "leaves", leaves[1], leaves[2])
+            yield LogEvent(at, "leaves", leaves[1], leaves[2])
 
 
-def read_transitions(node: str, lines: Iterable[str]) -> Iterator[Event]:
+def read_transitions(node: str, lines: Iterable[str]) -> Iterator[LogEvent]:
     """When the node, as DC, became "busy" and "idle", from its lines with TRANSITION_MARKERS."""
     for line in _parsed(lines):
         for states, kind in TRANSITIONS.items():
             if states in line["words"] and "State transition" in line["words"]:
-                yield Event(float(line["at"]), kind, node, node)
+                yield LogEvent(float(line["at"]), kind, node, node)
 
 
-def read_messages(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[Event]:
+def read_messages(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[LogEvent]:
     """Each line of these programs as the kind "logged": `about` is the program, and `reason` the message."""
     for line in _parsed(lines):
         if line["program"] in programs:
-            yield Event(float(line["at"]), "logged", line["program"], node, reason=line["message"].strip())
+            yield LogEvent(float(line["at"]), "logged", line["program"], node, reason=line["message"].strip())
 
 
 def shifted(line: str, seconds: float) -> str:
@@ -157,22 +157,22 @@ def _parsed(lines: Iterable[str]) -> Iterator[re.Match[str]]:
     return filter(None, map(LINE.match, lines))
 
 
-def _of_pacemaker(at: float, words: str) -> Iterator[Event]:
+def _of_pacemaker(at: float, words: str) -> Iterator[LogEvent]:
     if done := RESULT.match(words):
         task, resource, node, result = done.groups()
         status = result.lower()  # Pacemaker 3 capitalises it
         if status == "ok":
             if task in DONE:
-                yield Event(at, DONE[task], resource, node)
+                yield LogEvent(at, DONE[task], resource, node)
         # A probe finds out whether something runs; a promoted instance says so at each monitor.
         elif task != "probe" and status not in ("promoted", "master", "cancelled"):
-            yield Event(at, "failed", resource, node, task, result)
+            yield LogEvent(at, "failed", resource, node, task, result)
     elif decided := DECIDED.match(words):
-        yield Event(at, "to-fence", decided[1], task=decided[2], reason=decided[3])
+        yield LogEvent(at, "to-fence", decided[1], task=decided[2], reason=decided[3])
     elif fenced := FENCED.match(words):
         target, not_, action, by, client, result = fenced.groups()
         if not_:
-            yield Event(at, "not-fenced", target, by, action, result)
+            yield LogEvent(at, "not-fenced", target, by, action, result)
         else:
             asked = "" if client.startswith("pacemaker-controld") else client.partition(".")[0]
-            yield Event(at, "fenced", target, by, action, asked)
+            yield LogEvent(at, "fenced", target, by, action, asked)

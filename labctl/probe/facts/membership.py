@@ -13,7 +13,7 @@ from labctl.probe.facts.elements import read_configuration
 
 
 @dataclass(frozen=True)
-class Connection:
+class RemoteConnection:
     """How the cluster reaches a Pacemaker Remote node. guest: it runs inside a resource of the cluster."""
 
     name: str
@@ -34,7 +34,7 @@ class Membership:
     addresses: tuple[str, ...] = ()
     corosync: Corosync | None = None
     view: ClusterView | None = None
-    connections: tuple[Connection, ...] = ()
+    connections: tuple[RemoteConnection, ...] = ()
 
     @property
     def cluster_name(self) -> str:
@@ -60,7 +60,7 @@ def parse_hosts(text: str) -> dict[str, str]:
     return addresses
 
 
-def parse_connections(cib: str) -> tuple[Connection, ...]:
+def parse_connections(cib: str) -> tuple[RemoteConnection, ...]:
     """The remote and guest nodes in a CIB, its configuration section or its resources.
 
     Both addresses default to the node's name (Pacemaker Explained, "Pacemaker Remote nodes").
@@ -73,7 +73,7 @@ def parse_connections(cib: str) -> tuple[Connection, ...]:
         name, meta = item.get("id", ""), configuration.declared(item, "meta_attributes")
         if configuration.agent(item) == REMOTE_AGENT:
             server = configuration.parameters(item).get("server")
-            connections.append(Connection(name, server or name))
+            connections.append(RemoteConnection(name, server or name))
         elif guest := meta.get("remote-node"):
-            connections.append(Connection(guest, meta.get("remote-addr") or guest, guest=True))
+            connections.append(RemoteConnection(guest, meta.get("remote-addr") or guest, guest=True))
     return tuple(connections)

@@ -18,7 +18,7 @@ from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
 from labctl.probe.facts.configuration import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
 from labctl.probe.facts.corosync import Corosync, parse_corosync
 from labctl.probe.facts.disks import DiskFacts, parse_disks
-from labctl.probe.facts.membership import Connection, Membership, parse_connections, parse_hosts
+from labctl.probe.facts.membership import Membership, RemoteConnection, parse_connections, parse_hosts
 from labctl.probe.facts.scores import Scores, parse_scores
 
 FORMAT = 1
@@ -136,7 +136,7 @@ class NodeFacts:
     scores: Scores = field(default_factory=dict)
     journal: tuple[str, ...] = ()
     hosts: Mapping[str, str] = field(default_factory=dict)
-    connections: tuple[Connection, ...] = ()
+    connections: tuple[RemoteConnection, ...] = ()
 
     @property
     def membership(self) -> Membership:

@@ -14,7 +14,7 @@ class HasTimeoutFactor(Protocol):
     """An engine, a lab's record, or anything else that knows the factor of a lab."""
 
     @property
-    def pace(self) -> float: ...
+    def timeout_factor(self) -> float: ...
 
 
 class WallSeconds(float):
@@ -23,7 +23,7 @@ class WallSeconds(float):
 
 def scaled(seconds: float, lab: HasTimeoutFactor | float) -> WallSeconds:
     """A nominal duration, such as a polling interval or a tool's timeout, in a lab or at a factor."""
-    factor = lab if isinstance(lab, int | float) else lab.pace
+    factor = lab if isinstance(lab, int | float) else lab.timeout_factor
     return seconds if isinstance(seconds, WallSeconds) else WallSeconds(seconds * factor)
 
 

@@ -28,7 +28,7 @@ from labctl.wait import wait_until  # noqa: E402
 
 LAB = "lio"
 UP_SECONDS = 1800.0
-PACE = 10
+FACTOR = 10
 # The steps do what the acceptance test does, which has a step of its own.
 SETTINGS = (
     "LABCTL_ACCEPTANCE=skip",
@@ -48,9 +48,11 @@ def show(holds: object, what: str) -> None:
         raise NotShown(what)
 
 
-def labctl(*words: str, timeout: float = UP_SECONDS, check: bool = True, pace: float = PACE) -> Result:
+def labctl(
+    *words: str, timeout: float = UP_SECONDS, check: bool = True, timeout_factor: float = FACTOR
+) -> Result:
     """./lab as a user runs it: it becomes root through sudo."""
-    settings = (*SETTINGS, f"LABCTL_TIMEOUT_FACTOR={pace}")
+    settings = (*SETTINGS, f"LABCTL_TIMEOUT_FACTOR={timeout_factor}")
     argv = ["runuser", "--user", USER, "--", "env", *settings, "./lab", *words]
     return run(argv, timeout=timeout, check=check, cwd=ROOT)
 

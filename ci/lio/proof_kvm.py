@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 from ground import LAB, ROOT, labctl, machines, node, show
 from proof_fencing import fenced_by_cluster
 
-from labctl.engine.pace import FACTOR_MAX
+from labctl.engine.timeout_factor import FACTOR_MAX
 from labctl.lab import resolved
 from labctl.paths import lab_paths
 from labctl.run import run
@@ -28,7 +28,7 @@ def step_kvm_up() -> str:
     """One call of a user finds KVM and brings up a cluster of two VMs."""
     run(["modprobe", "kvm_amd"], timeout=60)
     options = ("--mode", "vm", "--nodes", "2", "--family", "debian", "--override", f"{ROOT}/ci/lio/kvm.yaml")
-    labctl("up", "--lab", LAB, *options, timeout=NESTED_SECONDS, pace=FACTOR_MAX)
+    labctl("up", "--lab", LAB, *options, timeout=NESTED_SECONDS, timeout_factor=FACTOR_MAX)
     hardware = resolved.known(lab_paths(LAB)).machines
     show(hardware and hardware.kind == "kvm", f"labctl chose {hardware}")
     show(_online() == set(NODES), f"online: {_online()}")

@@ -87,7 +87,7 @@ def _lab(paths: LabPaths) -> dict[str, Any]:
         "mode": mode_of(record.lab),
         "nodes": len(record.lab.nodes),
         "until": record.until.value,
-        "pace": record.pace,
+        "pace": record.timeout_factor,
         "logs": _redacted(_logs(paths.logs, "*.log"), set(_secrets(record, keys))),
     }
 

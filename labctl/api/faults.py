@@ -148,7 +148,7 @@ def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[Fau
     """
     fault = _specification(kind, nodes, options)
     lab.require_running()
-    with lab.engine() as engine, client.fault_lock(lab.paths, engine.pace):
+    with lab.engine() as engine, client.fault_lock(lab.paths, engine.timeout_factor):
         _require_no_drill(lab)
         injected = client.inject(LabConnection(lab.paths, lab.description(), engine), fault)
     return FaultInjected(lab=lab.name, fault=FaultInfo.of(injected))
@@ -160,7 +160,7 @@ def heal(lab: LabHandle, *ids: str) -> FaultsHealed:
     lab.require_running()
     _require_no_drill(lab)
     with lab.engine() as engine:
-        healed = client.heal(lab.paths, ids, pace=engine.pace)
+        healed = client.heal(lab.paths, ids, timeout_factor=engine.timeout_factor)
     if not ids and lab.paths.drill.exists():
         from labctl.drills import cleanup
 
@@ -186,7 +186,7 @@ def _heal_if_active(lab: LabHandle, fault_id: str) -> None:
     """The fault may have expired, or have ended with a reboot of its node or with the lab."""
     if lab.running:
         with lab.engine() as engine:
-            client.ensure_healed(lab.paths, [fault_id], pace=engine.pace)
+            client.ensure_healed(lab.paths, [fault_id], timeout_factor=engine.timeout_factor)
 
 
 def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:

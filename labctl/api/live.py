@@ -54,7 +54,9 @@ def _timeline(seen: WatchedLab) -> results.Timeline:
         name for roster, _ in seen.clusters if roster.found for name in roster.machines
     }
     events = [event for event in seen.events if event.node not in outside]
-    found = failovers(events, time.time(), ignored=devices, pace=seen.known.pace if seen.known else 1.0)
+    found = failovers(
+        events, time.time(), ignored=devices, timeout_factor=seen.known.timeout_factor if seen.known else 1.0
+    )
     shown = [event for event in seen.events if event.kind not in ("busy", "idle")]
     return results.Timeline(
         events=[

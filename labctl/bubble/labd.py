@@ -50,8 +50,8 @@ def main() -> int:
     inherited = [socket.socket(fileno=int(fd)) for fd in sys.argv[4:]]
     listeners = fitting(settings.listeners, inherited, int(sys.argv[2]))
     stop = threading.Event()
-    pace = 1.0 if settings.machines else settings.pace
-    containers = PodmanEngine(settings.lab, Path(settings.socket), pace=pace)
+    timeout_factor = 1.0 if settings.machines else settings.pace
+    containers = PodmanEngine(settings.lab, Path(settings.socket), timeout_factor=timeout_factor)
     engine = _all_machines(settings, containers)
     keeper = (
         LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
@@ -93,7 +93,9 @@ def _all_machines(settings: Settings, containers: PodmanEngine) -> Engine:
     from labctl.engine.libvirt import LibvirtEngine
     from labctl.engine.mixed import MixedEngine
 
-    machines = LibvirtEngine(hypervisor_of(LabPaths(settings.lab, Path(settings.root))), pace=settings.pace)
+    machines = LibvirtEngine(
+        hypervisor_of(LabPaths(settings.lab, Path(settings.root))), timeout_factor=settings.pace
+    )
     if set(settings.addresses) <= set(settings.machines):
         return machines
     return MixedEngine(containers, machines, settings.machines)

@@ -44,7 +44,7 @@ class PowerSupply:
         self._cut = cut
         self._addresses = settings.addresses
         self._machines = frozenset(settings.machines)
-        self._pace = settings.pace
+        self._timeout_factor = settings.pace
         self._engine = engine
         self._starting: dict[str, threading.Event] = {}
         # Switched on, yet there is no machine behind the switch: its container was removed. A BMC
@@ -107,7 +107,13 @@ class PowerSupply:
                 if cancelled.wait(0.3):
                     return
             addresses = self._addresses.get(name, ())
-            gate = BootGate(self._engine, name, addresses, pace=self._pace, is_vm=name in self._machines)
+            gate = BootGate(
+                self._engine,
+                name,
+                addresses,
+                timeout_factor=self._timeout_factor,
+                is_vm=name in self._machines,
+            )
             while delay := gate.delay():
                 if cancelled.wait(delay):
                     return
@@ -120,7 +126,7 @@ class PowerSupply:
 
     def _boot(self, name: str, cancelled: threading.Event) -> bool:
         """Start the machine, with retries, because the BMC has reported it on. Returns whether it runs."""
-        deadline = Deadline(START_SECONDS, self._pace)
+        deadline = Deadline(START_SECONDS, self._timeout_factor)
         while True:
             try:
                 with self._lock:

@@ -65,7 +65,7 @@ class Settings:
     machines: list[str] = field(default_factory=list)
     bridges: list[Bridge] = field(default_factory=list)
     libvirtd: list[str] = field(default_factory=list)
-    pace: float = 1.0
+    pace: float = 1.0  # the timeout factor, by its name in bubble.json
     wires: str = ""
     seen: str = ""
     exports: list[str] = field(default_factory=list)

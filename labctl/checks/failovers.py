@@ -70,9 +70,9 @@ class _Episode:
     def is_undetected(self) -> bool:
         return bool(self.of(CAUSES)) and not self.of(DETECTIONS | RESULTS.keys())
 
-    def has_expired(self, now: float, pace: float) -> bool:
+    def has_expired(self, now: float, timeout_factor: float) -> bool:
         return now > self.events[-1].at + scaled(
-            UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS, pace
+            UNDETECTED_SECONDS if self.is_undetected else MAX_GAP_SECONDS, timeout_factor
         )
 
     def is_superseded_by(self, event: LogEvent) -> bool:
@@ -92,11 +92,11 @@ class _Episode:
 
 
 def failovers(
-    events: Sequence[LogEvent], now: float, *, ignored: Container[str] = (), pace: float = 1.0
+    events: Sequence[LogEvent], now: float, *, ignored: Container[str] = (), timeout_factor: float = 1.0
 ) -> list[Failover]:
     """The failovers and resource moves in these events, oldest first. ignored: e.g. the fence devices."""
     relevant = [one for one in events if not (one.kind in RESULTS and one.about in ignored)]
-    found = (_failover(episode) for episode in _episodes(relevant, now, pace))
+    found = (_failover(episode) for episode in _episodes(relevant, now, timeout_factor))
     return [one for one in found if one]
 
 
@@ -113,10 +113,10 @@ def describe(event: LogEvent) -> str:
     return own.get(event.kind) or sentence(event)
 
 
-def _episodes(events: Sequence[LogEvent], now: float, pace: float) -> Iterator[_Episode]:
+def _episodes(events: Sequence[LogEvent], now: float, timeout_factor: float) -> Iterator[_Episode]:
     current = None
     for event in events:
-        if current and (current.has_expired(event.at, pace) or current.is_superseded_by(event)):
+        if current and (current.has_expired(event.at, timeout_factor) or current.is_superseded_by(event)):
             yield _Episode(current.events, done=True)
             current = None
         if current is None:
@@ -127,7 +127,7 @@ def _episodes(events: Sequence[LogEvent], now: float, pace: float) -> Iterator[_
         elif event.kind != "idle":
             current.events.append(event)
     if current:
-        yield _Episode(current.events, done=current.has_expired(now, pace))
+        yield _Episode(current.events, done=current.has_expired(now, timeout_factor))
 
 
 def _failover(episode: _Episode) -> Failover | None:

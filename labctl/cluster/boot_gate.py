@@ -35,14 +35,14 @@ class BootGate:
         name: str,
         addresses: Iterable[str],
         *,
-        pace: float,
+        timeout_factor: float,
         is_vm: bool,
         peers: Collection[str] | None = None,
     ) -> None:
         """is_vm: its boot takes longer than a recovery.  peers: the only nodes to ask (default: all)."""
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
-        self._peers, self._pace = peers, pace
-        self._deadline = Deadline(FENCING_SECONDS, pace)
+        self._peers, self._timeout_factor = peers, timeout_factor
+        self._deadline = Deadline(FENCING_SECONDS, timeout_factor)
         self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
         self._recovery_deadline: Deadline | None = None
         self._last_error = ""
@@ -65,7 +65,7 @@ class BootGate:
         if is_member and not is_overdue:
             return MEMBERSHIP_POLL_SECONDS
         if self._recovery_deadline is None:
-            self._recovery_deadline = Deadline(self._recovery_seconds, self._pace)
+            self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
         if not self._recovery_deadline.expired and dc_is_busy(peer):
             return POLL_SECONDS
         return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0

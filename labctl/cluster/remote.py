@@ -49,9 +49,9 @@ class Daemon:
     connected: bool = False
 
 
-def ask(node: Node, pace: float) -> Daemon:
+def ask(node: Node, timeout_factor: float) -> Daemon:
     """Raises LabError if the machine does not respond."""
-    seconds = f"{scaled(5, pace):.0f}"
+    seconds = f"{scaled(5, timeout_factor):.0f}"
     lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
     return Daemon(key, *(word in lines for word in ("installed", "enabled", "running", "connected")))
@@ -67,7 +67,7 @@ def additions(lab: Lab, node: NodeSpec, configuration: str, lengthen: Callable[[
     """The part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
 
     configuration: the cluster's. The node gets a fence device unless one names it already.
-    lengthen: adjusts a number of seconds for the lab's pace.
+    lengthen: adjusts a number of seconds for the lab's timeout factor.
     """
     name, added = node.member_name, ET.Element("configuration")
     resources, constraints = ET.SubElement(added, "resources"), ET.SubElement(added, "constraints")

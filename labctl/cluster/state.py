@@ -182,19 +182,21 @@ def _has_booted(boot: str, jobs: set[str]) -> bool:
     return boot in ("running", "degraded") or (boot == "starting" and bool(jobs) and jobs <= LATE)
 
 
-def until_booted(pace: float) -> str:
+def until_booted(timeout_factor: float) -> str:
     """A script for ask() that waits up to WAIT_SECONDS for the node to boot."""
-    return _until(BOOTED.replace("LATE", "|".join(sorted(LATE))), pace)
+    return _until(BOOTED.replace("LATE", "|".join(sorted(LATE))), timeout_factor)
 
 
-def until_formed(pace: float, *, fencing: bool = True) -> str:
+def until_formed(timeout_factor: float, *, fencing: bool = True) -> str:
     """A script for ask() that waits up to WAIT_SECONDS for quorum, all members and the fence devices."""
-    return _until(FORMED.replace("FENCING", FENCING if fencing else "true"), pace)
+    return _until(FORMED.replace("FENCING", FENCING if fencing else "true"), timeout_factor)
 
 
-def _until(look: str, pace: float) -> str:
+def _until(look: str, timeout_factor: float) -> str:
     return UNTIL.format(
-        seconds=f"{scaled(WAIT_SECONDS, pace):.0f}", look=look, pause=f"{scaled(0.2, pace):.1f}"
+        seconds=f"{scaled(WAIT_SECONDS, timeout_factor):.0f}",
+        look=look,
+        pause=f"{scaled(0.2, timeout_factor):.1f}",
     )
 
 

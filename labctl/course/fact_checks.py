@@ -36,14 +36,14 @@ class ExerciseFacts:
     """The facts of a lab at one moment.
 
     nodes: those of the exercise.  units: the family's systemd units by logical name.
-    pace: the lab's timeout factor.  late: nodes that answered the probe, but not a check's command in time.
+    late: nodes that answered the probe, but not a check's command in time.
     """
 
     lab: Lab
     nodes: tuple[str, ...]
     facts: Facts
     units: Mapping[str, str]
-    pace: float = 1.0
+    timeout_factor: float = 1.0
     late: set[str] = field(default_factory=set)
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:

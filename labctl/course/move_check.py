@@ -77,7 +77,9 @@ def _leave(env: ExerciseEnv, node: Node, resource: str, at: str) -> None:
     script = LEAVE
     for name, word in words.items():
         script = script.replace(f"{{{name}}}", word)
-    done = wait_until_idle(node, pace=env.engine.pace, timeout=_move_timeout(env), first=script)
+    done = wait_until_idle(
+        node, timeout_factor=env.engine.timeout_factor, timeout=_move_timeout(env), first=script
+    )
     if not done.ok:
         raise ActionFailed(done.stderr.strip())
 
@@ -89,7 +91,7 @@ def _return(env: ExerciseEnv, node: Node, left: list[str]) -> None:
             argv = ["crm_standby", "--node", name, "--lifetime", "reboot", "--delete"]
             node.run(argv, timeout=SECONDS, check=False)
         if left:
-            wait_until_idle(node, pace=env.engine.pace, timeout=_move_timeout(env))
+            wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=_move_timeout(env))
 
 
 def _move_timeout(env: ExerciseEnv) -> float:

@@ -18,13 +18,13 @@ def pause(env: ExerciseEnv, seconds: float) -> float:
 
     A probe keeps emulated VMs busy for about one second times the factor, so they get as long again to work.
     """
-    return seconds + (env.engine.pace - 1)
+    return seconds + (env.engine.timeout_factor - 1)
 
 
 def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = None) -> ExerciseFacts:
     """The facts of the exercise's nodes, right now."""
     facts = gather_facts(env, exercise.nodes if nodes is None else nodes)
-    return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.pace)
+    return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 
 def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:

@@ -21,19 +21,19 @@ SOCKETS = (
 
 
 def try_port(
-    source: Node, target: Node, address: str, port: int, protocol: str, *, pace: float = 1.0
+    source: Node, target: Node, address: str, port: int, protocol: str, *, timeout_factor: float = 1.0
 ) -> tuple[str, str]:
     """Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). Never raises.
 
-    pace: the lab's timeout factor.
+    timeout_factor: the lab's.
     """
     program = scripts.source("port.py")
     try:
-        listen = ["python3", "-IS", "-c", program, "listen", protocol, str(port), str(pace)]
+        listen = ["python3", "-IS", "-c", program, "listen", protocol, str(port), str(timeout_factor)]
         listening = target.run(listen, timeout=SECONDS, check=False)
         if not listening.ok:
             return "untried", SLOW if listening.rc in TIMEOUT_CODES else listening.stderr.strip()
-        ask = ["python3", "-IS", "-c", program, "knock", protocol, address, str(port), str(pace)]
+        ask = ["python3", "-IS", "-c", program, "knock", protocol, address, str(port), str(timeout_factor)]
         answer = source.run(ask, timeout=SECONDS, check=False)
     except LabError as error:
         return "untried", error.message

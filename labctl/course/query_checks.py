@@ -225,7 +225,12 @@ def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = check.source if name != check.source else next(one for one in observed.nodes if one != name)
     state, why = try_port(
-        env.node(source), env.node(name), address, check.port, check.protocol, pace=observed.pace
+        env.node(source),
+        env.node(name),
+        address,
+        check.port,
+        check.protocol,
+        timeout_factor=observed.timeout_factor,
     )
     found = why
     words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": found}

@@ -79,7 +79,7 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, name: str) -> Ste
         return StepResult(name, skipped=True)
     result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
     if result.ok and step.settle:
-        result = wait_until_idle(node, pace=env.engine.pace, timeout=step.timeout)
+        result = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=step.timeout)
     if not result.ok:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
         message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)

@@ -89,8 +89,10 @@ class ClusterActions:
         try:
             yield
         finally:
-            pace = self.members.engine.pace
-            client.ensure_healed(self.paths, [injected.id], pace=pace, on_poll=self.power_restorer())
+            timeout_factor = self.members.engine.timeout_factor
+            client.ensure_healed(
+                self.paths, [injected.id], timeout_factor=timeout_factor, on_poll=self.power_restorer()
+            )
 
     def await_recovery(self, *, timeout: float) -> None:
         """Wait until the cluster has recovered from losing a node. A timeout is not an error."""

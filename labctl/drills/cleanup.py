@@ -109,7 +109,7 @@ def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
     """Like clean_up_interrupted(), for a caller that holds the lab's lock."""
     if not paths.drill.exists():
         return False
-    faults.heal(paths, pace=members.engine.pace)
+    faults.heal(paths, pace=members.engine.timeout_factor)
     return clear(members, paths)
 
 

@@ -1,9 +1,9 @@
 """The drill's client: a separate process in the lab's network, outside the cluster.
 
-`client.py ask LEDGER PACE ADDRESS PORT` sends a number per tick; the service stores it, then replies.
-`client.py probe LEDGER PACE COMMAND [ARG]…` runs a command per tick; exit code 0 counts as a reply.
+`client.py ask LEDGER FACTOR ADDRESS PORT` sends a number per tick; the service stores it, then replies.
+`client.py probe LEDGER FACTOR COMMAND [ARG]…` runs a command per tick; exit code 0 counts as a reply.
 
-PACE is the timeout factor, which slows the ticks so that slow nodes are not overloaded.
+FACTOR is the timeout factor, which slows the ticks so that slow nodes are not overloaded.
 Each reply adds a line to the ledger. If the first probe fails, its output goes to stdout. The client exits
 when its stdin is closed, which also happens if labctl dies.
 """
@@ -38,11 +38,11 @@ def ticks(every: float) -> Iterator[tuple[int, float]]:
         number += 1
 
 
-def ask(ledger: IO[str], pace: float, address: str, port: int) -> None:
+def ask(ledger: IO[str], timeout_factor: float, address: str, port: int) -> None:
     """Use UDP, so that an unanswered request does not delay the following ones."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as service:
         service.connect((address, port))
-        for number, due in ticks(scaled(ASK_SECONDS, pace)):
+        for number, due in ticks(scaled(ASK_SECONDS, timeout_factor)):
             with contextlib.suppress(OSError):  # no route, or port closed
                 service.send(b"%d" % number)
             while (left := due - time.monotonic()) > 0:
@@ -52,17 +52,19 @@ def ask(ledger: IO[str], pace: float, address: str, port: int) -> None:
                         ledger.write(f"{answer} {time.time():.3f} {life} {node}\n")
 
 
-def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
+def probe(ledger: IO[str], timeout_factor: float, command: Sequence[str]) -> None:
     from labctl.errors import TimedOut
     from labctl.run import run
 
-    for number, due in ticks(scaled(PROBE_SECONDS, pace)):
+    for number, due in ticks(scaled(PROBE_SECONDS, timeout_factor)):
         try:
             output = run(
-                ["sh", "-c", CAPTURE_TAIL, "sh", *command], timeout=scaled(PROBE_LIMIT, pace), check=False
+                ["sh", "-c", CAPTURE_TAIL, "sh", *command],
+                timeout=scaled(PROBE_LIMIT, timeout_factor),
+                check=False,
             ).stdout
         except TimedOut:
-            output = f"timed out after {scaled(PROBE_LIMIT, pace):.0f} s"
+            output = f"timed out after {scaled(PROBE_LIMIT, timeout_factor):.0f} s"
         if output.endswith("exit code 0\n"):
             ledger.write(f"{number} {time.time():.3f}\n")
         elif number == 0:
@@ -71,12 +73,12 @@ def probe(ledger: IO[str], pace: float, command: Sequence[str]) -> None:
         time.sleep(max(0.0, due - time.monotonic()))
 
 
-def main(action: str, path: str, pace: str, *arguments: str) -> None:
+def main(action: str, path: str, timeout_factor: str, *arguments: str) -> None:
     with Path(path).open("a", buffering=1, encoding="utf-8") as ledger:
         if action == "ask":
-            ask(ledger, float(pace), arguments[0], int(arguments[1]))
+            ask(ledger, float(timeout_factor), arguments[0], int(arguments[1]))
         else:
-            probe(ledger, float(pace), arguments)
+            probe(ledger, float(timeout_factor), arguments)
 
 
 if __name__ == "__main__":

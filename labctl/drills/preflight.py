@@ -24,7 +24,7 @@ def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressC
 
     `labctl fault inject` waits during the check, and is refused once the drill's record exists.
     """
-    with fault_lock(paths, members.engine.pace):
+    with fault_lock(paths, members.engine.timeout_factor):
         _require_healthy(members, paths, record, say)
         cleanup.CleanupRecord().save(paths)
 

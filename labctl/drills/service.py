@@ -18,7 +18,7 @@ from labctl.deadline import Deadline, scaled
 from labctl.drills.ledger import Run
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.engine.base import UNITS, WANTS, File, at_boot
-from labctl.engine.pace import Pace
+from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
 from labctl.pacemaker.cib_building import option_set, primitive, rule_location
@@ -52,11 +52,11 @@ Nice=-5
 
 def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     """Copy the programs to all nodes and start the tracers, which also start at boot."""
-    pace = members.engine.pace
+    timeout_factor = members.engine.timeout_factor
     data = json.dumps(
         {
-            "until": time.time() + scaled(MAX_SECONDS, pace),
-            "pace": pace,
+            "until": time.time() + scaled(MAX_SECONDS, timeout_factor),
+            "pace": timeout_factor,
             "crm_mon": CRM_MON,
             "evidence": evidence,
         }
@@ -146,7 +146,7 @@ def create(members: Members, service: Service) -> None:
     added = ET.Element("configuration")
     group = ET.SubElement(ET.SubElement(added, "resources"), "group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
-    timeouts = Pace(members.engine.pace)
+    timeouts = ClusterTimeouts(members.engine.timeout_factor)
     group.append(_primitive(ADDRESS, Agent("ocf", "heartbeat", "IPaddr2"), address, timeouts))
     group.append(option_set("meta_attributes", f"{GROUP}-meta", META))
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
@@ -161,7 +161,7 @@ def create(members: Members, service: Service) -> None:
     members.run("cibadmin", "--modify", "--allow-create", "--xml-pipe", stdin=xml)
 
 
-def _primitive(name: str, agent: Agent, options: Mapping[str, str], timeouts: Pace) -> ET.Element:
+def _primitive(name: str, agent: Agent, options: Mapping[str, str], timeouts: ClusterTimeouts) -> ET.Element:
     scaled, operations = timeouts.operation_seconds, []
     for action, interval, seconds in (("monitor", scaled(5), 20), ("start", 0, 60), ("stop", 0, 60)):
         times = {"interval": f"{interval}s", "timeout": f"{scaled(seconds)}s"}

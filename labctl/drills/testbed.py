@@ -106,9 +106,11 @@ def prepared(
                 say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
             say(Text("starting a test service at {address}", address=address))
             service.create(members, created)
-            workload = Workload(paths, bubble, members.engine.pace, "ask", str(address), str(PORT))
+            workload = Workload(paths, bubble, members.engine.timeout_factor, "ask", str(address), str(PORT))
         elif probe:
-            workload = Workload(paths, bubble, members.engine.pace, "probe", *in_caller_environment(probe))
+            workload = Workload(
+                paths, bubble, members.engine.timeout_factor, "probe", *in_caller_environment(probe)
+            )
         if workload:
             stack.callback(workload.end)
         resource = resource_of(watched)

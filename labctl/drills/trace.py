@@ -55,7 +55,7 @@ class NodeTrace:
 
     updated: when the node last wrote it.
     asked: when it was read.
-    pace: the engine's timeout factor.
+    timeout_factor: the engine's.
     """
 
     node: str
@@ -63,7 +63,7 @@ class NodeTrace:
     asked: float = 0.0
     periods: tuple[ActivePeriod, ...] = ()
     views: tuple[View, ...] = ()
-    pace: float = 1.0
+    timeout_factor: float = 1.0
 
     @property
     def view(self) -> View | None:
@@ -78,7 +78,7 @@ def quorate(traces: Iterable[NodeTrace]) -> list[View]:
 
 
 def parse(
-    node: str, text: str, names: Mapping[str, str], *, asked: float = 0.0, pace: float = 1.0
+    node: str, text: str, names: Mapping[str, str], *, asked: float = 0.0, timeout_factor: float = 1.0
 ) -> NodeTrace:
     """Parse a trace, ignoring an incomplete last line.
 
@@ -101,7 +101,7 @@ def parse(
         for resource in data["runs"]:
             since.setdefault(resource, data["at"])
     periods += [ActivePeriod(resource, node, begin, updated) for resource, begin in since.items()]
-    return NodeTrace(node, updated, asked, tuple(periods), tuple(views), pace)
+    return NodeTrace(node, updated, asked, tuple(periods), tuple(views), timeout_factor)
 
 
 def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> View:

@@ -87,7 +87,7 @@ class TraceReader:
             return self._parsed(node, self._members.engine.node(node).get(TRACE_FILE).decode(), now)
 
     def _parsed(self, node: str, text: str, asked: float) -> NodeTrace:
-        return parse(node, text, self._names, asked=asked, pace=self._members.engine.pace)
+        return parse(node, text, self._names, asked=asked, timeout_factor=self._members.engine.timeout_factor)
 
     def await_(
         self, what: str, condition: Callable[[Sequence[NodeTrace]], bool], *, timeout: float

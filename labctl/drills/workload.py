@@ -24,17 +24,19 @@ END_SECONDS = 10.0
 
 
 class Workload:
-    """A running client. action and arguments: its command line, without the ledger and the pace."""
+    """A running client. action and arguments: its command line, without the ledger and the timeout factor."""
 
-    def __init__(self, paths: LabPaths, bubble: Bubble, pace: float, action: str, *arguments: str) -> None:
-        self._pace = pace
+    def __init__(
+        self, paths: LabPaths, bubble: Bubble, timeout_factor: float, action: str, *arguments: str
+    ) -> None:
+        self._timeout_factor = timeout_factor
         self._ledger, self._log = paths.logs / "drill.ledger", paths.logs / "drill.log"
         for old in (self._ledger, self._log):
             old.unlink(missing_ok=True)
         reader, self._writer = os.pipe()
         # The client uses the lab's network and the host's programs.
         python = [*bubble.enter("--net"), *python_module(CLIENT)]
-        argv = [*python, action, str(self._ledger), str(pace), *arguments]
+        argv = [*python, action, str(self._ledger), str(timeout_factor), *arguments]
         package = str(Path(labctl.__file__).resolve().parent.parent)
         try:
             self._client = spawn(argv, log_file=self._log, env={"PYTHONPATH": package}, stdin=reader)
@@ -55,7 +57,7 @@ class Workload:
 
     def is_answered(self, *, timeout: float) -> bool:
         """Whether a new reply arrives within the timeout, in nominal seconds."""
-        since, deadline = time.time(), Deadline(timeout, self._pace)
+        since, deadline = time.time(), Deadline(timeout, self._timeout_factor)
 
         def came() -> bool:
             return any(answer.at > since for answer in self.answers()[-1:])
@@ -75,7 +77,9 @@ class Workload:
         with contextlib.suppress(TimedOut):
             ended = Text("the drill's client to exit")
             wait_until(
-                ended, lambda: self._client.poll() is not None, timeout=Deadline(END_SECONDS, self._pace)
+                ended,
+                lambda: self._client.poll() is not None,
+                timeout=Deadline(END_SECONDS, self._timeout_factor),
             )
         kill_group(self._client)
         self._client.wait(timeout=END_SECONDS)

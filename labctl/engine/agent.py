@@ -34,8 +34,8 @@ ENVIRONMENT = [
     "LC_ALL=C.UTF-8",
 ]
 # s between two looks whether a command has ended; each costs an emulated machine as much as a small program,
-# so the longest pause grows with the machine's pace.
-LOOK, LOOK_AT_MOST, LOOK_PER_PACE = 0.03, 0.5, 0.1
+# so the longest pause grows with the machine's timeout factor.
+LOOK, LOOK_AT_MOST, LOOK_PER_FACTOR = 0.03, 0.5, 0.1
 
 CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
 INPUT_CHUNK_BYTES = 64 * 1024
@@ -63,7 +63,7 @@ def asked(answer: str) -> Any:
 
 
 def execute(
-    ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, *, pace: float = 1.0
+    ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, *, timeout_factor: float = 1.0
 ) -> tuple[int, bytes, bytes]:
     """Run a command to its end: exit code, stdout, stderr. Raises TimedOut, ActionFailed.
 
@@ -71,7 +71,7 @@ def execute(
     timeout: seconds; the command itself is not ended by it.
     """
     prefix = f"{SPOOL}/labctl-{secrets.token_hex(8)}"
-    transfer = partial(_transfer, ask, pace)
+    transfer = partial(_transfer, ask, timeout_factor)
 
     def remove_files() -> None:
         with contextlib.suppress(LabError):
@@ -86,7 +86,7 @@ def execute(
             transfer(["/bin/gzip", "--decompress", f"{prefix}.in.gz"])
             stdin = b""
         wrapped = ["/bin/bash", "-c", WRAPPER, prefix, *argv]
-        code, out, err = _guest_exec(ask, wrapped, stdin, timeout, pace, program=argv[0])
+        code, out, err = _guest_exec(ask, wrapped, stdin, timeout, timeout_factor, program=argv[0])
         if max(len(out), len(err)) > CHUNK_BYTES:
             cleanup.callback(remove_files)
         return code, _whole(transfer, out, f"{prefix}.out"), _whole(transfer, err, f"{prefix}.err")
@@ -117,8 +117,8 @@ def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: s
     return b"".join([beginning, *chunks])
 
 
-def _transfer(ask: Ask, pace: float, argv: Sequence[str]) -> bytes:
-    code, out, err = _guest_exec(ask, argv, b"", scaled(CHUNK_SECONDS, pace), pace)
+def _transfer(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
+    code, out, err = _guest_exec(ask, argv, b"", scaled(CHUNK_SECONDS, timeout_factor), timeout_factor)
     if code != 0:
         raise ActionFailed(
             Text("The command's input or output does not fit in {directory} of the VM.", directory=SPOOL),
@@ -130,7 +130,7 @@ def _transfer(ask: Ask, pace: float, argv: Sequence[str]) -> bytes:
 
 
 def _guest_exec(
-    ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, pace: float, *, program: str = ""
+    ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, timeout_factor: float, *, program: str = ""
 ) -> tuple[int, bytes, bytes]:
     arguments: dict[str, Any] = {
         "path": argv[0],
@@ -145,7 +145,7 @@ def _guest_exec(
         status: dict[str, Any] = ask({"execute": "guest-exec-status", "arguments": {"pid": pid}})
         return status if status["exited"] else {}
 
-    at_most = max(LOOK_AT_MOST, scaled(LOOK_PER_PACE, pace))
+    at_most = max(LOOK_AT_MOST, scaled(LOOK_PER_FACTOR, timeout_factor))
     status = wait_until(
         Text("{program} to exit", program=program or argv[0]),
         ended,

@@ -120,7 +120,7 @@ class Engine(Protocol):
     """
 
     @property
-    def pace(self) -> float:
+    def timeout_factor(self) -> float:
         """How many times longer things take inside a machine than they could; 1 or more.
 
         Apply it with labctl.deadline. Node.run() and stop() apply it to their timeouts themselves.

@@ -41,7 +41,7 @@ class Hardware:
     initramfs: Path
     cmdline: str
     kind: str
-    pace: float = 1.0
+    pace: float = 1.0  # the timeout factor, by its name in lab.json
     image: str = ""
     reason: str = ""
     source: str = ""

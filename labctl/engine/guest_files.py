@@ -10,7 +10,7 @@ from labctl.deadline import scaled
 from labctl.engine.base import UNITS, WANTS, Appliance, File, at_boot
 from labctl.engine.container import mac
 from labctl.engine.domain import APPLIANCE_TARGET
-from labctl.engine.pace import EMULATED
+from labctl.engine.timeout_factor import EMULATED
 
 if TYPE_CHECKING:
     from labctl.description.model import Interface, Lab, NodeSpec
@@ -22,13 +22,13 @@ PROFILES = "/etc/NetworkManager/system-connections"
 PCSD_TIMER = """\
 [Unit]
 Description=pcsd, when the cluster has had time to start
-# systemctl disable takes this link away (see cluster_pace_files).
+# systemctl disable takes this link away (see cluster_timeout_files).
 ConditionPathExists={wants}/pcsd.service
 [Timer]
 OnBootSec={delay}s
 Unit=pcsd.service
 """
-PCSD_AFTER_PACE = 25  # s of a machine under KVM
+PCSD_DELAY_SECONDS = 25  # s of a machine under KVM
 # pcsd looks for finished tasks ten times a second, a ninth of an emulated processor's time
 # (pcs/daemon/env.py). What asks it waits half of this longer.
 PCSD_POLL_INTERVAL = "[Service]\nEnvironment=PCSD_CHECK_INTERVAL_MS=1000\n"
@@ -144,13 +144,13 @@ def peer_files(seconds: int = 20) -> list[File]:
     return [File(f"{UNITS}/{PEERS_UNIT}", unit.encode()), at_boot(PEERS_UNIT, UNITS)]
 
 
-def pace_files(pace: float) -> list[File]:
+def timeout_files(timeout_factor: float) -> list[File]:
     """What makes an emulated machine's services and logins wait as long as they need; none under KVM."""
-    if pace <= EMULATED:
+    if timeout_factor <= EMULATED:
         return []
-    limit = f"{scaled(SYSTEMD_SECONDS, pace):.0f}"
+    limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, pace)):.0f}"
+    units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
     manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
     # Agents ask systemctl. Without an answer within 25 s (sd_bus_set_method_call_timeout(3)) nfsserver takes
     # its program for not installed, and the service leaves the node.
@@ -163,14 +163,16 @@ def pace_files(pace: float) -> list[File]:
     ]
 
 
-def cluster_pace_files(pace: float) -> list[File]:
+def cluster_timeout_files(timeout_factor: float) -> list[File]:
     """The same for Pacemaker, pcs and pcsd. Only for nodes: the timer would start pcsd in an appliance."""
-    if pace <= EMULATED:
+    if timeout_factor <= EMULATED:
         return []
-    limit = f"{scaled(SYSTEMD_SECONDS, pace):.0f}"
-    delay, timeout_unit = f"{scaled(PCSD_AFTER_PACE, pace):.0f}", "labctl-pcs-timeout.service"
-    pcs_seconds = round(scaled(PCS_SECONDS, pace))
-    pacemaker = PACEMAKER_DROP_IN.format(limit=limit, seconds=round(scaled(PACEMAKER_SECONDS, pace)))
+    limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
+    delay, timeout_unit = f"{scaled(PCSD_DELAY_SECONDS, timeout_factor):.0f}", "labctl-pcs-timeout.service"
+    pcs_seconds = round(scaled(PCS_SECONDS, timeout_factor))
+    pacemaker = PACEMAKER_DROP_IN.format(
+        limit=limit, seconds=round(scaled(PACEMAKER_SECONDS, timeout_factor))
+    )
     return [
         # A link to nothing takes the dependency away (systemd.unit(5)).
         *(

@@ -21,11 +21,11 @@ from labctl.engine.base import Appliance, File, Machine, State
 from labctl.engine.domain import Hardware
 from labctl.engine.guest_files import (
     appliance_files,
-    cluster_pace_files,
+    cluster_timeout_files,
     identity_files,
     network_files,
-    pace_files,
     peer_files,
+    timeout_files,
 )
 from labctl.engine.handle import Handle
 from labctl.engine.hypervisor import Hypervisor, undefine
@@ -39,7 +39,7 @@ from labctl.wait import wait_until
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec
 
-AGENT_SECONDS = 20.0  # s, at pace 1, for the agent itself to answer
+AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
 DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
 CONSOLE_LINES = 30
 
@@ -50,7 +50,7 @@ class LibvirtNode(Handle["LibvirtEngine"]):
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
-        """Run a command as root. The machine itself enforces the timeout, which grows with its pace."""
+        """Run a command as root. The machine itself enforces the scaled timeout."""
         limit = scaled(timeout, self._engine)
         data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
         rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), data, host_limit)
@@ -62,17 +62,17 @@ class LibvirtEngine(Link):
     """One lab's virtual machines. Safe to use from several threads."""
 
     def __init__(
-        self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, pace: float = 1.0
+        self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, timeout_factor: float = 1.0
     ) -> None:
-        """hardware: required to create VMs. pace: the timeout factor if there is no hardware."""
+        """hardware: required to create VMs. timeout_factor: applies if there is no hardware."""
         super().__init__(hypervisor)
         self._hardware = hardware
-        self._pace = hardware.pace if hardware else pace
+        self._timeout_factor = hardware.pace if hardware else timeout_factor
 
     @property
-    def pace(self) -> float:
+    def timeout_factor(self) -> float:
         """How many times longer than under KVM everything in a machine takes; 1 or more."""
-        return self._pace
+        return self._timeout_factor
 
     # -- machines -------------------------------------------------------------------------
 
@@ -101,13 +101,18 @@ class LibvirtEngine(Link):
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         machine = domain.of_node(lab, node, image, self._folder(node.name))
-        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace), *peer_files()]
-        self._create(machine, [*identity_files(), *network_files(lab, node), *paced, *files])
+        tuning = [
+            *timeout_files(self.timeout_factor),
+            *cluster_timeout_files(self.timeout_factor),
+            *peer_files(),
+        ]
+        self._create(machine, [*identity_files(), *network_files(lab, node), *tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         machine = domain.of_appliance(appliance, image, self._folder(appliance.name))
         self._create(
-            machine, [*identity_files(), *appliance_files(appliance), *pace_files(self.pace), *files]
+            machine,
+            [*identity_files(), *appliance_files(appliance), *timeout_files(self.timeout_factor), *files],
         )
 
     def _create(self, machine: domain.Machine, files: Sequence[File]) -> None:
@@ -247,7 +252,7 @@ class LibvirtEngine(Link):
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
                 return agent.asked(send(found, json.dumps(command), agent_timeout, 0))
 
-        return agent.execute(ask, argv, stdin, timeout, pace=self.pace)
+        return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 
     def put(self, name: str, files: Sequence[File]) -> None:
         if not self._runs(name):

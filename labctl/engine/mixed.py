@@ -25,8 +25,8 @@ class MixedEngine:
         return self._machines if name in self._names else self._containers
 
     @property
-    def pace(self) -> float:
-        return max(self._containers.pace, self._machines.pace)
+    def timeout_factor(self) -> float:
+        return max(self._containers.timeout_factor, self._machines.timeout_factor)
 
     def observe(self) -> Mapping[str, Machine]:
         return {**self._containers.observe(), **self._machines.observe()}

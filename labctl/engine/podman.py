@@ -21,7 +21,7 @@ from labctl.engine import container
 from labctl.engine.archive import first_file, pack
 from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
 from labctl.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
-from labctl.engine.guest_files import cluster_pace_files, pace_files, peer_files
+from labctl.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
 from labctl.engine.handle import Handle
 from labctl.engine.podman_api import Api, reason_of, timed_out
 from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, draining_input, not_started
@@ -61,21 +61,21 @@ class PodmanEngine:
         *,
         limits: Mapping[str, tuple[int, int]] | None = None,
         blame: Callable[[], LabError | None] = lambda: None,
-        pace: float = 1.0,
+        timeout_factor: float = 1.0,
     ) -> None:
         """limits: resource limits of new nodes, name (nofile, nproc) to (soft, hard); -1 is none.
 
         blame: finds out, when podman refuses to start a node, whether it would refuse any.
-        pace: multiplies every timeout (labctl.engine.pace).
+        timeout_factor: multiplies every timeout (labctl.engine.timeout_factor).
         """
         self._lab = lab
         self._socket = socket
-        self._api = Api(lab, socket, pace)
+        self._api = Api(lab, socket, timeout_factor)
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
         self._creating = threading.Lock()
-        self.pace = pace
+        self.timeout_factor = timeout_factor
 
     # -- machines -------------------------------------------------------------------------
 
@@ -104,10 +104,10 @@ class PodmanEngine:
         return machines
 
     def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
-        paced = [*pace_files(self.pace), *cluster_pace_files(self.pace)]
+        tuning = [*timeout_files(self.timeout_factor), *cluster_timeout_files(self.timeout_factor)]
         if lab.is_large:
-            paced += peer_files(PEER_SECONDS * len(lab.nodes))
-        self._create(container.of_node(self._lab, lab, node, image, self._limits), [*paced, *files])
+            tuning += peer_files(PEER_SECONDS * len(lab.nodes))
+        self._create(container.of_node(self._lab, lab, node, image, self._limits), [*tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         self._create(container.of_appliance(self._lab, appliance, image, self._limits), files)

@@ -27,9 +27,9 @@ CALL_TIMEOUT = 60.0
 class Api:
     """One lab's podman service. Safe to use from several threads: each has its own connection."""
 
-    def __init__(self, lab: str, socket: Path, pace: float = 1.0) -> None:
-        """pace: multiplies the timeout of every call."""
-        self._pace = pace
+    def __init__(self, lab: str, socket: Path, timeout_factor: float = 1.0) -> None:
+        """timeout_factor: multiplies the timeout of every call."""
+        self._timeout_factor = timeout_factor
         self._lab = lab
         self._socket = socket
         self._local = threading.local()
@@ -58,7 +58,7 @@ class Api:
         """One call. accept: error codes that are answers. Raises TimedOut, ActionFailed."""
         import requests
 
-        timeout = scaled(timeout, self._pace)
+        timeout = scaled(timeout, self._timeout_factor)
         body = json.dumps(document).encode() if document is not None else data
         headers = {"Content-Type": "application/json"} if document is not None else {}
         send = getattr(self._client(), method.lower())

@@ -3,7 +3,7 @@
 This module keeps the released interface (docs/reference/stability.md), including its parameter names:
 
     place = Place(places, lab, engine)
-    with turn(places, engine.pace):
+    with turn(places, engine.timeout_factor):
         cut = inject(place, Fault("cut", between="node1,node2/node3", seconds=30))
     heal(places, [cut.id])
 
@@ -51,7 +51,7 @@ def inject(place: Place, fault: Fault) -> Active:
 
 def heal(places: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[Active, ...]:
     """Heal the given faults, or all of them, and return those that were healed."""
-    return client.heal(places, ids, pace=pace)
+    return client.heal(places, ids, timeout_factor=pace)
 
 
 def active(places: LabPaths) -> tuple[Active, ...]:

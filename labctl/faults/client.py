@@ -40,10 +40,12 @@ OPTIONS = {  # field of Fault: option of `labctl fault inject`
 }
 
 
-def fault_lock(paths: LabPaths, pace: float) -> AbstractContextManager[object]:
+def fault_lock(paths: LabPaths, timeout_factor: float) -> AbstractContextManager[object]:
     """Hold the lock that serializes fault injection and the start of drills. Raises TimedOut."""
     return files.locked(
-        paths.conf, Text("another `labctl fault` command to finish"), timeout=scaled(LOCK_SECONDS, pace)
+        paths.conf,
+        Text("another `labctl fault` command to finish"),
+        timeout=scaled(LOCK_SECONDS, timeout_factor),
     )
 
 
@@ -61,16 +63,16 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         error.fix = error.fix or connection.command(f"inject {kind.example}")
         raise
     _require_no_conflict(connection, kind, fault)
-    paths, pace = connection.paths, connection.engine.pace
+    paths, timeout_factor = connection.paths, connection.engine.timeout_factor
     earlier = {one.id for one in active(paths)}
     try:
-        return _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, pace)[0]
+        return _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, timeout_factor)[0]
     except KeyboardInterrupt:
-        _roll_back(paths, earlier, pace)
+        _roll_back(paths, earlier, timeout_factor)
         raise
 
 
-def _roll_back(paths: LabPaths, earlier: set[str], pace: float) -> None:
+def _roll_back(paths: LabPaths, earlier: set[str], timeout_factor: float) -> None:
     """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply."""
     with suppress(LabError):
         ids = wait_until(
@@ -78,13 +80,13 @@ def _roll_back(paths: LabPaths, earlier: set[str], pace: float) -> None:
             lambda: [one.id for one in active(paths) if one.id not in earlier],
             timeout=Deadline.fixed(RECORD_SECONDS),
         )
-        heal(paths, ids, pace=pace)
+        heal(paths, ids, timeout_factor=timeout_factor)
 
 
-def heal(paths: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tuple[ActiveFault, ...]:
+def heal(paths: LabPaths, ids: Iterable[str] = (), *, timeout_factor: float = 1.0) -> tuple[ActiveFault, ...]:
     """Heal the given faults, or all of them, and return those that were healed.
 
-    pace: the engine's timeout factor; emulated nodes take minutes to restart a daemon.
+    timeout_factor: the engine's; emulated nodes take minutes to restart a daemon.
     Raises UsageError for an unknown id, and ActionFailed if a fault cannot be healed yet. The daemon then
     keeps retrying.
     """
@@ -101,11 +103,11 @@ def heal(paths: LabPaths, ids: Iterable[str] = (), *, pace: float = 1.0) -> tupl
             )
     if not current:
         return ()
-    return _request(paths, {"do": "heal", "ids": list(wanted or known)}, pace)
+    return _request(paths, {"do": "heal", "ids": list(wanted or known)}, timeout_factor)
 
 
 def ensure_healed(
-    paths: LabPaths, ids: Iterable[str], *, pace: float, on_poll: Callable[[], None] = lambda: None
+    paths: LabPaths, ids: Iterable[str], *, timeout_factor: float, on_poll: Callable[[], None] = lambda: None
 ) -> None:
     """Heal those of these faults that are still active, and wait until they are gone. Raises TimedOut.
 
@@ -123,14 +125,14 @@ def ensure_healed(
     if not remaining():
         return
     try:
-        _request(paths, {"do": "heal", "ids": sorted(wanted)}, pace)
+        _request(paths, {"do": "heal", "ids": sorted(wanted)}, timeout_factor)
     except ActionFailed as error:
         if error.code != HEAL_PENDING:
             raise
         wait_until(
             Text("the fault to be healed"),
             is_healed,
-            timeout=Deadline(HEAL_SECONDS, pace),
+            timeout=Deadline(HEAL_SECONDS, timeout_factor),
             every=0.5,
             last_seen=lambda: "; ".join(f"{one.id}: {one.trouble}" for one in remaining()),
             fix=f"labctl fault list{lab_flag(paths.lab)}",
@@ -205,14 +207,14 @@ def _require_no_conflict(connection: LabConnection, kind: Kind, fault: Fault) ->
             )
 
 
-def _request(paths: LabPaths, request: Mapping[str, Any], pace: float) -> tuple[ActiveFault, ...]:
+def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float) -> tuple[ActiveFault, ...]:
     """Send a request and return the faults in the reply. Raises ActionFailed, HostLacks."""
     reply = daemon_socket.ask(
         paths,
         paths.fault_socket,
         json.dumps(request),
         read=json.loads,
-        timeout=scaled(ANSWER_SECONDS, pace),
+        timeout=scaled(ANSWER_SECONDS, timeout_factor),
         silent=Text("The daemon of lab {lab} does not answer fault requests.", lab=paths.lab),
     )
     if reply.get("lacks"):

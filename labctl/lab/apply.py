@@ -21,7 +21,7 @@ from labctl.deadline import Deadline
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.pace import EMULATED
+from labctl.engine.timeout_factor import EMULATED
 from labctl.errors import ActionFailed, LabError
 from labctl.image.build import BuiltImage
 from labctl.image.family import load_family
@@ -103,8 +103,8 @@ class Context:
         return self.known.until
 
     @property
-    def pace(self) -> float:
-        return self.known.pace
+    def timeout_factor(self) -> float:
+        return self.known.timeout_factor
 
     def image_of(self, mode: str) -> str:
         """The id of what a machine of this mode is made from."""
@@ -136,7 +136,7 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
         hypervisor = hypervisor_of(context.paths)
         hypervisor.end()  # what has outlived its bubble
         hardware = context.known.machines
-        settings = prepare(context.lab, context.paths, context.images, hardware, context.pace)
+        settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
         bubble.start(context.paths, settings)
         if apparmor.confines_nodes(context.paths):
             current().warn(
@@ -239,7 +239,7 @@ def _perform(
         engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
     elif action.do is Do.START_PCSD:
         # It takes an emulated machine a minute or more; nobody needs to wait for it here.
-        later = ["--no-block"] if context.pace > EMULATED else []
+        later = ["--no-block"] if context.timeout_factor > EMULATED else []
         _systemctl_start(context, name, *later, "pcsd")
     else:
         _on_storage(action, context)
@@ -294,7 +294,14 @@ def _await_gate(context: Context, name: str, peers: Collection[str]) -> None:
     """Wait until a node whose corosync is gone may rejoin these peers."""
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
-    gate = BootGate(context.engine, name, addresses, pace=context.pace, is_vm=node.mode == "vm", peers=peers)
+    gate = BootGate(
+        context.engine,
+        name,
+        addresses,
+        timeout_factor=context.timeout_factor,
+        is_vm=node.mode == "vm",
+        peers=peers,
+    )
     while delay := gate.delay():
         cancellation().sleep(delay)
 

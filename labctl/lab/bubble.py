@@ -61,11 +61,11 @@ esac
 
 
 def prepare(
-    lab: Lab, paths: LabPaths, images: Path, hardware: Hardware | None = None, pace: float = 1.0
+    lab: Lab, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
 ) -> Settings:
     """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
-    hardware: of the lab's VMs. pace: the timeout factor of a lab without VMs.
+    hardware: of the lab's VMs. timeout_factor: of a lab without VMs.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -103,7 +103,7 @@ def prepare(
         subnets=[str(network.subnet) for network in lab.networks],
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
-        pace=hardware.pace if hardware else pace,
+        pace=hardware.pace if hardware else timeout_factor,
         **(hypervisor_of(paths).services() if hardware else {}),
     )
 

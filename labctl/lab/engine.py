@@ -24,8 +24,10 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
 
         return why_refused(paths)
 
-    pace = known.container_pace if known else 1.0
-    containers = PodmanEngine(paths.lab, paths.socket, limits=container_limits(), blame=blame, pace=pace)
+    timeout_factor = known.container_pace if known else 1.0
+    containers = PodmanEngine(
+        paths.lab, paths.socket, limits=container_limits(), blame=blame, timeout_factor=timeout_factor
+    )
     if known is None or known.machines is None:
         return containers
     from labctl.engine.libvirt import LibvirtEngine

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import Hardware
-from labctl.engine.pace import EMULATED, Pace, pace
+from labctl.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
 from labctl.errors import HostLacks
 from labctl.image.family import load_family
 from labctl.storage.base import NONE, TARGET
@@ -100,7 +100,7 @@ def choose(
         initramfs=base.initramfs,
         cmdline=f"{base.cmdline} {arguments}".strip(),
         kind=fast.kind,
-        pace=max(factor, pace(fast, len(guests), host.processors).factor),
+        pace=max(factor, measured_timeouts(fast, len(guests), host.processors).factor),
         image=base.id,
         reason=fast.reason,
         source=base.source,
@@ -117,9 +117,9 @@ def sizes(lab: Lab) -> dict[str, tuple[int, int]]:
 
 
 def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab:
-    """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for their pace.
+    """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for this factor.
 
-    factor: see labctl.engine.pace.  given: as sizes() has it; a node that is not there keeps its own.
+    factor: the timeout factor.  given: as sizes() has it; a node that is not there keeps its own.
     """
     fitting = tuple(
         node.model_copy(update=dict(zip(("memory_mib", "cpus"), given[node.name], strict=True)))
@@ -130,15 +130,15 @@ def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab
     lab = lab.model_copy(update={"nodes": fitting})
     if factor <= EMULATED:
         return lab
-    speed = Pace(factor)
-    paced = {"stonith-timeout": f"{speed.stonith_seconds}s"}
+    speed = ClusterTimeouts(factor)
+    tuning = {"stonith-timeout": f"{speed.stonith_seconds}s"}
     if not lab.has_containers:  # containers read the host's load, and have a far higher threshold already
-        paced["load-threshold"] = speed.load_threshold
+        tuning["load-threshold"] = speed.load_threshold
     cluster = lab.cluster.model_copy(
         update={
             "token_ms": lab.cluster.token_ms or speed.token_ms,
             "op_timeout": lab.cluster.op_timeout or f"{speed.operation_seconds(MONITOR_SECONDS)}s",
-            "properties": {**paced, **lab.cluster.properties},
+            "properties": {**tuning, **lab.cluster.properties},
         }
     )
     # A look is a Python program and its ipmitool: seconds of an emulated processor, for every node's device.

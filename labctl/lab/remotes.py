@@ -15,7 +15,7 @@ from labctl.cluster.remote import Daemon
 from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
-from labctl.engine.pace import Pace
+from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.errors import ActionFailed, LabError
 from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
@@ -59,13 +59,13 @@ def find(engine: Engine, lab: Lab, observed: Observed) -> Iterator[Remote]:
         candidates = (roster_of(clusters, one.name) for one in (node, *lab.cluster_of(node).nodes))
         roster = next(filter(None, candidates), None)
         if roster and roster.reference and all(one.machine != node.name for one in roster.members):
-            key = remote.ask(engine.node(roster.reference), engine.pace).key
+            key = remote.ask(engine.node(roster.reference), engine.timeout_factor).key
             yield Remote(node, roster, roster.reference, key, _daemon(engine, node))
 
 
 def _daemon(engine: Engine, node: NodeSpec) -> Daemon | None:
     with contextlib.suppress(LabError):
-        return remote.ask(engine.node(node.name), engine.pace)
+        return remote.ask(engine.node(node.name), engine.timeout_factor)
     return None
 
 
@@ -163,7 +163,9 @@ def _add(context: Context, one: Remote) -> None:
             fix=f"labctl exec{lab_flag(context.lab.name)} {one.member} -- pcs config",
             code="remote.name_in_use",
         )
-    added = remote.additions(context.lab, one.node, present, Pace(context.pace).operation_seconds)
+    added = remote.additions(
+        context.lab, one.node, present, ClusterTimeouts(context.timeout_factor).operation_seconds
+    )
     argv = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     member.run(argv, stdin=ET.tostring(added, encoding="unicode"), timeout=SYSTEMCTL_SECONDS)
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from labctl.description.model import Lab, resized
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.libvirt_uri import absolute, require_usable
-from labctl.engine.pace import configured_pace
+from labctl.engine.timeout_factor import configured_timeout_factor
 from labctl.errors import UsageError
 from labctl.lab import defaults, machines
 from labctl.lab.changes import Changes, compare
@@ -67,11 +67,11 @@ def asked_for(
     options, described = options.described(request.lab, note)
     _require_machines(described, request.options)
     if before is None:
-        pace = configured_pace()
-        # The timeouts of VMs are set by machines.choose(), which may measure a higher pace.
-        lab = described if described.has_machines else machines.fitted(described, pace, {})
+        timeout_factor = configured_timeout_factor()
+        # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
+        lab = described if described.has_machines else machines.fitted(described, timeout_factor, {})
         return ResolvedLab(
-            options=options, described=described, lab=lab, until=request.until, container_pace=pace
+            options=options, described=described, lab=lab, until=request.until, container_pace=timeout_factor
         )
     redescribed = request.options.redescribes
     changes = compare(before.described, described, made=before.lab, whole=redescribed)
@@ -122,7 +122,7 @@ def _as_made(described: Lab, before: ResolvedLab, *, count: int | None) -> Lab:
     old = {node.name: (node.memory_mib, node.cpus) for node in before.described.nodes}
     same = {node.name for node in described.nodes if old.get(node.name) == (node.memory_mib, node.cpus)}
     sizes = {name: size for name, size in machines.sizes(before.lab).items() if name in same}
-    return machines.fitted(lab, before.pace, sizes)
+    return machines.fitted(lab, before.timeout_factor, sizes)
 
 
 def mode_of(lab: Lab) -> str:

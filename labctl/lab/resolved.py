@@ -55,8 +55,8 @@ class ResolvedLab(Frozen):
         return self.model_copy(update={name: merged(old, new, keys) for name, (old, new) in pairs.items()})
 
     @property
-    def pace(self) -> float:
-        """The factor by which its timeouts are longer (labctl.engine.pace)."""
+    def timeout_factor(self) -> float:
+        """The factor by which its timeouts are longer (labctl.engine.timeout_factor)."""
         return self.machines.pace if self.machines else self.container_pace
 
 

@@ -10,7 +10,7 @@ from labctl.bubble import start as bubble
 from labctl.checks.roster import Roster
 from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
-from labctl.engine.pace import EMULATED
+from labctl.engine.timeout_factor import EMULATED
 from labctl.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
@@ -44,7 +44,7 @@ def converge(
     try:
         for number in range(1, ROUNDS + 1):
             with progress.during(Text("nodes")):
-                if context.pace > EMULATED and seen is None:
+                if context.timeout_factor > EMULATED and seen is None:
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
                 actions = plan(context.lab, observed, until, context.changed)
@@ -129,7 +129,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
         waits.await_cluster(context, is_new=any(action.setup is ClusterSetup.FIRST for action in actions))
         if context.lab.others:
             waits.await_boot(context, context.lab.others)
-        if context.pace > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
+        if context.timeout_factor > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
             apply.apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
         own_cib.settle(context)
     if until.with_storage and context.driver:

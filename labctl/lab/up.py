@@ -12,7 +12,7 @@ from labctl.checks.roster import rosters
 from labctl.cluster import secrets
 from labctl.description.model import Lab
 from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.pace import EMULATED
+from labctl.engine.timeout_factor import EMULATED
 from labctl.errors import LabError
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
@@ -177,7 +177,7 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, 
         progress.notes.append(Text("would heal the injected faults: {faults}", faults=names))
         return
     try:
-        faults.heal(paths, pace=known.pace if known else 1.0)
+        faults.heal(paths, pace=known.timeout_factor if known else 1.0)
         progress.notes.append(Text("healed the injected faults: {faults}", faults=names))
     except LabError as error:
         progress.notes.append(
@@ -204,7 +204,7 @@ def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined
     """Examine a running lab. If it is healthy, `up` needs no other query."""
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
-        if context.pace > EMULATED:
+        if context.timeout_factor > EMULATED:
             progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
         question = context.driver.question(context.lab) if context.driver else ""
         return examine(context.engine, context.known, active_tests=True, question=question)

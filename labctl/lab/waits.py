@@ -71,7 +71,7 @@ def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> Non
 
         def booted() -> bool:
             nonlocal member, restart
-            member = state.ask(context.engine.node(node.name), state.until_booted(context.pace))
+            member = state.ask(context.engine.node(node.name), state.until_booted(context.timeout_factor))
             if not member.silent or context.engine.is_on(node.name):
                 restart = None
             elif restart is None:  # not before: on a busy host, one query can take longer than the limit
@@ -161,7 +161,7 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
         _require_restarts(context, restarts)
         known: dict[str, Membership] = {}
         formed: set[str] = set()
-        wait = state.until_formed(context.pace, fencing=context.fencing)
+        wait = state.until_formed(context.timeout_factor, fencing=context.fencing)
         for node in context.lab.members:
             if node.name in formed:
                 continue

@@ -62,9 +62,9 @@ def is_idle(node: Runner) -> bool:
     return node.run(["sh", "-c", IDLE], timeout=EXACT_SECONDS, check=False).ok
 
 
-def wait_until_idle(node: Runner, *, pace: float, timeout: float, first: str = "") -> Result:
+def wait_until_idle(node: Runner, *, timeout_factor: float, timeout: float, first: str = "") -> Result:
     """Exact: poll in the node. first: shell code to run beforehand; {pause} in it is the polling interval."""
     script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace(
-        "{pause}", f"{scaled(0.2, pace):.1f}"
+        "{pause}", f"{scaled(0.2, timeout_factor):.1f}"
     )
     return node.run(["bash", "-c", script], timeout=timeout, check=False)

@@ -85,7 +85,7 @@ def gather(
             "qnetd": _qnetds(lab) if pcsd and node.is_member else [],
             "question": question if node.is_member else "",
             "since": since,
-            "pace": engine.pace,
+            "pace": engine.timeout_factor,
             **(RESOURCES_ONLY if resources_only else {}),
         }
         for node in wanted

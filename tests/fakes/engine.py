@@ -33,7 +33,7 @@ class FakeEngine:
     Safe to use from several threads.
     """
 
-    pace = 1.0
+    timeout_factor = 1.0
 
     def __init__(self, on: Sequence[str] = (), *, strict: bool = True) -> None:
         """on: nodes that exist and are running. strict=False: unscripted commands succeed without output."""

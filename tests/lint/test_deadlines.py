@@ -11,7 +11,7 @@ import pytest
 
 SOURCE = Path(__file__).parents[2] / "labctl"
 IN_NODES = {"guest", "exercises"}  # directories of programs that cannot import labctl.deadline
-APPLY_THE_FACTOR = {"deadline.py", "pace.py"}
+APPLY_THE_FACTOR = {"deadline.py", "timeout_factor.py"}
 FACTOR = re.compile(r"(\w*_)?(pace|factor)")
 
 
@@ -48,11 +48,11 @@ def test_the_source_leaves_the_timeout_factor_to_deadline():
 @pytest.mark.parametrize(
     "source",
     [
-        "60 * engine.pace",
+        "60 * engine.timeout_factor",
         "self._pace * 60",
         "timeout *= factor",
-        "timeout / engine.pace",
-        "60 * (1 if fast else engine.pace)",
+        "timeout / engine.timeout_factor",
+        "60 * (1 if fast else engine.timeout_factor)",
         "wait_until(what, done, timeout=60)",
     ],
 )

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from labctl.engine.base import File, State
-from labctl.engine.pace import EMULATED
+from labctl.engine.timeout_factor import EMULATED
 from labctl.errors import BAD_FILE, HOST_LACKS
 from labctl.host.tsc import counter_khz
 from labctl.lab import resolved
@@ -105,7 +105,7 @@ def test_it_is_up_in_its_own_mode(vm: Driver) -> None:
 
 
 def emulated(vm: Driver) -> bool:
-    """Whether the lab runs without KVM. Its pace does not tell: KVM on a slow host has a high one, too."""
+    """Whether the lab runs without KVM. KVM on a slow host has a high timeout factor, too."""
     return resolved.known(vm.paths).machines.kind == "tcg"
 
 
@@ -133,7 +133,7 @@ def test_an_emulated_machine_loads_a_program_to_the_same_address_each_time(vm: D
 
 
 def test_who_logs_in_to_an_emulated_machine_waits_for_systemd_as_its_services_do(vm: Driver) -> None:
-    if vm.engine.pace > EMULATED:
+    if vm.engine.timeout_factor > EMULATED:
         [services] = outputs(vm, "systemctl", "show-environment", nodes=["node1"]).values()
         timeout = [line for line in services.splitlines() if line.startswith("SYSTEMD_BUS_TIMEOUT=")]
         assert timeout
@@ -148,7 +148,7 @@ def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
 
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
     asked = "import pcs.settings as found; print(found.default_request_timeout)"
-    timeout = f"{60 * vm.engine.pace:.0f}" if vm.engine.pace > EMULATED else "60"
+    timeout = f"{60 * vm.engine.timeout_factor:.0f}" if vm.engine.timeout_factor > EMULATED else "60"
     assert set(outputs(vm, "python3", "-c", asked).values()) == {f"{timeout}\n"}
 
 

@@ -14,12 +14,12 @@ from tests.fakes.peer import Peer
 ADDRESS = "192.168.90.110"
 
 
-def seconds_closed(engine, *, pace=1.0, is_vm=False, peers=None):
+def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, peers=None):
     """How long the gate stays closed, by a clock that only its delays advance."""
     now = 0.0
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("labctl.deadline.time", SimpleNamespace(monotonic=lambda: now))
-        gate = BootGate(engine, "node1", [ADDRESS], pace=pace, is_vm=is_vm, peers=peers)
+        gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, peers=peers)
         while (delay := gate.delay()) and now < 1000:
             now += delay
     return int(now)
@@ -30,14 +30,14 @@ def engine():
     return FakeEngine(on=["node2"])
 
 
-@pytest.mark.parametrize("pace", [1, 3])
+@pytest.mark.parametrize("timeout_factor", [1, 3])
 @pytest.mark.parametrize(
     ("state", "limit"),
     [({}, 0), ({"is_member": True}, 60), ({"is_fencing": True}, 60), ({"dc_state": "S_POLICY_ENGINE"}, 15)],
 )
-def test_each_condition_has_a_limit_that_follows_the_timeout_factor(engine, state, limit, pace):
+def test_each_condition_has_a_limit_that_follows_the_timeout_factor(engine, state, limit, timeout_factor):
     vars(Peer(engine, "node2", ADDRESS)).update(state)
-    assert seconds_closed(engine, pace=pace) == limit * pace
+    assert seconds_closed(engine, timeout_factor=timeout_factor) == limit * timeout_factor
 
 
 def test_a_virtual_machine_does_not_wait_for_the_recovery(engine):

@@ -73,15 +73,15 @@ def looks(tmp_path: Path, fragment: str, **programs: str) -> int:
 
 STARTING = 'case $1 in is-system-running) echo starting ;; list-jobs) echo "  7 {unit} start running" ;; esac'
 RUNNING = "case $1 in is-system-running) echo running ;; esac"
-PACE = 1.0  # at which it is looked for five seconds
+FACTOR = 1.0  # at which it is looked for five seconds
 
 
 def test_the_wait_in_the_node_ends_when_only_pcsd_is_left_to_start(tmp_path: Path) -> None:
-    assert looks(tmp_path, until_booted(PACE), systemctl=RUNNING) == 2
-    assert looks(tmp_path, until_booted(PACE), systemctl=STARTING.format(unit="pcsd.service")) == 2
+    assert looks(tmp_path, until_booted(FACTOR), systemctl=RUNNING) == 2
+    assert looks(tmp_path, until_booted(FACTOR), systemctl=STARTING.format(unit="pcsd.service")) == 2
     # It comes back from a wait in vain, too: one look after another, or none that systemd answers yet.
-    assert looks(tmp_path, until_booted(PACE), systemctl=STARTING.format(unit="ssh.service")) > 2
-    assert looks(tmp_path, until_booted(PACE), systemctl="exit 1") > 2
+    assert looks(tmp_path, until_booted(FACTOR), systemctl=STARTING.format(unit="ssh.service")) > 2
+    assert looks(tmp_path, until_booted(FACTOR), systemctl="exit 1") > 2
 
 
 @pytest.mark.parametrize(
@@ -99,16 +99,16 @@ def test_the_wait_in_the_node_ends_when_the_cluster_has_formed(tmp_path: Path, n
     formed = [XML.format(role="Started", more=more) for more in ("", ' pending="Monitoring"')]
     for xml, often in [*((xml, False) for xml in formed), (not_yet, True)]:
         crm_mon = f"cat <<'X'\n{xml}\nX"
-        assert (looks(tmp_path, until_formed(PACE), crm_mon=crm_mon, systemctl="exit 0") > 1) is often
+        assert (looks(tmp_path, until_formed(FACTOR), crm_mon=crm_mon, systemctl="exit 0") > 1) is often
 
 
 def test_the_fence_devices_may_come_later(tmp_path: Path) -> None:
     crm_mon = f"cat <<'X'\n{XML.format(role='Stopped', more='')}\nX"
-    at_once = until_formed(PACE, fencing=False)
+    at_once = until_formed(FACTOR, fencing=False)
     assert looks(tmp_path, at_once, crm_mon=crm_mon, systemctl="exit 0") == 1
     offline = crm_mon.replace('online="true"', 'online="false"')
     assert looks(tmp_path, at_once, crm_mon=offline, systemctl="exit 0") > 1
 
 
 def test_without_pacemaker_nothing_is_waited_for(tmp_path: Path) -> None:
-    assert looks(tmp_path, until_formed(PACE), crm_mon="exit 1", systemctl="exit 3") == 0
+    assert looks(tmp_path, until_formed(FACTOR), crm_mon="exit 1", systemctl="exit 3") == 0

@@ -14,7 +14,7 @@ from labctl.engine.podman import PodmanNode
 from labctl.errors import TimedOut
 from labctl.wait import wait_until
 
-SLOW_LAB = SimpleNamespace(pace=20.0)
+SLOW_LAB = SimpleNamespace(timeout_factor=20.0)
 
 
 @pytest.fixture
@@ -65,7 +65,7 @@ def test_a_node_scales_only_nominal_timeouts(timeout, limit):
         return 0, b"", b""
 
     for node, execute in ((PodmanNode, in_container), (LibvirtNode, in_machine)):
-        node(SimpleNamespace(pace=20.0, execute=execute), "node1").run(["true"], timeout=timeout)
+        node(SimpleNamespace(timeout_factor=20.0, execute=execute), "node1").run(["true"], timeout=timeout)
     assert calls == [(limit, limit + 100), (limit, limit + 200)]
 
 

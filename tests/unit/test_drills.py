@@ -99,7 +99,7 @@ def test_a_trace_gives_the_periods_in_which_a_resource_ran() -> None:
     assert found.views[0].started == {"web": ("node1",)}
     assert replace(found, asked=111.0).view is found.views[0]
     assert replace(found, asked=120.0).view is None  # it has stopped looking
-    assert replace(found, asked=120.0, pace=10.0).view is found.views[0]  # or is an emulated node
+    assert replace(found, asked=120.0, timeout_factor=10.0).view is found.views[0]  # or is an emulated node
 
 
 def test_consecutive_periods_do_not_overlap() -> None:
@@ -297,13 +297,13 @@ def test_the_write_check_is_skipped_without_a_disk() -> None:
     assert statuses["drill.writes"] == "skipped"
 
 
-@pytest.mark.parametrize(("pace", "expected"), [(1.0, ["node1"]), (10.0, [])])
-def test_only_a_node_that_stays_off_is_switched_on(pace, expected, monkeypatch, tmp_path) -> None:
+@pytest.mark.parametrize(("timeout_factor", "expected"), [(1.0, ["node1"]), (10.0, [])])
+def test_only_a_node_that_stays_off_is_switched_on(timeout_factor, expected, monkeypatch, tmp_path) -> None:
     """node1 stays off; node2 is fenced again and again, and comes back by itself."""
     now, on, helped = 0.0, [], []
     monkeypatch.setattr("time.monotonic", lambda: now)
     monkeypatch.setattr(power_restorer, "switch", lambda paths, action, node: on.append((action, node)))
-    engine = SimpleNamespace(pace=pace)
+    engine = SimpleNamespace(timeout_factor=timeout_factor)
     members = SimpleNamespace(engine=engine, off=lambda: ["node1", "node2"] if now % 60 else ["node1"])
     look = power_restorer.PowerRestorer(members, tmp_path, helped)
     for moment in range(0, 160, 10):

@@ -110,7 +110,7 @@ def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made, daemon, eng
     assert faults.active(made.paths) == ()
 
 
-def test_waits_for_the_daemon_follow_the_pace(
+def test_waits_for_the_daemon_follow_the_timeout_factor(
     made: ClusterActions, daemon: None, engine: FakeEngine, monkeypatch
 ) -> None:
     """A slow node takes long to start what was killed."""
@@ -122,7 +122,7 @@ def test_waits_for_the_daemon_follow_the_pace(
 
     monkeypatch.setattr(engine, "thaw", slowly)
     monkeypatch.setattr(client, "ANSWER_SECONDS", 0.3)
-    engine.pace = 20.0
+    engine.timeout_factor = 20.0
     with made.fault(Fault("freeze", ("node1",))):
         pass
     assert engine.observe()["node1"].state == "on"
@@ -131,7 +131,7 @@ def test_waits_for_the_daemon_follow_the_pace(
 def test_the_fencing_timeout_follows_the_timeout_factor(
     made: ClusterActions, engine: FakeEngine, monkeypatch
 ) -> None:
-    engine.pace = 10.0
+    engine.timeout_factor = 10.0
     asked: list[tuple[str, ...]] = []
     monkeypatch.setattr(Members, "run", lambda _, *argv, **__: asked.append(argv))
     steps.fence(made, Step(1, "Stonithd", ("node1",)))

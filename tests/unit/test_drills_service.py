@@ -115,7 +115,7 @@ def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Memb
 
 
 def test_tracers_follow_the_timeout_factor(engine: FakeEngine, members: Members, monkeypatch) -> None:
-    engine.pace = 10.0
+    engine.timeout_factor = 10.0
     service.install(members, {})
     told = json.loads(engine.node("node1").get(f"{service.DIRECTORY}/watch.json"))
     assert told["pace"] == 10.0

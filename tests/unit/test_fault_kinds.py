@@ -316,7 +316,7 @@ def test_a_target_without_a_disk(connection: LabConnection) -> None:
 def test_the_released_names_and_keywords_work(connection, engine, server) -> None:
     places = lab_places("x")
     place = faults.Place(places=places, lab=connection.lab, engine=engine)
-    with faults.turn(places=place.places, pace=engine.pace):
+    with faults.turn(places=place.places, pace=engine.timeout_factor):
         frozen = faults.inject(place=place, fault=faults.Fault("freeze", ("node2",), seconds=300))
     assert isinstance(frozen, faults.Active)
     assert (frozen.fault.words, frozen.trouble, frozen.left > 0) == ("freeze node2", "", True)

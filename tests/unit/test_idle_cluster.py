@@ -42,7 +42,7 @@ def test_only_the_exact_test_sees_a_change_before_its_transition(tmp_path):
 
 def test_the_wait_outlasts_a_transition_for_which_the_scheduler_has_no_more_actions(tmp_path):
     node = ShellNode(tmp_path, [BUSY, IDLE, BUSY, IDLE, IDLE, "after"])
-    assert idle.wait_until_idle(node, pace=0.0, timeout=60).ok
+    assert idle.wait_until_idle(node, timeout_factor=0.0, timeout=60).ok
     assert node.unreported == ["after"]
 
 

@@ -106,7 +106,7 @@ def test_only_the_way_outside_has_a_gateway() -> None:
 
 
 def test_an_emulated_machines_units_name_what_is_there() -> None:
-    files = {file.path: file.content.decode() for file in guest_files.cluster_pace_files(10)}
+    files = {file.path: file.content.decode() for file in guest_files.cluster_timeout_files(10)}
     timer = files["/etc/systemd/system/labctl-pcsd.timer"]
     condition = re.search("^ConditionPathExists=(.*)$", timer, re.MULTILINE)
     assert condition
@@ -114,7 +114,7 @@ def test_an_emulated_machines_units_name_what_is_there() -> None:
     started = re.search("^ExecStartPost=-(\\S+) \\$MAINPID 300$", files[PACEMAKER], re.MULTILINE)
     assert started
     assert (sources() / "images/vm/root" / started[1].lstrip("/")).is_file()
-    assert guest_files.pace_files(1) == guest_files.cluster_pace_files(1) == []
+    assert guest_files.timeout_files(1) == guest_files.cluster_timeout_files(1) == []
 
 
 def test_an_appliances_program_is_quoted_for_systemd_and_waits_for_its_address() -> None:
@@ -169,11 +169,11 @@ def test_the_archive_of_pending_files_can_be_read_by_tar(tmp_path: Path) -> None
             }
 
 
-@pytest.mark.parametrize(("pace", "seconds"), [(2.5, "300"), (20.0, "1800")])
-def test_the_timeout_factor_overrides_the_images_start_timeout(pace: float, seconds: str) -> None:
+@pytest.mark.parametrize(("timeout_factor", "seconds"), [(2.5, "300"), (20.0, "1800")])
+def test_the_timeout_factor_overrides_the_images_start_timeout(timeout_factor: float, seconds: str) -> None:
     directory = "etc/systemd/system.conf.d"
     files = {path.name: path.read_text() for path in (sources() / "images/vm/root" / directory).iterdir()}
-    for file in guest_files.pace_files(pace):
+    for file in guest_files.timeout_files(timeout_factor):
         if directory in file.path:
             files[Path(file.path).name] = file.content.decode()
     merged = "\n".join(files[name] for name in sorted(files))

@@ -12,7 +12,7 @@ from labctl.cluster.cib import LOAD_THRESHOLD, cluster_properties
 from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
 from labctl.engine.hypervisor import Hypervisor
-from labctl.engine.pace import REFERENCE_BOOT_SECONDS
+from labctl.engine.timeout_factor import REFERENCE_BOOT_SECONDS
 from labctl.errors import HostLacks, UsageError
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
@@ -122,7 +122,7 @@ def test_kvm_gets_the_higher_of_the_measured_and_the_given_timeout_factor(
     asked = asked_for(request, None, hypervisor)
     lab, _ = resolve.resolve(asked, request, hypervisor, None, Progress(lambda _: None))
     assert factors == [given]
-    assert (lab.pace, lab.lab.cluster.token_ms) == (expected, expected * 1000)
+    assert (lab.timeout_factor, lab.lab.cluster.token_ms) == (expected, expected * 1000)
 
 
 def test_vms_created_for_kvm_do_not_start_without_it(

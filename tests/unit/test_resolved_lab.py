@@ -219,7 +219,7 @@ def test_an_old_labs_machines_are_what_they_were() -> None:
     found = resolved.load(paths)
     assert found is not None
     assert found.machines is not None
-    assert (found.machines.kind, found.pace, found.machines.source) == ("tcg", 7.5, "")
+    assert (found.machines.kind, found.timeout_factor, found.machines.source) == ("tcg", 7.5, "")
     assert [(node.mode, node.memory_mib, node.cpus) for node in found.lab.nodes] == [("vm", 1280, 1)] * 2
     assert (found.lab.cluster.token_ms, found.lab.fencing.monitor) == (7500, "450s")
     assert not (paths.root / migrate_v1.MACHINES).exists()

@@ -102,7 +102,7 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
     lab = load_lab("x", environment={}).with_mode("vm")
     lab = lab.model_copy(update={"nodes": lab.nodes[:1]})
     here: Any = SimpleNamespace(
-        engine=Panicked(on=["node1"]), lab=lab, pace=9.0, deadline=lambda _: 5.0, say=print
+        engine=Panicked(on=["node1"]), lab=lab, timeout_factor=9.0, deadline=lambda _: 5.0, say=print
     )
     with pytest.raises(ActionFailed) as told:
         await_boot(here)
@@ -125,7 +125,9 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
     monkeypatch.setattr("labctl.cluster.state.ask", ask)
     lab = load_lab("x", environment={})
-    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 4 * OFF_SECONDS, say=print)
+    here = SimpleNamespace(
+        engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 4 * OFF_SECONDS, say=print
+    )
     await_boot(here, lab.nodes[:1])
 
 
@@ -135,7 +137,9 @@ def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot starting\n", ""), node="node2")
     engine.script(["journalctl"], lambda argv, _: Result(tuple(argv), 0, "", ""))
     lab = load_lab("x", environment={})
-    here = SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 0.0, say=said.append)
+    here = SimpleNamespace(
+        engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 0.0, say=said.append
+    )
     with pytest.raises(TimedOut):
         await_boot(here, lab.nodes[:2])
     assert said == []
@@ -205,7 +209,9 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
         engine.script(["sh"], Result((), 0, "", ""), node=name)
     engine.script(["sh", "-c", IDLE], Result((), int(not idle), "", ""))
     engine.script(["journalctl"], Result((), 0, "", ""))
-    return SimpleNamespace(engine=engine, lab=lab, pace=1.0, deadline=lambda _: 0.0, say=print, fencing=True)
+    return SimpleNamespace(
+        engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 0.0, say=print, fencing=True
+    )
 
 
 def test_a_formed_cluster_is_asked_once_and_a_removed_node_is_not_awaited():

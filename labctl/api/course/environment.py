@@ -11,7 +11,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.variables import of_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
-from labctl.engine.pace import Pace
+from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.errors import BadFile
 from labctl.image.family import families, load_family
 from labctl.lab import engine
@@ -73,7 +73,9 @@ def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
     """The lab as exercises see it. It connects to the engine on first use. Raises UsageError, BadFile."""
     record = lab.resolved()
     family = _family_variables(record.lab.family)
-    variables = of_lab(record.lab, family, _machine_variables(record.lab, Pace(record.pace)))
+    variables = of_lab(
+        record.lab, family, _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
+    )
     return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"])
 
 
@@ -101,7 +103,7 @@ def variable_names() -> frozenset[str]:
 
     labs = [load_lab("default", nodes=MAX_NODES)]
     labs += [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
-    machine = _machine_variables(labs[0], Pace())
+    machine = _machine_variables(labs[0], ClusterTimeouts())
     by_family = [_family_variables(family) for family in families()]
     return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
 
@@ -111,17 +113,17 @@ def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
     from labctl.description.load import load_lab
 
     lab = load_lab("default", scenario=scenario)
-    return of_lab(lab, _family_variables(family), _machine_variables(lab, Pace()))
+    return of_lab(lab, _family_variables(family), _machine_variables(lab, ClusterTimeouts()))
 
 
-def _machine_variables(lab: Lab, pace: Pace) -> dict[str, str]:
+def _machine_variables(lab: Lab, timeouts: ClusterTimeouts) -> dict[str, str]:
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
-        "pace.operation": str(pace.operation_seconds(60)),
-        "pace.start": str(pace.operation_seconds(120)),
-        "pace.watchdog": str(pace.watchdog_seconds),
-        "pace.msgwait": str(2 * pace.watchdog_seconds),
-        "pace.grace": str(min(90, pace.operation_seconds(10))),
+        "pace.operation": str(timeouts.operation_seconds(60)),
+        "pace.start": str(timeouts.operation_seconds(120)),
+        "pace.watchdog": str(timeouts.watchdog_seconds),
+        "pace.msgwait": str(2 * timeouts.watchdog_seconds),
+        "pace.grace": str(min(90, timeouts.operation_seconds(10))),
     }
 
 

@@ -137,7 +137,7 @@ class Feed:
         request = {
             **FOR_GUEST,
             "markers": (*EVENT_MARKERS, *TRANSITION_MARKERS),
-            "pace": self._engine.pace,
+            "pace": self._engine.timeout_factor,
             "history": HISTORY_SECONDS,
             "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),
             "once": once,

@@ -32,7 +32,7 @@ MAX_EVENTS = 200
 # Listing the machines costs as much CPU time as ten idle seconds, so it is done when there is a reason.
 LIST_SECONDS, LIST_SECONDS_IDLE = 1.0, 15.0
 LIST_SECONDS_NODE_DOWN, RECENT_SECONDS = 3.0, 60.0
-# These are multiplied by the lab's pace.
+# These are multiplied by the lab's timeout factor.
 LATE_SECONDS, SILENT_SECONDS, GIVE_UP_SECONDS = 2.5, 8.0, 45.0
 RECONNECT_SECONDS = 1.0
 POWER_EVENTS = {State.OFF: "power-off", State.MISSING: "power-off", State.FROZEN: "frozen"}

@@ -1,4 +1,4 @@
-"""The pace of a lab: the factor by which its timeouts exceed those of a KVM guest on an idle host.
+"""The timeout factor of a lab: how many times its timeouts exceed those of a KVM guest on an idle host.
 
 For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU, and at
 least LABCTL_TIMEOUT_FACTOR. For containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and
@@ -19,7 +19,7 @@ from labctl.text import Text
 # takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs timeouts ten times as
 # long, and that is what this value makes of it.
 REFERENCE_BOOT_SECONDS = 0.7
-EMULATED = 2.0  # beyond this pace a lab gets the settings for emulated nodes, even with KVM
+EMULATED = 2.0  # beyond this factor a lab gets the settings for emulated nodes, even with KVM
 # Beyond this a lab is not slow but broken, and waiting longer helps nobody.
 FACTOR_MAX = 20.0
 
@@ -42,7 +42,7 @@ LOAD_PERCENT = 80
 
 
 @dataclass(frozen=True)
-class Pace:
+class ClusterTimeouts:
     """factor: at least 1.0, which is a guest under KVM on an idle processor."""
 
     factor: float = 1.0
@@ -82,15 +82,15 @@ class Pace:
         return min(TOKEN_MAX_MS, math.ceil(wanted / 500) * 500)
 
 
-def pace(acceleration: Acceleration, guests: int, processors: int) -> Pace:
-    """The pace of a lab of so many guests on so many processors."""
+def measured_timeouts(acceleration: Acceleration, guests: int, processors: int) -> ClusterTimeouts:
+    """The timeouts of a lab of so many guests on so many processors."""
     slowness = max(1.0, acceleration.boot_seconds / REFERENCE_BOOT_SECONDS)
     crowd = max(1.0, guests / max(1, processors))
-    return Pace(round(min(FACTOR_MAX, slowness * crowd), 1))
+    return ClusterTimeouts(round(min(FACTOR_MAX, slowness * crowd), 1))
 
 
-def configured_pace() -> float:
-    """The minimum pace of a new lab: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
+def configured_timeout_factor() -> float:
+    """The minimum timeout factor of a new lab: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
     given = os.environ.get("LABCTL_TIMEOUT_FACTOR", "").strip()
     try:
         factor = float(given or 1)

@@ -17,20 +17,20 @@ def paths(tmp_path) -> LabPaths:
     return LabPaths("slow", tmp_path)
 
 
-def test_a_lab_keeps_the_pace_that_it_was_created_with(paths, monkeypatch) -> None:
+def test_a_lab_keeps_the_timeout_factor_that_it_was_created_with(paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "10")
     stored = asked_for(Request("slow"), None, hypervisor_of(paths)).model_dump_json()
     monkeypatch.delenv("LABCTL_TIMEOUT_FACTOR")
     first = ResolvedLab.model_validate_json(stored)
     for known in (first, asked_for(Request("slow"), first, hypervisor_of(paths))):
-        assert known.pace == engine_of(paths, known).pace == 10
+        assert known.timeout_factor == engine_of(paths, known).timeout_factor == 10
         assert known.lab.cluster.token_ms == 10_000
 
 
 def test_without_it_the_record_has_no_further_key(paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "")
     known = asked_for(Request("slow"), None, hypervisor_of(paths))
-    assert (known.pace, known.lab) == (1, known.described)
+    assert (known.timeout_factor, known.lab) == (1, known.described)
     assert "container_pace" not in known.model_dump()
 
 

@@ -41,11 +41,11 @@ import bench_snapshot  # noqa: E402
 import bench_table  # noqa: E402
 
 import labctl  # noqa: E402
-from labctl.errors import BUG, FAILED, LabError  # noqa: E402
+from labctl.base.errors import BUG, FAILED, LabError  # noqa: E402
+from labctl.base.paths import image_store  # noqa: E402
+from labctl.base.run import run  # noqa: E402
 from labctl.image.build import find_image  # noqa: E402
 from labctl.image.store import ImageStore  # noqa: E402
-from labctl.paths import image_store  # noqa: E402
-from labctl.run import run  # noqa: E402
 
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)

@@ -16,8 +16,8 @@ from statistics import median
 import bench_plain
 import bench_table
 
+from labctl.base.run import run
 from labctl.course import catalog
-from labctl.run import run
 
 LAB = "bench-course"
 COMMAND_SECONDS = 300

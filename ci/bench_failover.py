@@ -21,15 +21,15 @@ import bench_plain
 import bench_table
 
 from labctl import Lab
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import lab_paths
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble.switch import switch
 from labctl.cluster import state
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
-from labctl.paths import lab_paths
-from labctl.run import run
-from labctl.wait import wait_until
 
 LAB = "bench-failover"
 COMMAND_SECONDS = 900

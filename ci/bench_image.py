@@ -17,7 +17,7 @@ from unittest import mock
 from bench_table import spread
 from bench_table import table as markdown
 
-from labctl.paths import state_root
+from labctl.base.paths import state_root
 
 LAB = "bench-image"
 GOALS = {

@@ -16,7 +16,7 @@ from typing import Any
 
 import bench_plain
 
-from labctl.run import run
+from labctl.base.run import run
 
 LAB = "bench-snapshot"
 CHANGED_MB = 100

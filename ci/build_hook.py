@@ -26,7 +26,7 @@ class AddFiles(BuildHookInterface):  # type: ignore[misc]
 
     def _add_commit(self, included: dict[str, str]) -> None:
         """An sdist carries it, too, and passes it on to the wheels that are built from it."""
-        from labctl import revision
+        from labctl.base import revision
 
         if not (revision.PACKAGE / revision.STAMP).exists() and (commit := revision.commit()):
             stamp = Path(self._directory.name, "commit")
@@ -34,7 +34,7 @@ class AddFiles(BuildHookInterface):  # type: ignore[misc]
             included[str(stamp)] = f"labctl/{revision.STAMP}"
 
     def _add_libraries(self, included: dict[str, str]) -> None:
-        from labctl.errors import HostLacks
+        from labctl.base.errors import HostLacks
         from labctl.web import vendor
 
         try:

@@ -6,8 +6,8 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.errors import UsageError
-from labctl.run import Result, run
+from labctl.base.errors import UsageError
+from labctl.base.run import Result, run
 
 ROOT = Path(__file__).resolve().parent.parent
 # One state directory for each commit, with its node image. In the user's store, that image would take the

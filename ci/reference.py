@@ -18,8 +18,8 @@ from typing import cast
 import typer
 from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
-from labctl import errors
 from labctl.api.handle import ROOT_REQUIRED
+from labctl.base import errors
 from labctl.cli.help import argument_usage
 from labctl.cli.main import app
 from labctl.faults.client import HEAL_PENDING
@@ -211,7 +211,7 @@ def _as_option(variable: str, known: dict[str, Command]) -> str:
 def error_codes() -> set[str]:
     """The specific codes: string literals of the form area.reason that the source passes as a code."""
     found: set[str] = set()
-    for path in Path(errors.__file__).parent.rglob("*.py"):
+    for path in Path(errors.__file__).parents[1].rglob("*.py"):
         found.update(
             re.findall(r'\bcode(?:: str)? ?= ?"([a-z_]+\.[a-z0-9_.]+)"', path.read_text(encoding="utf-8"))
         )

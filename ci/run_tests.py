@@ -14,12 +14,12 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from labctl import console
+from labctl.base.errors import INTERRUPTED, LabError, exit_code
+from labctl.base.run import python_module, run
+from labctl.cli import console
 from labctl.cli.language import select_language
 from labctl.cli.options import cli_context
-from labctl.errors import INTERRUPTED, LabError, exit_code
 from labctl.host import packages
-from labctl.run import python_module, run
 
 ROOT = Path(__file__).resolve().parents[1]
 OS_RELEASE = Path("/etc/os-release")

@@ -26,17 +26,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.api.why_saved import open_saved
-from labctl.context import Context
-from labctl.errors import BadFile, LabError
+from labctl.base.context import Context
+from labctl.base.errors import BadFile, LabError
+from labctl.base.files import replacing
+from labctl.base.threads import ThreadPool
 from labctl.explain.answer import Account
 from labctl.explain.saved import SavedCluster
 from labctl.explain.search import Goal, Trial
-from labctl.files import replacing
 from labctl.image.sandbox import Sandbox
 from labctl.probe.facts import PROMOTED
 from labctl.probe.facts.cluster import STARTED
 from labctl.scheduler.simulation import SIMULATE
-from labctl.threads import ThreadPool
 
 SECONDS = 900.0
 WANTED_SHARE = 0.98

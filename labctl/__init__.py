@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from labctl.api.lab import Lab
     from labctl.api.node import Node
-    from labctl.context import Cancellation, Context
-    from labctl.errors import LabError
+    from labctl.base.context import Cancellation, Context
+    from labctl.base.errors import LabError
 
 __version__ = "0.2.0"
 __all__ = ["Cancellation", "Context", "Lab", "LabError", "Node"]
 
 _MODULES = {
-    "Cancellation": "context",
-    "Context": "context",
+    "Cancellation": "base.context",
+    "Context": "base.context",
     "Lab": "api.lab",
-    "LabError": "errors",
+    "LabError": "base.errors",
     "Node": "api.node",
 }
 

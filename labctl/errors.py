@@ -1,222 +1,57 @@
-"""Errors that a user sees, and the one table that turns them into exit codes.
+"""The public import path of labctl's errors and exit codes."""
 
-An error says what happened, why, and the command that fixes it.  Library
-exceptions become one of these inside the module that calls the library.
-"""
+from labctl.base.errors import (
+    BAD_FILE,
+    BUG,
+    BUSY,
+    FAILED,
+    HOST_LACKS,
+    INTERRUPTED,
+    NOT_PERMITTED,
+    OK,
+    USAGE,
+    ActionFailed,
+    BadFile,
+    Busy,
+    Cancelled,
+    CommandFailed,
+    HostLacks,
+    LabError,
+    NotPermitted,
+    TimedOut,
+    UsageError,
+    did_you_mean,
+    exit_code,
+    from_os,
+    is_full,
+    nearest,
+    unknown,
+)
 
-from __future__ import annotations
-
-import difflib
-import errno
-import re
-import shlex
-from collections.abc import Iterable, Sequence
-from pathlib import Path
-
-from labctl.text import Joined, Text
-
-OK = 0
-FAILED = 1
-USAGE = 2
-BAD_FILE = 65
-HOST_LACKS = 69
-BUG = 70
-BUSY = 75
-NOT_PERMITTED = 77
-INTERRUPTED = 130
-
-
-class LabError(Exception):
-    """An error that the user can understand and usually fix.
-
-    message: one sentence that says what happened.
-    details: additional information, such as a program's output; may be long.
-    fix: a command line (a plain string; join several with &&), or advice in words (a Text).
-    commands: the fix as argv lists. Needed only if `fix` is a Text that names a command.
-    code: stable identifier such as "lab.not_found". The default is that of the class.
-    """
-
-    exit_code = FAILED
-    code = "failed"
-
-    def __init__(
-        self,
-        message: str,
-        *,
-        details: str = "",
-        fix: str = "",
-        commands: Sequence[Sequence[str]] = (),
-        code: str = "",
-    ) -> None:
-        super().__init__(message)
-        self.message = message
-        self.details = details
-        self.fix = fix or " && ".join(map(shlex.join, commands))
-        self.code = code or self.code
-        self._commands = [list(argv) for argv in commands]
-
-    @property
-    def commands(self) -> list[list[str]]:
-        """The fix as argv lists to run in order; empty if it is only advice."""
-        return self._commands or ([] if isinstance(self.fix, Text) else _split_commands(self.fix))
-
-    @property
-    def text(self) -> Text:
-        """Message, details and fix as one text."""
-        fix = Text("Fix: {command}", command=self.fix) if self.fix else ""
-        return Joined("\n", filter(None, (self.message, self.details, fix)))
-
-    def __str__(self) -> str:
-        return str(self.text)
-
-
-def _split_commands(line: str) -> list[list[str]]:
-    if re.search(r"[|;<>$*`]|^\w+=", line):  # needs a shell
-        return [["sh", "-c", line]]
-    try:
-        return [shlex.split(part) for part in line.split(" && ") if part]
-    except ValueError:
-        return []
-
-
-class ActionFailed(LabError):
-    """An operation on the lab failed."""
-
-
-class CommandFailed(ActionFailed):
-    """An external command failed; the details hold argv, exit code and stderr."""
-
-    code = "command_failed"
-
-
-class TimedOut(ActionFailed):
-    """A deadline passed. The details hold the last observed state."""
-
-    code = "timed_out"
-
-
-class Cancelled(LabError):
-    """The operation was cancelled through its context."""
-
-    exit_code = INTERRUPTED
-    code = "cancelled"
-
-
-class UsageError(LabError):
-    """An argument is invalid or names something that does not exist."""
-
-    exit_code = USAGE
-    code = "usage"
-
-
-class BadFile(LabError):
-    """A lab or course file is invalid; the details name file, line and key."""
-
-    exit_code = BAD_FILE
-    code = "bad_file"
-
-
-class HostLacks(LabError):
-    """The host lacks a requirement: a program, a kernel feature, disk space, a free port."""
-
-    exit_code = HOST_LACKS
-    code = "host_lacks"
-
-
-class Busy(LabError):
-    """Another labctl holds this lab."""
-
-    exit_code = BUSY
-    code = "busy"
-
-
-class NotPermitted(LabError):
-    """The caller lacks the required privileges."""
-
-    exit_code = NOT_PERMITTED
-    code = "not_permitted"
-
-
-def exit_code(error: BaseException) -> int:
-    """The exit code of any exception: the documented table, in one place."""
-    if isinstance(error, LabError):
-        return error.exit_code
-    if isinstance(error, KeyboardInterrupt):
-        return INTERRUPTED
-    return BUG
-
-
-def is_full(error: BaseException) -> bool:
-    """Whether a write failed because the disk or the quota is full."""
-    return isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT)
-
-
-def from_os(error: OSError) -> LabError | None:
-    """The LabError for an operating system error that the user can fix."""
-    where = error.filename or "?"
-    if is_full(error):
-        return HostLacks(
-            Text("No space left on the disk ({path}).", path=where),
-            fix=Text("free some disk space, or set LABCTL_STATE to a directory on another disk"),
-            code="host.disk_full",
-        )
-    if error.errno == errno.EROFS:
-        return HostLacks(
-            Text("The file system is read-only ({path}).", path=where),
-            fix=Text("set LABCTL_STATE to a writable directory"),
-            code="host.read_only",
-        )
-    if error.errno in (errno.EACCES, errno.EPERM):
-        return NotPermitted(
-            Text("Permission denied ({path}).", path=where),
-            fix=Text("check the permissions, or run labctl with sudo"),
-        )
-    if error.errno == errno.ENOENT and error.filename is None and _is_cwd_deleted():
-        return UsageError(
-            Text("The current directory has been deleted."),
-            fix=Text("change to a directory that exists"),
-            code="host.cwd_deleted",
-        )
-    return None
-
-
-def _is_cwd_deleted() -> bool:
-    try:
-        Path.cwd()
-    except FileNotFoundError:
-        return True
-    return False
-
-
-def nearest(word: str, known: Iterable[str]) -> str:
-    """The most similar known word, or an empty string."""
-    return next(iter(difflib.get_close_matches(word[:200], list(known), n=1, cutoff=0.6)), "")
-
-
-def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """A suggestion to append to a message, or an empty string if no known word is similar."""
-    near = nearest(word, known)
-    return Text(" (did you mean {near}?)", near=near) if near else ""
-
-
-def unknown(
-    kind: Text,
-    name: str,
-    known: Iterable[str],
-    *,
-    also: Iterable[str] = (),
-    fix: str = "",
-    code: str = "not_found",
-) -> UsageError:
-    """The error for a name that does not exist.
-
-    kind: e.g. "node".  known: the valid names.  also: further candidates for the suggestion.
-    """
-    listed = list(known)
-    near = did_you_mean(name, [*listed, *also])
-    return UsageError(
-        Text("There is no {kind} {name!r}{nearest}.", kind=kind, name=name, nearest=near),
-        details=Text("Available: {names}", names=", ".join(listed)) if listed else "",
-        fix=fix,
-        code=code,
-    )
+__all__ = [
+    "BAD_FILE",
+    "BUG",
+    "BUSY",
+    "FAILED",
+    "HOST_LACKS",
+    "INTERRUPTED",
+    "NOT_PERMITTED",
+    "OK",
+    "USAGE",
+    "ActionFailed",
+    "BadFile",
+    "Busy",
+    "Cancelled",
+    "CommandFailed",
+    "HostLacks",
+    "LabError",
+    "NotPermitted",
+    "TimedOut",
+    "UsageError",
+    "did_you_mean",
+    "exit_code",
+    "from_os",
+    "is_full",
+    "nearest",
+    "unknown",
+]

@@ -1,6 +1,6 @@
-"""The released names of labctl.paths, which scripts pass to labctl.faults (docs/reference/stability.md)."""
+"""The released names of labctl.base.paths, which scripts pass to labctl.faults (docs/reference/stability.md)."""
 
-from labctl.paths import LabPaths as LabPlaces
-from labctl.paths import lab_paths as lab_places
+from labctl.base.paths import LabPaths as LabPlaces
+from labctl.base.paths import lab_paths as lab_places
 
 __all__ = ["LabPlaces", "lab_places"]

@@ -22,15 +22,15 @@ import system
 from folder_disk import pack_folder
 from system import CLONE, ROOT
 
-from labctl import run
-from labctl.errors import ActionFailed, HostLacks, LabError
+from labctl.base import run
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import image_store
+from labctl.base.text import ProgressCallback
+from labctl.base.wait import wait_until
 from labctl.host import tsc
 from labctl.image.build import build
 from labctl.image.store import ImageStore
 from labctl.image.vm import build_vm_image
-from labctl.paths import image_store
-from labctl.text import ProgressCallback
-from labctl.wait import wait_until
 
 FAMILIES = ("debian", "el-like")
 SYSTEM_SPARE_MIB, IMAGES_SPARE_MIB = 16384, 256
@@ -193,7 +193,7 @@ class Bed:
         # fmt: on
 
     def ssh(self, argv: Sequence[str], *, timeout: float, check: bool = True) -> run.Result:
-        """Run words in the machine, quoted for its shell. Raises as labctl.run.run."""
+        """Run words in the machine, quoted for its shell. Raises as labctl.base.run.run."""
         return run.run([*self.words(), shlex.join(argv)], timeout=timeout, check=check)
 
     def stream(self, argv: Sequence[str], *, timeout: float) -> run.Result:

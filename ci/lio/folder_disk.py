@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl import run
+from labctl.base import run
 
 PACK_SECONDS = 600.0
 

@@ -17,14 +17,14 @@ sys.path.insert(0, str(ROOT))
 
 from system import USER  # noqa: E402
 
+from labctl.base.errors import LabError  # noqa: E402
+from labctl.base.paths import lab_paths  # noqa: E402
+from labctl.base.run import Result, run  # noqa: E402
+from labctl.base.wait import wait_until  # noqa: E402
 from labctl.bubble.apparmor import APPARMOR  # noqa: E402
 from labctl.engine.base import Engine  # noqa: E402
-from labctl.errors import LabError  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
-from labctl.paths import lab_paths  # noqa: E402
-from labctl.run import Result, run  # noqa: E402
 from labctl.storage.lio_session import RECORD_ROOTS  # noqa: E402
-from labctl.wait import wait_until  # noqa: E402
 
 LAB = "lio"
 UP_SECONDS = 1800.0

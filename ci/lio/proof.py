@@ -38,12 +38,12 @@ from ground import (
     up,
 )
 
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_paths
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
-from labctl.errors import LabError
-from labctl.paths import lab_paths
-from labctl.run import run
 from labctl.storage import lio_kernel
-from labctl.wait import wait_until
 
 TARGET = "iqn.2023-02.com.example:blocks"
 

@@ -15,9 +15,9 @@ from ground import (
     up,
 )
 
-from labctl.run import run
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.storage import lio_kernel
-from labctl.wait import wait_until
 
 
 def fenced_by_cluster(victim: str, by: str) -> bool:

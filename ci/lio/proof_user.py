@@ -10,12 +10,12 @@ from pathlib import Path
 
 from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
 
+from labctl.base.paths import lab_paths
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble import apparmor
-from labctl.paths import lab_paths
-from labctl.run import run
 from labctl.storage import lio_kernel
 from labctl.storage.lio_session import RECOVERY_SECONDS
-from labctl.wait import wait_until
 
 HOST_TARGET = "iqn.2003-01.org.example.host:own"
 LEARNER_TARGET = "iqn.2023-02.com.example:learner"

@@ -9,9 +9,9 @@ import ssl
 from collections.abc import Mapping
 from pathlib import Path
 
-from labctl import run
+from labctl.base import run
+from labctl.base.text import ProgressCallback
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.text import ProgressCallback
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]

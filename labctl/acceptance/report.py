@@ -14,16 +14,16 @@ from typing import Any
 from urllib.parse import quote_plus
 
 import labctl
-from labctl import revision
+from labctl.base import revision
+from labctl.base.errors import LabError
+from labctl.base.files import tail
+from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.bubble import start as bubble
 from labctl.description.sections import Credentials
-from labctl.errors import LabError
-from labctl.files import tail
 from labctl.host.needs import Finding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
 from labctl.lab.request import mode_of
-from labctl.paths import LabPaths, image_store, lab_paths
 
 FORMAT = 1
 LOG_BYTES = 32 * 1024

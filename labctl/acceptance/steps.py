@@ -11,11 +11,13 @@ from typing import cast
 
 from labctl.acceptance import units
 from labctl.acceptance.temporary_lab import NAME
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed, Busy, HostLacks, LabError
+from labctl.base.paths import lab_paths
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble import start as bubble
 from labctl.checks.result import Status
 from labctl.course.contents import named_by_exercises
-from labctl.deadline import scaled
-from labctl.errors import ActionFailed, Busy, HostLacks, LabError
 from labctl.image import contents
 from labctl.image.family import load_family
 from labctl.lab import resolved
@@ -29,12 +31,10 @@ from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
 from labctl.lab.validate import validate_lab
 from labctl.lab.verdicts import Combination
-from labctl.paths import lab_paths
 from labctl.probe.facts import NodeFacts
 from labctl.probe.gather import gather
 from labctl.storage.base import NONE
 from labctl.storage.saveconfig import stable_path
-from labctl.text import Joined, ProgressCallback, Text
 
 CONTENTS, UNITS = "image.contents", "node.units"
 # These describe the host at the moment, and no other image or driver would change them.

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from pathlib import Path
 
-from labctl import files, run
+from labctl.base import files, run
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_paths
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import start as bubble
-from labctl.errors import LabError
 from labctl.lab import verdicts
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
-from labctl.paths import lab_paths
-from labctl.text import ProgressCallback, Text
 
 NAME = "labctl-test"
 LOCK_SECONDS = 3600.0  # the test of emulated machines takes many minutes

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from labctl.base.text import Text
 from labctl.image.family import Family
 from labctl.lab.verdicts import Verdict
-from labctl.text import Text
 
 # Needed besides those that family.yaml names, and labctl's own.
 ALWAYS_NEEDED = frozenset({

@@ -12,12 +12,12 @@ from typing import Any, Final, Literal
 from labctl.agents.environment import PROBE, ROOT, Host, Instance, Site, calls, parameter_variables
 from labctl.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
 from labctl.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Request, ResourceSetup
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.engine.base import Engine, File
-from labctl.errors import ActionFailed
 from labctl.guest import scripts
-from labctl.run import Result
-from labctl.text import Text
 
 DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
 RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"

@@ -12,8 +12,8 @@ from labctl.agents.cluster import Cluster
 from labctl.agents.environment import PROBE, Host
 from labctl.agents.metadata import NOT_RUNNING, REFUSALS, RUNS
 from labctl.agents.observation import Attribute
-from labctl.errors import ActionFailed, LabError
-from labctl.text import Joined, Text
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Joined, Text
 
 # Names of attributes that Pacemaker writes by itself.
 PACEMAKERS_OWN: Final = (

@@ -12,15 +12,15 @@ from labctl.agents.environment import Host
 from labctl.agents.metadata import PROMOTED, SUCCESS
 from labctl.agents.observation import AgentResourceState, observe
 from labctl.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.cluster.removal import removal_command
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, TimedOut
 from labctl.pacemaker.commands import COROSYNC_TOOLS
 from labctl.probe.facts.cluster import FailedAction
 from labctl.probe.facts.corosync import parse_corosync
-from labctl.run import Result
-from labctl.text import Text
-from labctl.wait import wait_until
 
 # Timeouts, before the engine's timeout factor is applied.
 COMMAND_SECONDS: Final = 60.0

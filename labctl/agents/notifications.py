@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from labctl.agents.agent import GRACE, NOTIFICATIONS, Agent
-from labctl.errors import ActionFailed
-from labctl.text import Joined, Text
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Joined, Text
 
 
 @dataclass(frozen=True)

@@ -14,8 +14,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
+from labctl.base.errors import LabError
 from labctl.engine.base import Engine
-from labctl.errors import LabError
 from labctl.pacemaker.cib_configuration import PARAMETERS, PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib_status import OperationRecord, node_records
 from labctl.pacemaker.commands import CRM_MON_SHELL

@@ -6,13 +6,13 @@ import contextlib
 
 from labctl.agents.environment import Host, Site
 from labctl.agents.observation import QUERY_SECONDS, observe
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import for_lab, lab_flag
+from labctl.base.text import Text
 from labctl.checks.result import in_node
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed, LabError
-from labctl.paths import for_lab, lab_flag
 from labctl.probe.facts import ClusterView
-from labctl.text import Text
 
 MIN_NODES = 2  # the test moves the resource
 

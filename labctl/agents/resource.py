@@ -12,10 +12,10 @@ from typing import Final, Literal
 from xml.etree import ElementTree as ET
 
 from labctl.agents.metadata import MetaData
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.cibfile.elements import Agent, is_true
-from labctl.errors import UsageError
 from labctl.pacemaker.cib_building import option_set, primitive
-from labctl.text import Text
 
 ID: Final = "labctl-agent-test"
 CLONE_ID: Final = f"{ID}-clone"

@@ -10,9 +10,9 @@ from labctl.agents.metadata import NOT_CONFIGURED
 from labctl.agents.observation import AgentResourceState, is_promoted
 from labctl.agents.standalone import refuse, repeat_failed
 from labctl.agents.steps import Outcome, Skipped, Steps
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 from labctl.probe.facts import Resource
-from labctl.text import Text
 
 
 @dataclass

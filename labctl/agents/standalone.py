@@ -27,9 +27,9 @@ from labctl.agents.metadata import (
     parse_meta_data,
 )
 from labctl.agents.resource import ID, PROVIDER, Mode
-from labctl.errors import ActionFailed
-from labctl.run import Result
-from labctl.text import Joined, Text
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
+from labctl.base.text import Joined, Text
 
 PCS_SECONDS: Final = 60.0
 TESTER_REPEATS: Final = 10  # ocf-tester calls no action more often

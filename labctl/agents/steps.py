@@ -21,11 +21,11 @@ from labctl.agents.notifications import Notification
 from labctl.agents.observation import AgentResourceState, is_promoted
 from labctl.agents.resource import Mode
 from labctl.agents.standalone import Refused, describe_refusal, mode_name, validate
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.text import Joined, Text
 from labctl.bubble.switch import switch
-from labctl.errors import ActionFailed, TimedOut
-from labctl.paths import LabPaths
 from labctl.probe.facts import Resource
-from labctl.text import Joined, Text
 
 NOTICE_SECONDS: Final = 15.0  # several monitor intervals; the monitor's timeout is added
 

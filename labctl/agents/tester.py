@@ -16,12 +16,12 @@ from labctl.agents.preflight import find_site
 from labctl.agents.resource import Mode, Request
 from labctl.agents.roles import Roles
 from labctl.agents.steps import Outcome, Skipped, Steps
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, for_lab
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.checks.result import CheckResult, failed, passed, skipped
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
-from labctl.errors import LabError
-from labctl.paths import LabPaths, for_lab
-from labctl.text import Joined, ProgressCallback, Text
 
 # Pacemaker runs agents that fail these, so the later steps can still pass.
 NOT_FATAL: Final = ("agent.ocf-tester", "agent.notify")

@@ -10,11 +10,11 @@ from labctl.agents.resource import Mode, Request
 from labctl.agents.tester import AgentTest
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import CheckReport
+from labctl.base.errors import UsageError
+from labctl.base.paths import require_output_path
+from labctl.base.text import Text
 from labctl.checks.report import write_junit
-from labctl.errors import UsageError
 from labctl.lab import lock
-from labctl.paths import require_output_path
-from labctl.text import Text
 
 
 class AgentResult(CheckReport):

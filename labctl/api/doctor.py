@@ -10,20 +10,20 @@ from typing import Literal
 from pydantic import Field
 
 import labctl
-from labctl import files, revision
 from labctl.api.handle import require_root
 from labctl.api.result import Message, Result
-from labctl.context import Context
+from labctl.base import files, revision
+from labctl.base.context import Context
+from labctl.base.errors import ActionFailed, HostLacks, UsageError
+from labctl.base.paths import labs_root, require_output_path, state_root
+from labctl.base.text import Text
 from labctl.description.load import load_lab
-from labctl.errors import ActionFailed, HostLacks, UsageError
 from labctl.host import capacity, doctor, packages, vm_needs
 from labctl.host.needs import Finding
 from labctl.image.family import auto_families, families, load_family
 from labctl.lab import trial_container
 from labctl.lab.options import LabOptions, Mode, Storage
-from labctl.paths import labs_root, require_output_path, state_root
 from labctl.storage import choose, lio_host
-from labctl.text import Text
 
 
 class HostFinding(Result):

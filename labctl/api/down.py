@@ -8,10 +8,10 @@ from contextlib import AbstractContextManager, nullcontext
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result, optional
-from labctl.context import Context
-from labctl.errors import LabError
+from labctl.base.context import Context
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_paths
 from labctl.lab import down as teardown
-from labctl.paths import lab_paths
 
 
 class DownResult(Result):

@@ -10,11 +10,11 @@ from typing import Self, TypeVar
 from pydantic import Field
 
 from labctl.api.result import CheckReport, Message, Result
+from labctl.base.events import Event
 from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.rounds import Round
 from labctl.drills.verdict import DrillOutcome, verdict
 from labctl.drills.watchlist import resource_of
-from labctl.events import Event
 
 Timed = TypeVar("Timed", Promotion, PromotionExcess)
 

@@ -13,17 +13,17 @@ from typing import Literal, TypedDict, Unpack
 
 from labctl.api.drill_result import DrillFault, DrillResult, FaultMeasured
 from labctl.api.handle import LabHandle, operation
+from labctl.base.deadline import Deadline
+from labctl.base.errors import UsageError, unknown
+from labctl.base.paths import require_output_path
+from labctl.base.text import Text
 from labctl.checks.report import write_junit
-from labctl.deadline import Deadline
 from labctl.drills import plan, preflight
 from labctl.drills.actions import ClusterActions
 from labctl.drills.drill import Drill
 from labctl.drills.members import Members
 from labctl.drills.verdict import verdict
-from labctl.errors import UsageError, unknown
 from labctl.lab import lock
-from labctl.paths import require_output_path
-from labctl.text import Text
 
 DrillName = Literal["failover", "split-brain", "cts", "random"]
 RANDOM_MINUTES = 10.0

@@ -9,12 +9,12 @@ from ipaddress import IPv4Address
 from typing import Self
 
 from labctl.api.handle import LabHandle, operation
+from labctl.base.context import cancellation
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.bubble.forward import serve
 from labctl.bubble.listeners import listen
-from labctl.context import cancellation
-from labctl.errors import UsageError
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 
 class Forward:

@@ -11,10 +11,10 @@ from contextlib import closing, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, Protocol, Self, TypeVar
 
-from labctl.context import Context, cancellation, current
-from labctl.errors import ActionFailed, NotPermitted, UsageError
-from labctl.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
-from labctl.text import Text
+from labctl.base.context import Context, cancellation, current
+from labctl.base.errors import ActionFailed, NotPermitted, UsageError
+from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
+from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble

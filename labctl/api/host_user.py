@@ -10,7 +10,7 @@ import shutil
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from labctl import run
+from labctl.base import run
 from labctl.host import callers
 
 ELEVATORS = ("sudo", "doas", "pkexec", "su")

@@ -12,8 +12,10 @@ from pydantic import Field
 
 from labctl.api.handle import operation
 from labctl.api.result import Result
-from labctl.context import Context
-from labctl.errors import HostLacks, is_full
+from labctl.base.context import Context
+from labctl.base.errors import HostLacks, is_full
+from labctl.base.paths import image_store
+from labctl.base.text import Text
 from labctl.host import packages
 from labctl.host.needs import require_podman
 from labctl.image import archive, registry
@@ -27,8 +29,6 @@ from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import images
 from labctl.lab.options import Mode
-from labctl.paths import image_store
-from labctl.text import Text
 
 
 class NodeImage(Result):

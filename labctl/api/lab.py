@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
 
 from labctl import api
 from labctl.api.handle import LabHandle, require_root
-from labctl.context import Cancellation, Context
-from labctl.paths import DEFAULT_LAB
+from labctl.base.context import Cancellation, Context
+from labctl.base.paths import DEFAULT_LAB
 
 if TYPE_CHECKING:
     from typing import Unpack

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Literal
 
-from labctl import files, run
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result
+from labctl.base import files, run
+from labctl.base.errors import LabError, UsageError
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine
-from labctl.errors import LabError, UsageError
 from labctl.lab.transport import Transport
 from labctl.storage.base import NONE, TARGET
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 JOURNAL_SECONDS = 60.0
 LOG_BYTES = 64 * 1024 * 1024

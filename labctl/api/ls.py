@@ -6,13 +6,13 @@ from typing import Literal
 
 from labctl.api.handle import operation
 from labctl.api.result import ForwardedPort, Message, Result, internal
+from labctl.base.context import Context
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_paths, labs_root
+from labctl.base.text import Text
 from labctl.bubble import start as bubble
-from labctl.context import Context
-from labctl.errors import LabError
 from labctl.lab import resolved
 from labctl.lab.down import labs
-from labctl.paths import lab_paths, labs_root
-from labctl.text import Text
 
 
 class LabInfo(Result):

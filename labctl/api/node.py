@@ -6,15 +6,15 @@ import os
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from labctl import run
 from labctl.api.handle import LabHandle, operation
-from labctl.context import Context
-from labctl.deadline import WallSeconds, scaled
+from labctl.base import run
+from labctl.base.context import Context
+from labctl.base.deadline import WallSeconds, scaled
+from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.engine.base import TIMEOUT_CODES, State
-from labctl.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
-from labctl.run import Result
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.power import PowerAction, PowerResult

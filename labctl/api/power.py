@@ -7,10 +7,10 @@ from typing import Literal, get_args
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
+from labctl.base.errors import ActionFailed, LabError, unknown
+from labctl.base.text import Text
 from labctl.bubble.switch import switch
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, LabError, unknown
-from labctl.text import Text
 
 PowerAction = Literal["off", "on", "cycle"]
 

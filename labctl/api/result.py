@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Literal, Self
 
-from labctl.result_model import Message, Result, internal, optional
+from labctl.base.result_model import Message, Result, internal, optional
 
 if TYPE_CHECKING:
     from labctl.checks.result import CheckResult

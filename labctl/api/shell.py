@@ -6,15 +6,15 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from labctl import run
 from labctl.api.handle import LabHandle, operation
 from labctl.api.node import transport_of
-from labctl.context import Cancellation
+from labctl.base import run
+from labctl.base.context import Cancellation
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, LabError
 from labctl.lab.channel import Channel, HostTerminal, open_channel
 from labctl.lab.transport import SSH_FAILED, marked
-from labctl.text import Text
 
 __all__ = ["Channel", "NodeShell", "open_module", "open_shell"]
 

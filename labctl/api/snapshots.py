@@ -9,12 +9,12 @@ from pydantic import Field
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result, internal
-from labctl.errors import LabError
+from labctl.base.errors import LabError
+from labctl.base.text import recognised
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import capture, snapshot
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import restore as restore_lab
-from labctl.text import recognised
 
 
 class SnapshotInfo(Result):

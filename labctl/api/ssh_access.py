@@ -9,13 +9,13 @@ from pydantic import ConfigDict, Field
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
+from labctl.base.errors import NotPermitted
+from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.description.model import Lab as Description
-from labctl.errors import NotPermitted
 from labctl.host import callers
 from labctl.lab import lent_key
 from labctl.lab.transport import UNKNOWN_HOSTS
-from labctl.text import Text
 
 # Keep-alives end the session to a node that has lost power.
 OPTIONS = {"IdentitiesOnly": "yes", "ServerAliveInterval": "15", "ServerAliveCountMax": "4", **UNKNOWN_HOSTS}

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from typing import Any, Final
 
-from labctl import run
 from labctl.api.down import down
 from labctl.api.handle import LabHandle
 from labctl.api.up import up
-from labctl.errors import LabError
-from labctl.paths import state_root
-from labctl.text import Text
+from labctl.base import run
+from labctl.base.errors import LabError
+from labctl.base.paths import state_root
+from labctl.base.text import Text
 
 LOCK_SECONDS: Final = 60
 

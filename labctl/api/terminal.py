@@ -8,14 +8,14 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from labctl import run
 from labctl.api.handle import LabHandle, operation
 from labctl.api.node import transport_of
-from labctl.errors import ActionFailed, UsageError
+from labctl.base import run
+from labctl.base.errors import ActionFailed, UsageError
+from labctl.base.text import Text
 from labctl.host.callers import caller_account
 from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, Location, Transport, marked
 from labctl.storage.base import TARGET
-from labctl.text import Text
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
 
@@ -94,7 +94,7 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
 def _in_parallel(commands: Mapping[str, Sequence[str]], on_line: OnLine) -> int:
     from concurrent.futures import as_completed
 
-    from labctl.threads import ThreadPool
+    from labctl.base.threads import ThreadPool
 
     def forward(name: str, is_error: bool, line: str) -> None:
         on_line(name, line, is_error)

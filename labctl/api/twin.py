@@ -13,8 +13,8 @@ from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.api.result import Result
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.base.context import Context
 from labctl.cibfile import schema
-from labctl.context import Context
 from labctl.host.callers import caller_account
 from labctl.image.family import AUTO
 from labctl.twin import output as twin_output

@@ -14,15 +14,15 @@ from functools import cached_property
 from typing import TypeVar
 
 from labctl.api.handle import LabHandle
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster, roster_of, rosters_from
 from labctl.cluster import state
-from labctl.deadline import Deadline
 from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine, State
-from labctl.errors import LabError
 from labctl.probe.facts import ClusterView, Membership
-from labctl.text import Text
-from labctl.wait import wait_until
 
 T = TypeVar("T")
 DEFAULT_SECONDS = 120.0

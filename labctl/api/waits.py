@@ -9,16 +9,16 @@ from pydantic import Field
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
 from labctl.api.wait_attempts import NotYet, WaitAttempt, repeat
+from labctl.base.errors import UsageError, did_you_mean, unknown
+from labctl.base.text import Text
 from labctl.checks.resource_state import find, short
 from labctl.checks.roster import Roster, find_machine, roster_of
 from labctl.cluster import state
 from labctl.cluster.pcs import await_pcsd
 from labctl.description.model import NodeSpec
-from labctl.errors import UsageError, did_you_mean, unknown
 from labctl.lab.observe import current_rosters
 from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import ClusterView, Resource
-from labctl.text import Text
 
 ResourceState = Literal["started", "promoted", "stopped"]
 NodeState = Literal["online", "standby", "offline", "booted"]

@@ -6,21 +6,21 @@ from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
 from labctl.api.faults import active_faults
 from labctl.api.handle import LabHandle, operation
 from labctl.api.why_result import Explanation, Reason, account_fields
+from labctl.base.errors import ActionFailed, unknown
+from labctl.base.paths import for_lab
+from labctl.base.text import Text
 from labctl.checks.explain_node import of_node
 from labctl.checks.resource_state import find
 from labctl.checks.result import in_node
 from labctl.checks.roster import Roster, find_machine, rosters
 from labctl.checks.timeline import concerning
 from labctl.engine.base import Engine, State
-from labctl.errors import ActionFailed, unknown
 from labctl.explain.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import for_lab
 from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.probe.facts.elements import parse
 from labctl.scheduler.simulation import live_cib
-from labctl.text import Text
 
 __all__ = ["Explanation", "why"]
 

@@ -11,9 +11,9 @@ from pydantic import Field
 from labctl.api.cluster_events import ClusterEvent
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, internal, optional
+from labctl.base.text import Text
 from labctl.explain.answer import Account, Effect, Finding, not_examined
 from labctl.explain.suspects_constraints import points
-from labctl.text import Text
 
 Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
 

@@ -8,11 +8,11 @@ from labctl import cibfile
 from labctl.api.handle import operation
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
-from labctl.context import Context
-from labctl.errors import unknown
+from labctl.base.context import Context
+from labctl.base.errors import unknown
+from labctl.base.text import Text
 from labctl.explain.saved import SavedCluster
 from labctl.image.family import AUTO
-from labctl.text import Text
 
 
 @operation

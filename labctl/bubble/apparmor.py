@@ -13,11 +13,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from labctl.errors import LabError
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.run import run
+from labctl.base.threads import ThreadPool
 from labctl.host import processes
-from labctl.paths import LabPaths
-from labctl.run import run
-from labctl.threads import ThreadPool
 
 log = logging.getLogger("labctl.bubble")
 

@@ -7,13 +7,13 @@ import os
 import signal
 from typing import Any
 
+from labctl.base.deadline import Deadline
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import Settings
-from labctl.deadline import Deadline
 from labctl.host import processes
-from labctl.paths import LabPaths
-from labctl.text import Text
-from labctl.wait import wait_until
 
 MODULE = "labctl.bubble.labd"
 SECONDS = 30.0  # it imports for a second or more, on a busy host for longer

@@ -13,12 +13,12 @@ import os
 import select
 import socket
 
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import lab_flag
+from labctl.base.text import Text
 from labctl.bubble import kernel
 from labctl.bubble.start import Bubble
-from labctl.errors import ActionFailed
 from labctl.host.callers import CONNECTIONS, PeerUidFilter, callers
-from labctl.paths import lab_flag
-from labctl.text import Text
 
 log = logging.getLogger("labctl.forward")
 CONNECT_SECONDS = 10.0

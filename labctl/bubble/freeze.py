@@ -14,13 +14,13 @@ from pathlib import Path
 from types import TracebackType
 
 import labctl
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.run import kill_group, python_module, spawn
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.bubble.start import cgroup2_mounts
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, HostLacks, TimedOut
-from labctl.paths import LabPaths
-from labctl.run import kill_group, python_module, spawn
-from labctl.text import Text
-from labctl.wait import wait_until
 
 GUARD = "labctl.bubble.guard"
 # After a longer freeze corosync considers nodes dead: docs/adr/0012-snapshots.md has figures.

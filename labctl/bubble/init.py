@@ -24,18 +24,18 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from labctl import files
+from labctl.base import files
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.run import python_module, run, spawn
 from labctl.bubble import apparmor, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
 from labctl.bubble.outside import NETNS
 from labctl.bubble.settings import Forward, Settings, made_for_libvirt
-from labctl.errors import LabError
 from labctl.host import filesystems
 from labctl.host.callers import CONNECTIONS
 from labctl.host.cgroups import REMOUNTED
-from labctl.paths import LabPaths
-from labctl.run import python_module, run, spawn
 
 log = logging.getLogger("labctl.bubble")
 

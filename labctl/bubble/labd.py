@@ -19,7 +19,10 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from labctl import files
+from labctl.base import files
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.run import python_module
 from labctl.bubble import switch
 from labctl.bubble.exits import exits
 from labctl.bubble.forward import start_forwarding
@@ -28,12 +31,9 @@ from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Forward, Settings
 from labctl.engine.base import Engine
 from labctl.engine.podman import PodmanEngine
-from labctl.errors import LabError
 from labctl.faults.base import DaemonAccess
 from labctl.faults.server import FaultServer
 from labctl.host.callers import PeerUidFilter
-from labctl.paths import LabPaths
-from labctl.run import python_module
 from labctl.storage.base import LIO
 from labctl.storage.cut import cut, cut_by_machine
 from labctl.storage.lio_daemon import LioKeeper

@@ -6,10 +6,10 @@ import socket
 import threading
 from collections.abc import Sequence
 
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 from labctl.bubble import kernel
 from labctl.bubble.settings import Forward
-from labctl.errors import HostLacks
-from labctl.text import Text
 
 
 def listen(first: int, last: int) -> socket.socket:

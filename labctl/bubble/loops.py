@@ -11,8 +11,8 @@ import fcntl
 import os
 from pathlib import Path
 
+from labctl.base.paths import LabPaths
 from labctl.host import udev
-from labctl.paths import LabPaths
 
 LOOP_CTL_REMOVE = 0x4C81  # linux/loop.h
 CONTROL = Path("/dev/loop-control")

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from ipaddress import ip_interface
 from pathlib import Path
 
+from labctl.base.run import run
 from labctl.bubble import kernel
 from labctl.bubble.settings import Bridge
-from labctl.run import run
 
 MULTICAST = "224.0.0.0/4"
 

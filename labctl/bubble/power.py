@@ -9,11 +9,11 @@ import logging
 import threading
 from collections.abc import Callable, Sequence
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
 from labctl.bubble.settings import Settings
 from labctl.cluster.boot_gate import BootGate
-from labctl.deadline import Deadline
 from labctl.engine.base import Engine
-from labctl.errors import LabError
 from labctl.storage.cut import cut
 from labctl.storage.lio_daemon import LioKeeper
 

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from labctl import files
+from labctl.base import files
 from labctl.bmc.spec import BmcSpec
 
 

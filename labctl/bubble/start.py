@@ -15,16 +15,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.run import python_module, spawn
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import Settings
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, HostLacks, TimedOut
 from labctl.host import processes
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.paths import LabPaths
-from labctl.run import python_module, spawn
-from labctl.text import Text
-from labctl.wait import wait_until
 
 MODULE = "labctl.bubble.init"
 

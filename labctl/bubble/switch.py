@@ -9,10 +9,10 @@ import logging
 from pathlib import Path
 from typing import Final, Protocol
 
-from labctl import daemon_socket
-from labctl.errors import ActionFailed, LabError
-from labctl.paths import LabPaths
-from labctl.text import Text
+from labctl.base import daemon_socket
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 
 log = logging.getLogger("labctl.power")
 ANSWER_SECONDS: Final = 120.0  # first everything that the node has under way to a disk is cut off

@@ -23,8 +23,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.errors import LabError
-from labctl.run import run
+from labctl.base.errors import LabError
+from labctl.base.run import run
 
 log = logging.getLogger("labctl.wires")
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from labctl.base.text import Text
 from labctl.checks.causes import of_link, of_machine
 from labctl.checks.fencing import WITHOUT
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
-from labctl.text import Text
 
 CHECK = "bmc.answers"
 RESTART = "labctl down --keep && labctl up"  # the daemon that serves the BMCs starts again

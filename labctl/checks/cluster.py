@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from labctl.base.text import Joined, Text
 from labctl.checks.causes import of_cluster, of_machine, of_machines, of_name
 from labctl.checks.corosync import any_ring
 from labctl.checks.placement import out_of_standby
@@ -11,7 +12,6 @@ from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_nod
 from labctl.checks.roster import Entry, Roster, rosters
 from labctl.description.model import Lab
 from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
-from labctl.text import Joined, Text
 
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 

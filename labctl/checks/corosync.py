@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from labctl.base.text import Text
 from labctl.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machines, of_name
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster
 from labctl.description.model import NodeSpec
 from labctl.probe.facts import Corosync, Facts, NodeFacts, ProbeFailure
-from labctl.text import Text
 
 PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 

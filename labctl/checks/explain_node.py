@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from labctl.base.text import Text
 from labctl.checks.cluster import trouble
 from labctl.checks.resource_state import short
 from labctl.checks.result import CheckResult
@@ -13,7 +14,6 @@ from labctl.checks.roster import roster_of, rosters
 from labctl.checks.timeline import concerning, last_fencing
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, LogEvent, ProbeFailure
-from labctl.text import Text
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
 BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})

@@ -12,11 +12,11 @@ from typing import Literal
 
 from pydantic import Field
 
+from labctl.base.deadline import scaled
+from labctl.base.result_model import Message, Result
+from labctl.base.text import Text
 from labctl.checks.timeline import sentence
-from labctl.deadline import scaled
 from labctl.probe.facts import LogEvent
-from labctl.result_model import Message, Result
-from labctl.text import Text
 
 PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
 CAUSES = frozenset({"fault", "power-off", "frozen"})

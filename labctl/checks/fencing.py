@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from labctl.base.text import Text
 from labctl.checks.causes import of_cluster, of_machines, of_name
 from labctl.checks.cluster import any_pacemaker
 from labctl.checks.placement import BUSY, first, on_node
@@ -30,7 +31,6 @@ from labctl.probe.facts import (
     Resource,
     is_fencing_on,
 )
-from labctl.text import Text
 
 WITHOUT = Text("Fencing is disabled in the lab file.")
 NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")

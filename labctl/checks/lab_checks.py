@@ -7,6 +7,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Literal
 
+from labctl.base.paths import for_lab
+from labctl.base.text import Text
 from labctl.checks import (
     arbitration,
     causes,
@@ -25,9 +27,7 @@ from labctl.checks.daemons import daemons
 from labctl.checks.result import CheckResult, in_node, skipped
 from labctl.checks.roster import Roster, roster_of, rosters
 from labctl.description.model import Lab, NodeSpec
-from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
-from labctl.text import Text
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
 OfNode = Callable[[NodeFacts], CheckResult]

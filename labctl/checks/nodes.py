@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from labctl.base.text import Text
 from labctl.checks.causes import of_machine, of_unit
 from labctl.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
 from labctl.description.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
-from labctl.text import Text
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
 # These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is

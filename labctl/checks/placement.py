@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from labctl.base.text import Joined, Text
 from labctl.checks.resource_state import is_held, names_of, short, where
 from labctl.probe.facts import INFINITY, ClusterNode, ClusterPolicy, ClusterView, Resource
-from labctl.text import Joined, Text
 
 # An agent's answers that bar a resource from every node (Pacemaker Explained, "How OCF return codes are
 # interpreted": fatal errors). Pacemaker 3 capitalises them.

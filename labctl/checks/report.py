@@ -8,8 +8,8 @@ from pathlib import Path
 
 from junitparser import Failure, JUnitXml, Skipped, TestCase, TestSuite
 
+from labctl.base.text import without_colours
 from labctl.checks.result import CheckResult, Status
-from labctl.text import without_colours
 
 
 def write_junit(

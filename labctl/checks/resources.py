@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from labctl.base.text import Text
 from labctl.checks import placement
 from labctl.checks.causes import of_cluster, of_machines, of_name
 from labctl.checks.cluster import NO_CLUSTER
@@ -13,7 +14,6 @@ from labctl.checks.resource_state import is_held, names_of, short, stopped, unma
 from labctl.checks.result import CheckResult, Fix, Part, Problem, in_node, in_order, judged, skipped
 from labctl.checks.roster import Roster
 from labctl.probe.facts import ClusterPolicy, ClusterView, Facts, NodeFacts, Resource
-from labctl.text import Text
 
 OF_LAB = ("resources.failed", "resources.running", "resources.moved", "resources.boot")
 NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import TypeAlias
 
-from labctl.text import Joined
+from labctl.base.text import Joined
 
 Part: TypeAlias = tuple[str, str, str]  # an aspect, its machine, a name; made by labctl.checks.causes
 

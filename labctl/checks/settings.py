@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
+from labctl.base.text import Text
 from labctl.checks.cluster import NO_CLUSTER
 from labctl.checks.result import CheckResult, in_node, judged, skipped
 from labctl.checks.roster import Roster
@@ -11,7 +12,6 @@ from labctl.description.file.properties import replaced_values, wrong_properties
 from labctl.description.model import Lab, NodeSpec
 from labctl.pacemaker.corosync_conf import significant_lines
 from labctl.probe.facts import Facts, NodeFacts
-from labctl.text import Text
 
 
 def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:

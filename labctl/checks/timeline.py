@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from labctl.base.text import Text
 from labctl.checks.resource_state import short
 from labctl.probe.facts import OF_NODES, LogEvent
-from labctl.text import Text
 
 # Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
 REASONS = {

@@ -6,9 +6,9 @@ import re
 from xml.etree import ElementTree as ET
 from xml.parsers import expat
 
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 from labctl.cibfile.encoding import UNDECODED
-from labctl.errors import BadFile
-from labctl.text import Text
 
 MAX_DEPTH = 64
 MAX_ELEMENTS = 250_000

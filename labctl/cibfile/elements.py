@@ -6,8 +6,8 @@ import re
 from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
-from labctl.errors import ActionFailed
-from labctl.text import Text
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 
 
 class Agent(NamedTuple):

@@ -6,7 +6,7 @@ import codecs
 import contextlib
 import re
 
-from labctl.text import without_colours
+from labctl.base.text import without_colours
 
 # UTF-32 first: its little-endian mark begins with that of UTF-16.
 MARKS = (

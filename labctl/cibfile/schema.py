@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from typing import Protocol
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import BadFile
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.cibfile.elements import parse_xml
-from labctl.errors import BadFile
-from labctl.run import Result
-from labctl.text import Text
 
 SCHEMAS = "/usr/share/pacemaker"
 SECONDS = 300.0

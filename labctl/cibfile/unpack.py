@@ -17,8 +17,8 @@ from typing import Any
 
 import zstandard
 
-from labctl.errors import BadFile
-from labctl.text import Text
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 
 MAX_BYTES = 32 * 2**20  # of the file, and of its content after each decompression
 MAX_LAYERS = 3

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from labctl.api.lab import Lab
 from labctl.api.up import count_nodes
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 from labctl.classroom.record import ClassRecord
-from labctl.errors import HostLacks
-from labctl.text import Text
 
 GIB = 1024**3
 NODE_MEMORY, NODE_DISK = 0.35 * GIB, 0.25 * GIB

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from pydantic import BaseModel, Field
 
+from labctl.base.language import Code
+from labctl.base.yamlfile.validate import load
 from labctl.classroom import roster
 from labctl.classroom.record import NAME, GatewaySettings, IncusSettings, LabSettings, Model
-from labctl.language import Code
-from labctl.yamlfile.validate import load
 
 
 class ClassFile(Model):

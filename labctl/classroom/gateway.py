@@ -22,12 +22,12 @@ from starlette.responses import FileResponse
 from starlette.routing import Mount, Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from labctl.base.context import Cancellation, Context
+from labctl.base.errors import LabError, NotPermitted
+from labctl.base.text import Text
 from labctl.classroom import labs, teacher
 from labctl.classroom.place import Page
 from labctl.classroom.record import Store, Student
-from labctl.context import Cancellation, Context
-from labctl.errors import LabError, NotPermitted
-from labctl.text import Text
 from labctl.web.app import ERROR_HANDLERS, STATIC, page_routes
 from labctl.web.calls import call
 from labctl.web.guard import LOOPBACK, SameOrigin, refuse

@@ -10,15 +10,15 @@ from labctl.api.course import students as progress
 from labctl.api.course.results import Export, Record
 from labctl.api.course.teaching import course_timetable
 from labctl.api.handle import operation
+from labctl.base.context import Context
+from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.text import Text
 from labctl.classroom import process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import Place, PlacedLab
 from labctl.classroom.record import Store, Student
 from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
-from labctl.context import Context
-from labctl.errors import ActionFailed, HostLacks
-from labctl.text import Text
 from labctl.web.protocol import Problem
 
 Survey = tuple[Mapping[str, PlacedLab], Problem | None]

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator
 
 from labctl.api.course.results import SolutionStep
 from labctl.api.course.teaching import Answers, Handout, Sheet
-from labctl.context import Context
-from labctl.text import Text
+from labctl.base.context import Context
+from labctl.base.text import Text
 
 STYLE = """
 @page { margin: 18mm }

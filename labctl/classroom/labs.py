@@ -6,15 +6,15 @@ from collections.abc import Callable, Sequence
 
 from labctl.api.course.teaching import require_known
 from labctl.api.handle import operation
+from labctl.base.context import Context
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import Place, outcome
 from labctl.classroom.record import ClassRecord, Store
 from labctl.classroom.results import Outcome, Outcomes
 from labctl.classroom.tasks import Heal, Inject, Reset, StartExercise
-from labctl.context import Context
-from labctl.errors import UsageError
-from labctl.text import Text
 
 Action = StartExercise | Inject | Heal | Reset
 

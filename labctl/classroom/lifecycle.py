@@ -8,16 +8,16 @@ from pathlib import Path
 
 from labctl.api.handle import operation
 from labctl.api.lab import Lab
+from labctl.base.context import Context
+from labctl.base.errors import Busy, TimedOut, UsageError
+from labctl.base.paths import DEFAULT_CLASS, class_flag
+from labctl.base.text import Text
 from labctl.classroom import capacity, class_file, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
 from labctl.classroom.results import ClassStarted, Link, Links, Outcome, Outcomes
-from labctl.context import Context
-from labctl.errors import Busy, TimedOut, UsageError
 from labctl.host import packages
-from labctl.paths import DEFAULT_CLASS, class_flag
-from labctl.text import Text
 
 
 @operation

@@ -13,14 +13,14 @@ from starlette.types import Receive, Scope, Send
 
 from labctl.api.lab import Lab
 from labctl.api.ls import states
+from labctl.base.context import current
+from labctl.base.errors import BadFile, HostLacks, UsageError
+from labctl.base.paths import state_root
 from labctl.classroom import capacity
 from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
 from labctl.classroom.record import ClassRecord, Student, new_token
 from labctl.classroom.results import LabState, Outcome
 from labctl.classroom.tasks import LabSpec, Remove, Start, Task
-from labctl.context import current
-from labctl.errors import BadFile, HostLacks, UsageError
-from labctl.paths import state_root
 
 
 def student_lab(name: str, spec: LabSpec) -> Lab:

@@ -10,13 +10,13 @@ from typing import Protocol
 from pydantic import JsonValue
 from starlette.types import Receive, Scope, Send
 
+from labctl.base.context import current
+from labctl.base.errors import Cancelled, LabError, from_os
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.classroom.record import ClassRecord, Store, Student
 from labctl.classroom.results import LabState, Outcome, Step
 from labctl.classroom.tasks import Task
-from labctl.context import current
-from labctl.errors import Cancelled, LabError, from_os
-from labctl.text import Text
-from labctl.threads import ThreadPool
 from labctl.web.protocol import Problem
 
 CPUS_PER_START = 2  # a starting lab keeps two busy; more at once would only run into timeouts

@@ -14,13 +14,13 @@ from collections.abc import Iterator
 import psutil
 
 import labctl
-from labctl import run
+from labctl.base import run
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
+from labctl.base.paths import class_flag
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.wait import wait_until
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
-from labctl.paths import class_flag
-from labctl.text import ProgressCallback, Text
-from labctl.wait import wait_until
 
 START_SECONDS, STOP_SECONDS = 120.0, 30.0
 

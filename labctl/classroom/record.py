@@ -11,14 +11,14 @@ from typing import Annotated, Final, Literal
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
 
-from labctl import files
 from labctl.api.up import BasicLabOptions
+from labctl.base import files
+from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.language import Code
+from labctl.base.paths import class_flag, state_root
+from labctl.base.text import Text
 from labctl.classroom.roster import MAX_STUDENTS, Entry, plain_number
 from labctl.classroom.spreadsheet import clean
-from labctl.errors import BadFile, UsageError, unknown
-from labctl.language import Code
-from labctl.paths import class_flag, state_root
-from labctl.text import Text
 
 DEFAULT_PORT: Final = 8700
 LOOPBACK: Final = "127.0.0.1"

@@ -7,9 +7,9 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 from labctl.classroom.spreadsheet import MAX_ROWS, Table, readings
-from labctl.errors import BadFile
-from labctl.text import Text
 
 MAX_STUDENTS = 999
 MAX_NAME = 100

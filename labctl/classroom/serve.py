@@ -8,12 +8,12 @@ from collections.abc import Callable, Mapping
 import uvicorn
 
 from labctl.api.handle import require_root
+from labctl.base.context import Context
 from labctl.classroom import process
 from labctl.classroom.gateway import create_gateway
 from labctl.classroom.lifecycle import links_of
 from labctl.classroom.record import Store
 from labctl.classroom.results import Links
-from labctl.context import Context
 from labctl.web.server import libraries, uvicorn_config
 
 

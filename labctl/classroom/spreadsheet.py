@@ -15,8 +15,8 @@ import zipfile
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from labctl.errors import BadFile
-from labctl.text import Text
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 
 MAX_BYTES = 5 * 1024 * 1024
 MAX_UNPACKED_BYTES = 50 * 1024 * 1024

@@ -12,8 +12,8 @@ from labctl.api.course.following import attempt_state
 from labctl.api.lab import Lab
 from labctl.api.ls import states
 from labctl.api.up import remove_defaults, set_defaults, up
+from labctl.base.language import Code
 from labctl.classroom.record import ClassRecord, LabSettings, Model
-from labctl.language import Code
 from labctl.web.protocol import encoded
 
 LOCK_SECONDS = 120.0  # the student may be resetting the lab at that moment

@@ -14,14 +14,14 @@ from starlette.routing import Route, Router
 
 from labctl.api.course.teaching import course_timetable
 from labctl.api.result import Result
+from labctl.base.context import Context
+from labctl.base.errors import Busy, LabError
+from labctl.base.language import Code
+from labctl.base.text import Text
 from labctl.classroom import grades, labs, lifecycle, tasks
 from labctl.classroom.place import Place
 from labctl.classroom.record import Store
 from labctl.classroom.results import Outcome, Step
-from labctl.context import Context
-from labctl.errors import Busy, LabError
-from labctl.language import Code
-from labctl.text import Text
 from labctl.web.actions import InjectFault, Word
 from labctl.web.calls import call
 from labctl.web.guard import json_response, language_of

@@ -7,12 +7,12 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl import console
+from labctl.base.errors import FAILED, OK, UsageError
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import Group, add
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
-from labctl.errors import FAILED, OK, UsageError
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 FILE = typer.Argument(metavar="FILE", help="Path of the resource agent on the host.")
 OPTION = typer.Option("--option", "-o", metavar="NAME=VALUE", help="Set a resource parameter. Repeatable.")

@@ -6,11 +6,11 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
-from labctl.errors import OK
-from labctl.text import Text
 
 SHOWN_PACKAGES = ("pacemaker", "corosync", "pcs", "resource-agents", "fence-agents")
 

@@ -8,15 +8,14 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
-from labctl.cli import course_output
+from labctl.base.errors import FAILED, OK, UsageError
+from labctl.base.paths import DEFAULT_LAB, lab_flag, require_output_path
+from labctl.base.text import Text
+from labctl.cli import console, course_output
 from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, JunitOption, LabOption, showing_progress
-from labctl.errors import FAILED, OK, UsageError
-from labctl.paths import DEFAULT_LAB, lab_flag, require_output_path
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.course.session import Course

@@ -7,13 +7,13 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import require_output_path
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, cli_context
-from labctl.errors import OK
-from labctl.paths import require_output_path
-from labctl.text import Text
 
 
 def register(group: typer.Typer) -> None:
@@ -67,8 +67,8 @@ def handout(
     course: CourseOption = None,
 ) -> int:
     """Write the tasks, and optionally the answers, as an HTML page to print."""
-    from labctl import files
     from labctl.api.course import teaching
+    from labctl.base import files
     from labctl.classroom.handout import render
 
     context = cli_context()

@@ -6,10 +6,10 @@ import time
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from labctl import console
-from labctl.errors import FAILED, OK, LabError
-from labctl.paths import class_flag
-from labctl.text import Text
+from labctl.base.errors import FAILED, OK, LabError
+from labctl.base.paths import class_flag
+from labctl.base.text import Text
+from labctl.cli import console
 
 if TYPE_CHECKING:
     from labctl.classroom.results import ClassGrades, ClassStatus, Links, Outcomes, Person, StudentStatus

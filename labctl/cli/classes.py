@@ -13,15 +13,14 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
-from labctl.cli import class_material, class_output, fault
+from labctl.base.context import Context
+from labctl.base.errors import OK, UsageError
+from labctl.base.paths import DEFAULT_CLASS, require_output_path
+from labctl.base.text import Joined, Text
+from labctl.cli import class_material, class_output, console, fault
 from labctl.cli.course_options import LangOption
 from labctl.cli.help import Group, add
 from labctl.cli.options import JsonOption, cli_context, showing_progress
-from labctl.context import Context
-from labctl.errors import OK, UsageError
-from labctl.paths import DEFAULT_CLASS, require_output_path
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.classroom.labs import Action
@@ -251,7 +250,7 @@ def report(
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
 ) -> int:
     """Show the grades. They remain after `class down`."""
-    from labctl import files
+    from labctl.base import files
     from labctl.classroom import grades
 
     result = grades.report(cli_context(), name)

@@ -6,10 +6,10 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK, unknown
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
-from labctl.errors import OK, unknown
-from labctl.text import Text
 
 SHELLS = ("bash", "zsh", "fish", "powershell")
 

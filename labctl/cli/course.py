@@ -7,15 +7,14 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
-from labctl.cli import check, course_output, exercise, guide_page, progress, work
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import check, console, course_output, exercise, guide_page, progress, work
 from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, cli_context, showing_progress
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from labctl import console
 from labctl.api.handle import require_root
+from labctl.base.context import Context
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import Group
 from labctl.cli.options import open_lab
-from labctl.context import Context
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.course.session import Course

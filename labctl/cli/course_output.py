@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from labctl import console, events
-from labctl.language import known
-from labctl.paths import lab_flag
-from labctl.text import Joined, Text
-from labctl.wrapping import cell_len
+from labctl.base import events
+from labctl.base.language import known
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, Text
+from labctl.cli import console
+from labctl.cli.wrapping import cell_len
 
 if TYPE_CHECKING:
     from labctl.api.course import results

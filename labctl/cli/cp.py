@@ -6,13 +6,13 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.paths import DEFAULT_LAB
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     LabOption,
     open_lab,
 )
-from labctl.paths import DEFAULT_LAB
 
 
 def register(app: typer.Typer) -> None:

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import HOST_LACKS, OK
+from labctl.base.revision import version_line
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, ModeOption, StorageOption, showing_progress
-from labctl.errors import HOST_LACKS, OK
-from labctl.revision import version_line
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.doctor import HostReport

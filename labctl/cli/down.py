@@ -6,7 +6,10 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     JsonOption,
@@ -15,9 +18,6 @@ from labctl.cli.options import (
     open_lab,
     showing_progress,
 )
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Annotated, Unpack
 
 import typer
 
-from labctl import console
+from labctl.base.errors import FAILED, INTERRUPTED, OK
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import Group, add
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
-from labctl.errors import FAILED, INTERRUPTED, OK
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.drill_result import DrillFault

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import typer
 
+from labctl.base.paths import DEFAULT_LAB
 from labctl.cli.help import add
 from labctl.cli.options import (
     PASS_ON,
@@ -11,7 +12,6 @@ from labctl.cli.options import (
     NodeArgument,
     open_lab,
 )
-from labctl.paths import DEFAULT_LAB
 
 
 def register(app: typer.Typer) -> None:

@@ -6,7 +6,8 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.paths import DEFAULT_LAB
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     PASS_ON,
@@ -14,7 +15,6 @@ from labctl.cli.options import (
     NodeArgument,
     open_lab,
 )
-from labctl.paths import DEFAULT_LAB
 
 CommandArgument = Annotated[
     list[str] | None, typer.Argument(metavar="[-- COMMAND [ARG]…]", help="Command to run. Default: a shell.")

@@ -8,16 +8,15 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
 from labctl.api.handle import valid_lab_name
-from labctl.cli import course_output, exercise_test, second_lab
+from labctl.base.errors import BAD_FILE, OK, BadFile, LabError
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Joined, Text
+from labctl.cli import console, course_output, exercise_test, second_lab
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, showing_progress
-from labctl.errors import BAD_FILE, OK, BadFile, LabError
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started

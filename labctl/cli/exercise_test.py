@@ -8,17 +8,16 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl import console
-from labctl.cli import course_output
+from labctl.base.errors import FAILED, OK
+from labctl.base.text import Joined, Text
+from labctl.cli import console, course_output
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, JunitOption, StorageOption, showing_progress
-from labctl.errors import FAILED, OK
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.api.course.testing_results import TestedExercise
-    from labctl.events import Event
+    from labctl.base.events import Event
 
 NAMES = typer.Argument(
     metavar="[ID]…",

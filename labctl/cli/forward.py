@@ -9,15 +9,15 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK, UsageError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     LabOption,
     open_lab,
 )
-from labctl.errors import OK, UsageError
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 FORWARD = re.compile(r"(?:(?P<host>\d{1,5}):)?(?P<address>[^:\s]+):(?P<port>\d{1,5})")
 

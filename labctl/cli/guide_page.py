@@ -14,8 +14,9 @@ import tempfile
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from labctl import console, run
-from labctl.wrapping import fold, fold_script
+from labctl.base import run
+from labctl.cli import console
+from labctl.cli.wrapping import fold, fold_script
 
 if TYPE_CHECKING:
     from markdown_it.tree import SyntaxTreeNode

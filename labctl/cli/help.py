@@ -10,9 +10,9 @@ from typing import Any
 import typer
 from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
-from labctl import console
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.language import localized
-from labctl.text import Text
 
 
 def sections() -> dict[str, tuple[str, ...]]:
@@ -153,7 +153,7 @@ def _translated(text: str | None) -> str:
 def _translate_headings() -> None:
     from typer import rich_utils
 
-    import labctl.streams  # noqa: F401 (fixes the width of Hangul in tables)
+    import labctl.cli.streams  # noqa: F401 (fixes the width of Hangul in tables)
 
     rich_utils.ARGUMENTS_PANEL_TITLE = console.translate(Text("Arguments"))
     rich_utils.OPTIONS_PANEL_TITLE = console.translate(Text("Options"))

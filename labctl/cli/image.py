@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import Group, add
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
-from labctl.errors import OK
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.images import ImageInfo, NodeImage

@@ -9,10 +9,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from labctl import console
-from labctl.errors import LabError
-from labctl.language import Code, from_locale, known, load
-from labctl.paths import LabPaths, lab_paths
+from labctl.base.errors import LabError
+from labctl.base.language import Code, from_locale, known, load
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.cli import console
 
 ENVIRONMENT = "LABCTL_LANG"
 

@@ -6,16 +6,16 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import FAILED, OK, UsageError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     JsonOption,
     LabOption,
     open_lab,
 )
-from labctl.errors import FAILED, OK, UsageError
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

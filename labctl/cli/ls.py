@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     JsonOption,
     cli_context,
 )
-from labctl.errors import OK
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

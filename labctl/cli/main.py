@@ -14,13 +14,16 @@ from typing import Annotated, NoReturn
 import typer
 import typer.exceptions
 
-from labctl import console
 from labctl.api.handle import ROOT_REQUIRED
+from labctl.base.errors import BUG, INTERRUPTED, OK, USAGE, LabError, UsageError, exit_code, from_os
+from labctl.base.revision import version_line
+from labctl.base.text import Text
 from labctl.cli import (
     agent,
     build,
     classes,
     completion,
+    console,
     course,
     cp,
     doctor,
@@ -48,18 +51,6 @@ from labctl.cli import (
 from labctl.cli.help import Group
 from labctl.cli.language import select_language
 from labctl.cli.usage import explained
-from labctl.errors import (
-    BUG,
-    INTERRUPTED,
-    OK,
-    USAGE,
-    LabError,
-    UsageError,
-    exit_code,
-    from_os,
-)
-from labctl.revision import version_line
-from labctl.text import Text
 
 # Commands that Ctrl-C may leave unfinished.
 RESUMABLE = frozenset({"up", "down", "snapshot"})

@@ -10,11 +10,11 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl import console
 from labctl.api import handle
 from labctl.api.lab import Lab
-from labctl.context import Context
-from labctl.language import known
+from labctl.base.context import Context
+from labctl.base.language import known
+from labctl.cli import console
 
 PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
 

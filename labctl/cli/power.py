@@ -6,12 +6,12 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, NodeArgument, open_lab
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Joined, Text
+from labctl.cli import console
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, cli_context
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.api.course.results import Export, Failure, StudentSummary

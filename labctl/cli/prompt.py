@@ -21,13 +21,14 @@ from typing import Any
 import typer
 import typer.exceptions
 
-from labctl import console, run
 from labctl.api.handle import LabHandle
+from labctl.base import run
+from labctl.base.errors import OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.language import select_language
 from labctl.cli.main import app
 from labctl.cli.usage import explained
-from labctl.errors import OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
-from labctl.text import Text
 
 COMMON = "lab as_json wait lang"
 # The parameters that each command may be given, besides the common ones.

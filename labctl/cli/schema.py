@@ -6,10 +6,10 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK, unknown
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add, result_models
-from labctl.errors import OK, unknown
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
-from labctl import console, run
-from labctl.errors import ActionFailed
-from labctl.text import Text
+from labctl.base import run
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
+from labctl.cli import console
 
 if TYPE_CHECKING:
     from labctl.api.course.results import LabOffer

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.context import Context
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import Group, add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
-from labctl.context import Context
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.snapshots import SnapshotInfo

@@ -6,15 +6,15 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     JsonOption,
     LabOption,
     open_lab,
 )
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB
 
 
 def register(app: typer.Typer) -> None:

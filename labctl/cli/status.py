@@ -7,7 +7,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Joined, Text
+from labctl.cli import console
 from labctl.cli import status_text as text
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
@@ -16,9 +19,6 @@ from labctl.cli.options import (
     LabOption,
     open_lab,
 )
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
     from labctl.api.status import Status

@@ -22,7 +22,7 @@ import tty
 from collections.abc import Iterator, Sequence
 from typing import Final, Protocol
 
-from labctl import run
+from labctl.base import run
 
 QUIET, LONGEST = 0.05, 0.5  # seconds: draw after a pause in the output, or at the latest after this
 CHUNK = 65536

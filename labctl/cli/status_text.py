@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from labctl import console
-from labctl.text import Joined, Text
+from labctl.base.text import Joined, Text
+from labctl.cli import console
 
 if TYPE_CHECKING:
     from labctl.api.cluster_events import ClusterEvent

@@ -7,11 +7,11 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from labctl import console
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.course_output import TASK_MARKS, problem_lines
-from labctl.errors import LabError
-from labctl.text import Text
-from labctl.wrapping import cell_len, chop_cells, fold
+from labctl.cli.wrapping import cell_len, chop_cells, fold
 
 if TYPE_CHECKING:
     from labctl.api.course.results import Assignment, Hints, Marks, Problem

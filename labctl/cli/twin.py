@@ -8,11 +8,11 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
-from labctl.errors import OK
-from labctl.text import Text
 
 FILE = typer.Argument(metavar="FILE", help="A CIB, a pe-input file, or an archive of `pcs config backup`.")
 OUTPUT = typer.Option("--output", "-o", metavar="DIRECTORY", help="New directory for the twin's files.")

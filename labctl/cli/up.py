@@ -7,7 +7,10 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import (
     FamilyOption,
@@ -20,9 +23,6 @@ from labctl.cli.options import (
     open_lab,
     showing_progress,
 )
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.up import UpResult

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.text import Text, recognised
+from labctl.base.text import Text, recognised
 
 SENTENCES = (
     Text("No such command {name}. Did you mean {near}?"),

@@ -6,7 +6,10 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import FAILED, OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
 from labctl.cli.options import (
@@ -15,9 +18,6 @@ from labctl.cli.options import (
     LabOption,
     open_lab,
 )
-from labctl.errors import FAILED, OK
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 
 def register(app: typer.Typer) -> None:

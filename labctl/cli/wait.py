@@ -6,7 +6,9 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK
+from labctl.base.paths import DEFAULT_LAB
+from labctl.cli import console
 from labctl.cli.help import Group, add
 from labctl.cli.options import (
     JsonOption,
@@ -14,8 +16,6 @@ from labctl.cli.options import (
     NodeArgument,
     open_lab,
 )
-from labctl.errors import OK
-from labctl.paths import DEFAULT_LAB
 
 if TYPE_CHECKING:
     from labctl.api.waits import Waited

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK, Busy
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli import console
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, open_lab, showing_progress
-from labctl.errors import OK, Busy
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.web.instance import Address

@@ -7,14 +7,14 @@ from typing import Annotated
 
 import typer
 
-from labctl import console
+from labctl.base.errors import OK, UsageError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text, printable
+from labctl.cli import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, LabOption, open_lab, showing_progress
 from labctl.cli.status_text import print_events
-from labctl.errors import OK, UsageError
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text, printable
 
 
 def register(app: typer.Typer) -> None:

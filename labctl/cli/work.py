@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl import console, run
-from labctl.cli import course_output
+from labctl.base import run
+from labctl.base.errors import FAILED, UsageError
+from labctl.base.paths import DEFAULT_LAB, lab_flag
+from labctl.base.text import Text
+from labctl.cli import console, course_output
 from labctl.cli.check import check
 from labctl.cli.course_options import CourseOption, LangOption, open_course
 from labctl.cli.help import add
 from labctl.cli.options import LabOption, open_lab
-from labctl.errors import FAILED, UsageError
-from labctl.paths import DEFAULT_LAB, lab_flag
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.api.course.results import Assignment

@@ -5,10 +5,10 @@ from __future__ import annotations
 import logging
 from collections.abc import Collection, Iterable, Sequence
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
 from labctl.cluster import state
-from labctl.deadline import Deadline
 from labctl.engine.base import Engine, Node, State
-from labctl.errors import LabError
 from labctl.pacemaker.idle import dc_is_busy
 from labctl.probe.facts.corosync import member_states
 

@@ -10,9 +10,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
+from labctl.base.deadline import scaled
 from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.cluster.cib import remote_fence_device
-from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Node
 from labctl.pacemaker.cib_building import primitive, rule_location

@@ -10,9 +10,9 @@ from base64 import b64decode, b64encode
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
-from labctl import files
-from labctl.errors import BadFile
-from labctl.text import Text
+from labctl.base import files
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 
 KEY_BYTES = 256  # what pcs makes; corosync asks for 128 to 4096 (corosync-keygen(8))
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
 from labctl.engine.base import Engine, Node, State
-from labctl.errors import ActionFailed, LabError
 from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from labctl.probe.facts import (
@@ -21,7 +22,6 @@ from labctl.probe.facts import (
     parse_crm_mon,
     parse_hosts,
 )
-from labctl.text import Text
 
 ASK_TIMEOUT = 15.0
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")

@@ -8,8 +8,8 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
+from labctl.base.text import InlineTranslation, Text
 from labctl.description.sections import Frozen
-from labctl.text import InlineTranslation, Text
 
 HANGUL = re.compile(r"[\uac00-\ud7a3]")
 

@@ -11,13 +11,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
+from labctl.base.errors import unknown
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Entry, Item
 from labctl.course.exercise import Case, Exercise
 from labctl.course.progress import CourseProgress
-from labctl.errors import unknown
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake
-from labctl.yamlfile.read import read_tree
-from labctl.yamlfile.tree import Entry, Item
 
 FOLDER: Final = ".cases"  # day4/break-fix.cases/ has the cases of day4/break-fix.yaml
 KEY: Final = "cases"

@@ -8,17 +8,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.text import Text
+from labctl.base.yamlfile import mistake
+from labctl.base.yamlfile.mistake import Mistake, Where
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Item
+from labctl.base.yamlfile.validate import validated
 from labctl.course import cases, script_files
 from labctl.course.bilingual import Bilingual
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
-from labctl.errors import BadFile, UsageError, unknown
-from labctl.text import Text
-from labctl.yamlfile import mistake
-from labctl.yamlfile.mistake import Mistake, Where
-from labctl.yamlfile.read import read_tree
-from labctl.yamlfile.tree import Item
-from labctl.yamlfile.validate import validated
 
 MAX_BYTES: Final = 256 * 1024
 LIKE_YAML: Final = re.compile(r"\.ya?ml(\.txt)?$", re.IGNORECASE)

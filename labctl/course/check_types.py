@@ -12,9 +12,9 @@ from typing import Annotated, Final, Literal, get_args
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
+from labctl.base.text import Text
 from labctl.course.bilingual import Bilingual, NonEmpty
 from labctl.description.sections import Frozen
-from labctl.text import Text
 
 ID: Final = r"[a-z][a-z0-9]*(-[a-z0-9]+)*"
 CheckId = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["web-answers"])]

@@ -10,14 +10,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.text import Text
 from labctl.course import student as students
 from labctl.course.catalog import Catalog
 from labctl.course.gradebook import ACTIVITY, FORMAT, entries, export
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.student import key, tidy
-from labctl.errors import BadFile, UsageError, unknown
-from labctl.text import Text
 
 MAX_BYTES: Final = 4 * 1024 * 1024  # an export has some ten KiB
 Export = dict[str, Any]

@@ -6,6 +6,9 @@ import shlex
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.course import cases
 from labctl.course import variables as variable
 from labctl.course.bilingual import Bilingual
@@ -23,9 +26,6 @@ from labctl.course.check_types import (
 )
 from labctl.course.exercise import ALL, HOST, Exercise, Step
 from labctl.description.sections import MAX_NODES
-from labctl.errors import did_you_mean
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Problem
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
 # The only commands that a course may run on the host.

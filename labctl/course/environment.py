@@ -8,11 +8,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from labctl.base.paths import for_lab
+from labctl.base.text import MappedText, Text
 from labctl.course.variables import fill
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Node
-from labctl.paths import for_lab
-from labctl.text import MappedText, Text
 
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 

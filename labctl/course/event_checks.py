@@ -7,6 +7,9 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, Text
+from labctl.base.threads import ThreadPool
 from labctl.checks.timeline import sentence
 from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
@@ -14,11 +17,8 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
-from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
 from labctl.scheduler.simulation import live_cib
-from labctl.text import Joined, Text
-from labctl.threads import ThreadPool
 
 SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal

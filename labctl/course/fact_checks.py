@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from labctl.base.paths import for_lab
+from labctl.base.text import Joined, Text
 from labctl.checks.cluster import best, trouble, views
 from labctl.checks.network import address_problems
 from labctl.checks.nodes import ENABLED, name_problems
@@ -24,9 +26,7 @@ from labctl.course.check_types import (
 )
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import State
-from labctl.paths import for_lab
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
-from labctl.text import Joined, Text
 
 MAX_PROBLEMS = 4
 

@@ -6,9 +6,9 @@ import hashlib
 import json
 from typing import Any
 
+from labctl.base.text import Text
 from labctl.cluster.state import LATE
 from labctl.probe.facts import Facts, NodeFacts, Unit
-from labctl.text import Text
 
 Fingerprint = dict[str, dict[str, Any]]
 

@@ -6,6 +6,11 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import TimedOut
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.checks.result import Status
 from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
@@ -16,11 +21,6 @@ from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
-from labctl.deadline import Deadline, scaled
-from labctl.errors import TimedOut
-from labctl.text import Joined, ProgressCallback, Text
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
 

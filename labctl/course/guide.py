@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from labctl.errors import unknown
-from labctl.packaged import data_file
-from labctl.text import Text
+from labctl.base.errors import unknown
+from labctl.base.packaged import data_file
+from labctl.base.text import Text
 
 PAGES: Final = Path(__file__).resolve().parent / "pages"
 ERRATA: Final = "errata"

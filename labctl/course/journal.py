@@ -14,11 +14,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import starmap
 
+from labctl.base.errors import LabError
+from labctl.base.threads import ThreadPool
 from labctl.checks.resource_state import short
 from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.errors import LabError
 from labctl.pacemaker.commands import JOURNAL
 from labctl.probe.facts.history import (
     EVENT_MARKERS,
@@ -30,7 +31,6 @@ from labctl.probe.facts.history import (
     read_messages,
     read_placements,
 )
-from labctl.threads import ThreadPool
 
 log = logging.getLogger(__name__)
 

@@ -13,13 +13,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from labctl.base.errors import UsageError
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
 from labctl.course import catalog, script_files
 from labctl.course.exercise import Exercise
 from labctl.course.variables import VARIABLE
-from labctl.errors import UsageError
-from labctl.run import run
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake, Where
 
 TIMEOUT_SECONDS: Final = 600.0
 # One shell starts all the others, which is several times faster than a process per command from Python.

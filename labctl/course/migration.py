@@ -8,14 +8,14 @@ import pwd
 import re
 from collections.abc import Iterator
 
-from labctl.context import current
+from labctl.base.context import current
+from labctl.base.errors import LabError, is_full
+from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
+from labctl.base.text import Text
 from labctl.course import progress
 from labctl.course import student as students
 from labctl.course.needs import NEED_SCENARIO
 from labctl.course.progress import CourseProgress
-from labctl.errors import LabError, is_full
-from labctl.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
-from labctl.text import Text
 
 # The names that labctl suggested along with those formats.
 # A lab with another name may be that of a classmate who uses the same login.

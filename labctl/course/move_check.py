@@ -7,17 +7,17 @@ import shlex
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.checks.resource_state import short
 from labctl.course.environment import ExerciseEnv
 from labctl.course.resource_names import resource_of
 from labctl.engine.base import Node
-from labctl.errors import ActionFailed, LabError
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
 from labctl.probe.facts import parse_crm_mon
 from labctl.scheduler.simulation import live_cib, simulate
 from labctl.scheduler.what_if import FAILURES, forget
-from labctl.text import Joined, ProgressCallback, Text
 
 SECONDS = 15.0
 # The standby lasts only until the next boot, in case labctl is killed. The loop waits for the scheduler to

@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 
+from labctl.base.errors import UsageError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Joined, Text
 from labctl.course.exercise import Exercise
 from labctl.description.model import Lab
-from labctl.errors import UsageError
 from labctl.image.family import auto_families, families, load_family
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Joined, Text
 
 # These need a node with its own kernel.
 NEED_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})

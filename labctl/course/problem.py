@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from labctl.text import InlineTranslation
+from labctl.base.text import InlineTranslation
 
 # `problem ENGLISH [KOREAN]`; the control characters separate the message from other output.
 PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit 1; }\n'

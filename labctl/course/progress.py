@@ -12,13 +12,13 @@ from typing import Final, Literal
 
 from pydantic import Field
 
+from labctl.base.errors import UsageError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.course import student as students
 from labctl.course.record import Count, ExerciseRecord
 from labctl.course.student import StudentRecord
 from labctl.description.sections import Frozen
-from labctl.errors import UsageError
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 FORMAT: Final = 3
 OF_STUDENT: Final = {"student", "exercises", "cases"}  # not stored in the lab

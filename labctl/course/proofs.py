@@ -6,6 +6,11 @@ import contextlib
 import time
 from collections.abc import Callable, Iterable, Sequence
 
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.course.check_types import Check, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -14,12 +19,7 @@ from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, pause
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
-from labctl.deadline import Deadline, scaled
-from labctl.errors import LabError
 from labctl.probe.facts import NodeFacts
-from labctl.text import Joined, ProgressCallback, Text
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 BOOT_SECONDS = 180.0
 MAX_SHOWN_COMMAND = 80

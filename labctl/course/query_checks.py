@@ -7,6 +7,11 @@ import time
 from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.base.deadline import scaled
+from labctl.base.errors import LabError, TimedOut
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.checks.cluster import views
 from labctl.course import event_checks
 from labctl.course.check_types import (
@@ -25,13 +30,8 @@ from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
-from labctl.deadline import scaled
 from labctl.engine.base import TIMEOUT_CODES, Node
-from labctl.errors import LabError, TimedOut
 from labctl.guest import scripts
-from labctl.run import Result
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines

@@ -6,18 +6,18 @@ import contextlib
 import time
 from collections.abc import Sequence
 
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import TimedOut
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.wait import wait_until
 from labctl.checks.cluster import best_view, views
 from labctl.course.check_types import Check, Proof, TimeSourceCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.observe import observe, pause
-from labctl.deadline import Deadline, scaled
-from labctl.errors import TimedOut
 from labctl.pacemaker.idle import is_busy_state
 from labctl.probe.facts import TIMED_OUT, NodeFacts
-from labctl.text import ProgressCallback, Text
-from labctl.wait import wait_until
 
 # How long each may keep changing after it starts, at timeout factor 1.
 CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0

@@ -8,8 +8,8 @@ from typing import Annotated
 
 from pydantic import ConfigDict, Field
 
+from labctl.base.result_model import Result
 from labctl.description.sections import Frozen
-from labctl.result_model import Result
 
 Count = Annotated[int, Field(ge=0)]
 

@@ -11,17 +11,17 @@ import re
 from collections.abc import Iterable, Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, Text
 from labctl.cibfile import elements
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.engine.base import Node
-from labctl.errors import LabError
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.pacemaker.constraints import named_nodes
 from labctl.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
-from labctl.text import Joined, Text
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: Node) -> list[str]:

@@ -12,10 +12,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake, Where
-from labctl.yamlfile.read import read_text
-from labctl.yamlfile.tree import Entry, Item
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
+from labctl.base.yamlfile.read import read_text
+from labctl.base.yamlfile.tree import Entry, Item
 
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"

@@ -6,9 +6,9 @@ import contextlib
 import datetime as dt
 import re
 
+from labctl.base.errors import LabError
+from labctl.base.threads import ThreadPool
 from labctl.course.environment import ExerciseEnv
-from labctl.errors import LabError
-from labctl.threads import ThreadPool
 
 SECONDS = 15.0
 # By default bash writes its history only on exit. With HISTTIMEFORMAT set, even if empty, a timestamp line

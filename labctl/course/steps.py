@@ -6,13 +6,13 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, Text
+from labctl.base.threads import ThreadPool
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, Step
-from labctl.errors import ActionFailed, LabError
 from labctl.pacemaker.idle import wait_until_idle
-from labctl.paths import lab_flag
-from labctl.text import Joined, Text
-from labctl.threads import ThreadPool
 
 UNLESS_SECONDS = 30.0
 MAX_OUTPUT = 2000  # characters in an error's details

@@ -13,14 +13,14 @@ from typing import Final, Literal, TypeVar
 
 from pydantic import BaseModel, Field
 
-from labctl import files
-from labctl.context import current
+from labctl.base import files
+from labctl.base.context import current
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.paths import students_root
+from labctl.base.text import Text
 from labctl.course.record import ExerciseRecord, better, continued
 from labctl.description.sections import Frozen
-from labctl.errors import BadFile, UsageError
 from labctl.host.callers import caller_account
-from labctl.paths import students_root
-from labctl.text import Text
 
 FORMAT: Final = 1
 ROOT: Final = "root"

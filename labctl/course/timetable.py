@@ -8,9 +8,9 @@ from typing import Final
 
 from pydantic import RootModel
 
+from labctl.base.yamlfile.validate import load
 from labctl.course.catalog import Catalog
 from labctl.course.exercise import Exercise
-from labctl.yamlfile.validate import load
 
 MINUTES_PER_DAY: Final = 210  # half of a seven-hour day
 

@@ -12,9 +12,9 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
 from labctl.description.model import Lab
-from labctl.errors import did_you_mean
-from labctl.text import Text
 
 VARIABLE: Final = re.compile(r"(?<!\$)\{([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\}")
 

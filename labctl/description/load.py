@@ -12,6 +12,13 @@ from typing import Final
 
 from pydantic import ValidationError
 
+from labctl.base.errors import UsageError, unknown
+from labctl.base.packaged import data_file
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Data, Item
+from labctl.base.yamlfile.validate import key_path, validated
 from labctl.description.file.complete import completed
 from labctl.description.file.crosscheck import crosscheck
 from labctl.description.file.extras import Project
@@ -26,13 +33,6 @@ from labctl.description.file.ports import LOCAL
 from labctl.description.file.variables import Variables, of_process
 from labctl.description.model import Interface, Lab, Network, NodeSpec, PortForward, resized
 from labctl.description.sections import MIN_NODES
-from labctl.errors import UsageError, unknown
-from labctl.packaged import data_file
-from labctl.text import ProgressCallback, Text
-from labctl.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
-from labctl.yamlfile.read import read_tree
-from labctl.yamlfile.tree import Data, Item
-from labctl.yamlfile.validate import key_path, validated
 
 SCENARIOS: Final = Path(__file__).resolve().parent / "scenarios"
 

@@ -14,12 +14,12 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from labctl.base.errors import UsageError, unknown
+from labctl.base.text import Text
 from labctl.description.sections import MIN_NODES, Frozen, LabSections, Mode, Role, Time
 from labctl.description.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
-from labctl.errors import UsageError, unknown
 from labctl.image.family import AUTO
 from labctl.image.family import Name as FamilyName
-from labctl.text import Text
 
 MOST_NODES_WITH_DEFAULTS = 6
 

@@ -11,6 +11,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, model_validator
 
+from labctl.base.text import Text
 from labctl.description.values import (
     OPEN_ADDRESS,
     Address,
@@ -34,7 +35,6 @@ from labctl.description.values import (
     Size,
 )
 from labctl.image.family import AUTO, families
-from labctl.text import Text
 
 MIN_NODES = 2
 MAX_NODES = 16

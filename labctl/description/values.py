@@ -12,7 +12,7 @@ from typing import Annotated, Final
 
 from pydantic import AfterValidator, BeforeValidator, Field, PlainSerializer
 
-from labctl.text import Text
+from labctl.base.text import Text
 
 # RFC 1123, section 2.1: labels of letters, digits and inner hyphens.
 _LABEL: Final = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"

@@ -6,7 +6,9 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.drills.cleanup import Undo, undo_on_failure
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.drills.plan import FAULTS
@@ -18,10 +20,8 @@ from labctl.faults import client
 from labctl.faults.base import LabConnection
 from labctl.faults.record import Fault
 from labctl.faults.registry import KINDS
-from labctl.paths import LabPaths
 from labctl.probe.facts import primitive_of
 from labctl.storage.base import NONE
-from labctl.text import Text
 
 REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
 MAX_SECONDS = 300.0  # the longest duration of a fault

@@ -11,14 +11,15 @@ from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 
-from labctl import faults, files
+from labctl import faults
+from labctl.base import files
+from labctl.base.errors import ActionFailed, Busy, LabError
+from labctl.base.paths import LabPaths, lab_flag, lab_paths
+from labctl.base.text import Joined, Text
 from labctl.drills import service
 from labctl.drills.members import Members
-from labctl.errors import ActionFailed, Busy, LabError
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
-from labctl.paths import LabPaths, lab_flag, lab_paths
-from labctl.text import Joined, Text
 
 FORMAT = 1
 

@@ -20,7 +20,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO
 
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
 
 ASK_SECONDS = 0.05
 PROBE_SECONDS = 0.1  # a slow command is run less often
@@ -53,8 +53,8 @@ def ask(ledger: IO[str], timeout_factor: float, address: str, port: int) -> None
 
 
 def probe(ledger: IO[str], timeout_factor: float, command: Sequence[str]) -> None:
-    from labctl.errors import TimedOut
-    from labctl.run import run
+    from labctl.base.errors import TimedOut
+    from labctl.base.run import run
 
     for number, due in ticks(scaled(PROBE_SECONDS, timeout_factor)):
         try:

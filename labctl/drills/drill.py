@@ -7,8 +7,11 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from labctl.base.context import Interrupted
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.start import Bubble
-from labctl.context import Interrupted
 from labctl.drills import cleanup, rounds
 from labctl.drills.actions import REJOIN_SECONDS, ClusterActions
 from labctl.drills.members import Members
@@ -17,9 +20,6 @@ from labctl.drills.rounds import Round
 from labctl.drills.steps import STEPS
 from labctl.drills.testbed import Testbed, prepared
 from labctl.drills.verdict import DrillOutcome
-from labctl.errors import LabError
-from labctl.paths import LabPaths
-from labctl.text import Joined, ProgressCallback, Text
 
 VM_CLOCK_SKEW = 1.0  # seconds
 

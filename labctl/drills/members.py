@@ -8,20 +8,20 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_flag
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster
 from labctl.cluster import state
-from labctl.deadline import Deadline
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
-from labctl.errors import LabError
 from labctl.lab.observe import current_rosters
 from labctl.pacemaker.commands import CRM_MON
-from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView, parse_crm_mon
-from labctl.run import Result
-from labctl.text import Text
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 COMMAND_SECONDS = 60.0
 STOP_SECONDS = 180.0  # cluster services stop their resources first

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
 from labctl.bubble.switch import switch
-from labctl.deadline import Deadline
 from labctl.drills.members import Members
-from labctl.errors import LabError
-from labctl.paths import LabPaths
 
 # Longer than the 75 s for which the power supply may delay the start of a fenced node.
 OFF_SECONDS = 80.0

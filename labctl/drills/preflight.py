@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.checks.roster import Roster, rosters
 from labctl.drills import cleanup
 from labctl.drills.members import Members
-from labctl.errors import ActionFailed
 from labctl.faults.client import fault_lock
 from labctl.faults.record import active
 from labctl.lab.examine import examine
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths, lab_flag
-from labctl.text import Joined, ProgressCallback, Text
 
 # A drill may run without fencing, to show the consequences. A resource that is stopped or pinned is part of
 # the configuration under test: only what ran before a fault must run after it.

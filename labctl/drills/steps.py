@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from labctl.context import cancellation
-from labctl.deadline import scaled
+from labctl.base.context import cancellation
+from labctl.base.deadline import scaled
+from labctl.base.text import Text
 from labctl.drills.actions import ClusterActions
 from labctl.drills.plan import FAULTS, Step
 from labctl.faults import Fault
-from labctl.text import Text
 
 # How long a fault is kept if the cluster does not recover from it.
 HOLD_SECONDS = 60.0

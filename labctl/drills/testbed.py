@@ -8,6 +8,9 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from labctl.base.errors import ActionFailed, LabError, UsageError, unknown
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble.start import Bubble
 from labctl.drills import rounds, service
 from labctl.drills.actions import ClusterActions
@@ -20,10 +23,7 @@ from labctl.drills.trace_reader import TraceReader
 from labctl.drills.verdict import DrillOutcome
 from labctl.drills.watchlist import Watchlist, resource_of, watchlist_of
 from labctl.drills.workload import Workload, in_caller_environment
-from labctl.errors import ActionFailed, LabError, UsageError, unknown
-from labctl.paths import LabPaths, lab_flag
 from labctl.probe.facts import primitive_of
-from labctl.text import ProgressCallback, Text
 
 FORM_SECONDS = 120.0  # for the service to start
 ANSWER_SECONDS = 30.0  # a service may be ready later than its agent reports

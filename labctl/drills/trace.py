@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Any
 
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
 from labctl.drills.watchlist import resource_of
 
 FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen

@@ -8,14 +8,14 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import replace
 
-from labctl.deadline import Deadline, scaled
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.drills.members import Members
 from labctl.drills.service import TRACE_FILE, UNIT
 from labctl.drills.trace import NodeTrace, is_healthy, parse
-from labctl.errors import ActionFailed, LabError, TimedOut
-from labctl.text import Text
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 POLL_SECONDS = 0.5
 ANSWER_SECONDS = 5.0  # a frozen node must not delay the others

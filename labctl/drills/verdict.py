@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, Text
 from labctl.checks.result import CheckResult, failed, judged, passed, skipped
 from labctl.drills.ledger import Run
 from labctl.drills.rounds import Round
 from labctl.drills.watchlist import resource_of
-from labctl.paths import lab_flag
-from labctl.text import Joined, Text
 
 SHOWN = 5  # items of a list in a message
 

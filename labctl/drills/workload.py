@@ -9,15 +9,15 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import labctl
+from labctl.base.deadline import Deadline
+from labctl.base.errors import TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.run import kill_group, python_module, spawn
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.bubble.start import Bubble
-from labctl.deadline import Deadline
 from labctl.drills import ledger
 from labctl.drills.ledger import Answer
-from labctl.errors import TimedOut
-from labctl.paths import LabPaths
-from labctl.run import kill_group, python_module, spawn
-from labctl.text import Text
-from labctl.wait import wait_until
 
 CLIENT = "labctl.drills.client"
 END_SECONDS = 10.0

@@ -23,10 +23,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from labctl.deadline import Deadline, scaled
-from labctl.errors import ActionFailed, LabError
-from labctl.text import Text
-from labctl.wait import wait_until
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 
 ENVIRONMENT = [
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -7,9 +7,9 @@ import tarfile
 import time
 from collections.abc import Sequence
 
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 from labctl.engine.base import File
-from labctl.errors import ActionFailed
-from labctl.text import Text
 
 
 def pack(files: Sequence[File]) -> bytes:

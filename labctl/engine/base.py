@@ -14,7 +14,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from labctl.run import Result
+from labctl.base.run import Result
 
 if TYPE_CHECKING:  # pydantic takes a fifth of a second, and the lab's own daemon needs none of it
     from labctl.description.model import Lab, NodeSpec
@@ -101,7 +101,7 @@ class Node(Protocol):
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> Result:
-        """Run a command as root inside the node. Same errors as labctl.run.run."""
+        """Run a command as root inside the node. Same errors as labctl.base.run.run."""
         ...
 
     def put(self, files: Sequence[File]) -> None:
@@ -123,7 +123,7 @@ class Engine(Protocol):
     def timeout_factor(self) -> float:
         """How many times longer things take inside a machine than they could; 1 or more.
 
-        Apply it with labctl.deadline. Node.run() and stop() apply it to their timeouts themselves.
+        Apply it with labctl.base.deadline. Node.run() and stop() apply it to their timeouts themselves.
         """
         ...
 

@@ -13,11 +13,11 @@ from collections.abc import AsyncIterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl import files
-from labctl.errors import ActionFailed, HostLacks, TimedOut
+from labctl.base import files
+from labctl.base.errors import ActionFailed, HostLacks, TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.host.packages import find_program
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from qemu.qmp import QMPClient

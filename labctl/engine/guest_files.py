@@ -6,7 +6,7 @@ import shlex
 import uuid
 from typing import TYPE_CHECKING
 
-from labctl.deadline import scaled
+from labctl.base.deadline import scaled
 from labctl.engine.base import UNITS, WANTS, Appliance, File, at_boot
 from labctl.engine.container import mac
 from labctl.engine.domain import APPLIANCE_TARGET

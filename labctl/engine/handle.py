@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Generic, Protocol, TypeVar
 
+from labctl.base.errors import CommandFailed, TimedOut
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.engine.base import TIMEOUT_CODES, File
-from labctl.errors import CommandFailed, TimedOut
-from labctl.run import Result
-from labctl.text import Text
 
 
 class Files(Protocol):

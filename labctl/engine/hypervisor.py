@@ -12,15 +12,15 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
 
+from labctl.base.errors import ActionFailed
+from labctl.base.files import tail
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
 from labctl.engine import domain, libvirtd
-from labctl.errors import ActionFailed
-from labctl.files import tail
 from labctl.host import acceleration, capacity
 from labctl.host.acceleration import Acceleration
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import Bootable
-from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
 
 CONSOLE_BYTES = 16384
 LOGGED_ERRORS = 3

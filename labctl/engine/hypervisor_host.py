@@ -16,19 +16,19 @@ from pathlib import Path, PurePath
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl import files
+from labctl.base import files
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
+from labctl.base.text import ProgressCallback, Text
 from labctl.engine import domain, libvirt_host, trial_domain
 from labctl.engine.container import mac
 from labctl.engine.hypervisor import Hypervisor, undefine
 from labctl.engine.libvirt_host import Account
 from labctl.engine.libvirt_uri import socket_folder
-from labctl.errors import ActionFailed, CommandFailed, HostLacks, LabError, TimedOut
 from labctl.host import acceleration
 from labctl.host.acceleration import Acceleration
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import Bootable
-from labctl.paths import SOCKET_PATH_MAX, LabPaths
-from labctl.text import ProgressCallback, Text
 
 DESCRIPTION = "domain.xml"
 QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"

@@ -15,18 +15,18 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl import files
+from labctl.base import files
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
 from labctl.engine import domain, exports, libvirt_host, trial_domain
 from labctl.engine.hypervisor import CONSOLE_BYTES
 from labctl.engine.hypervisor_host import DESCRIPTION, HostHypervisor
 from labctl.engine.libvirt_host import Account
 from labctl.engine.libvirt_uri import RUN
 from labctl.engine.ssh import FOLDER, SshConnection, temporary_connection
-from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host import capacity
 from labctl.host.libvirt_binding import binding
-from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
 
 GROUP = "group"  # the file that keeps our account's on the other host
 DISKS = "nbd"  # the socket of the disks, here and there

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import secrets
 
+from labctl.base.paths import LabPaths
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.hypervisor_host import HostHypervisor
 from labctl.engine.hypervisor_remote import RemoteHypervisor
 from labctl.engine.libvirt_uri import absolute, is_remote
-from labctl.paths import LabPaths
 
 
 def hypervisor_of(paths: LabPaths) -> Hypervisor:

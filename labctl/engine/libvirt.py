@@ -14,7 +14,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.deadline import Deadline, scaled
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.run import Result, run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine import agent, domain, pending
 from labctl.engine.archive import pack
 from labctl.engine.base import Appliance, File, Machine, State
@@ -30,11 +34,7 @@ from labctl.engine.guest_files import (
 from labctl.engine.handle import Handle
 from labctl.engine.hypervisor import Hypervisor, undefine
 from labctl.engine.libvirt_link import Link
-from labctl.errors import ActionFailed, TimedOut
 from labctl.host.libvirt_binding import agent_binding, binding
-from labctl.run import Result, run
-from labctl.text import Text
-from labctl.wait import wait_until
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec

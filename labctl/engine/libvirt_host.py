@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl.errors import HostLacks, LabError, NotPermitted
+from labctl.base.errors import HostLacks, LabError, NotPermitted
+from labctl.base.text import Text
 from labctl.host.libvirt_binding import binding
-from labctl.text import Text
 
 LOGS = Path("/var/log/libvirt/qemu")  # the system's; one file a machine
 CONNECT_SECONDS = 30.0

@@ -8,13 +8,13 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine.base import State
 from labctl.engine.hypervisor import Hypervisor
-from labctl.errors import ActionFailed, HostLacks, LabError, TimedOut
 from labctl.host.libvirt_binding import binding
-from labctl.text import Text
-from labctl.wait import wait_until
 
 MIN_FREE_BYTES = 64 * 1024**2  # bytes that must be free before a machine continues
 STOPS_AGAIN = 2.0  # s; a write that found no free space is repeated as soon as the machine continues

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-from labctl.errors import HostLacks, UsageError
-from labctl.text import Text
+from labctl.base.errors import HostLacks, UsageError
+from labctl.base.text import Text
 
 RUN = Path("/run/libvirt")
 # The modular daemon's before the monolithic one's, as libvirt looks for them.

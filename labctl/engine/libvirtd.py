@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.host.packages import find_program
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 # libvirtd and virtqemud name their socket after themselves (labctl.bubble.start); unix_sock_dir moves it.
 LIBVIRTD_CONF = """\

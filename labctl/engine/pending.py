@@ -12,9 +12,9 @@ import tarfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from labctl.base.files import replacing
 from labctl.engine.archive import pack
 from labctl.engine.base import File
-from labctl.files import replacing
 
 NAME = "files.tar"
 LINKS = 8  # that are followed one after another

@@ -16,7 +16,10 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.deadline import WallSeconds, scaled
+from labctl.base.deadline import WallSeconds, scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.engine import container
 from labctl.engine.archive import first_file, pack
 from labctl.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
@@ -25,9 +28,6 @@ from labctl.engine.guest_files import cluster_timeout_files, peer_files, timeout
 from labctl.engine.handle import Handle
 from labctl.engine.podman_api import Api, reason_of, timed_out
 from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, draining_input, not_started
-from labctl.errors import ActionFailed, LabError
-from labctl.run import Result
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec

@@ -14,9 +14,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
-from labctl.deadline import scaled
-from labctl.errors import ActionFailed, TimedOut
-from labctl.text import Text
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from podman.api.client import APIClient

@@ -13,10 +13,10 @@ import socket
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
 from labctl.engine.podman_api import CALL_TIMEOUT, Api
-from labctl.errors import ActionFailed, LabError
-from labctl.text import Text
 
 # The API takes an empty value for the default, which withholds Ctrl-P until the next key.
 DETACH_KEYS = "ctrl-^,ctrl-_,ctrl-^,ctrl-_,ctrl-^"

@@ -15,12 +15,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.run import Process, Result, kill_group, run, spawn
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
-from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
-from labctl.run import Process, Result, kill_group, run, spawn
-from labctl.text import Text
-from labctl.wait import wait_until
 
 CONNECT_SECONDS = 20
 SHELL_SECONDS = 30.0

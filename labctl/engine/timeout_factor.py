@@ -2,7 +2,7 @@
 
 For VMs it is the test VM's boot time relative to a reference, multiplied by the number of VMs per CPU, and at
 least LABCTL_TIMEOUT_FACTOR. For containers it is LABCTL_TIMEOUT_FACTOR, or 1. The cluster's timeouts and
-load-threshold are derived here; labctl's own waits use labctl.deadline.
+load-threshold are derived here; labctl's own waits use labctl.base.deadline.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ import math
 import os
 from dataclasses import dataclass
 
-from labctl.errors import UsageError
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.host.acceleration import Acceleration
-from labctl.text import Text
 
 # What the trial's guest takes under KVM on a laptop's core (see trial.Trial). Emulated on a server's core it
 # takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs timeouts ten times as

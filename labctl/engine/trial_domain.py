@@ -19,15 +19,15 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError, TimedOut
+from labctl.base.paths import vm_images
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine.libvirt_host import Account, confine, forget_log
 from labctl.engine.ssh import FOLDER, SshConnection
-from labctl.errors import LabError, TimedOut
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial, timed_out
-from labctl.paths import vm_images
-from labctl.text import Text
-from labctl.wait import wait_until
 
 BRING_SECONDS = 600.0
 SERIAL_BYTES = 65536

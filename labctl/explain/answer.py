@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Literal
 
+from labctl.base.text import Joined, Text
 from labctl.explain.links import Step, describe_link
 from labctl.explain.search import Cause, Goal
 from labctl.explain.suspect import Suspect
 from labctl.explain.suspects_constraints import listed
-from labctl.text import Joined, Text
 
 MOST_STEPS = 6
 Effect = Literal["stopped", "unpromoted", "moved", "missing"]

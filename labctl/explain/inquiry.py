@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from xml.etree import ElementTree as ET
 
+from labctl.base.text import Text
 from labctl.cibfile.schema import Runner
 from labctl.explain.answer import Effect, Finding
 from labctl.explain.cluster import Cluster
@@ -15,7 +16,6 @@ from labctl.explain.suspects import Suspects
 from labctl.probe.facts import ClusterView, Scores
 from labctl.scheduler.decision import Change, Decision, placements
 from labctl.scheduler.placement import Placement
-from labctl.text import Text
 
 BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored in the node's small /run
 

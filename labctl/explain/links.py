@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
+from labctl.base.text import Text
 from labctl.explain.cluster import Cluster
 from labctl.pacemaker import constraints
 from labctl.pacemaker.cib_configuration import META
 from labctl.pacemaker.constraints import ResourceLink
-from labctl.text import Text
 
 
 def describe_link(link: ResourceLink, name: str, other: str) -> Text:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
+from labctl.base.text import Joined, Text
 from labctl.checks.placement import by_utilization
 from labctl.explain.answer import Candidate, Finding, Line, reason
 from labctl.explain.links import Reach, Step, describe_link
@@ -14,7 +15,6 @@ from labctl.explain.suspects_resources import promotion_score
 from labctl.probe.facts import INFINITY, Resource, Scores
 from labctl.probe.facts.clones import primitive_of
 from labctl.probe.facts.configuration import configuration_of
-from labctl.text import Joined, Text
 
 MOST_PREFERENCES = 6
 Obstacle = tuple[str, str]  # code and clause

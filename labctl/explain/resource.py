@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Joined, Text
 from labctl.checks.placement import BUSY, anywhere
 from labctl.checks.resource_state import find, is_held
 from labctl.checks.timeline import why_fenced
 from labctl.cibfile.schema import Runner
-from labctl.errors import ActionFailed
 from labctl.explain.answer import Account, Effect, Finding, Line, finding_lines, not_examined, reason
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import Inquiry
@@ -20,7 +21,6 @@ from labctl.explain.suspects_constraints import listed
 from labctl.probe.facts import ClusterPolicy, ClusterView, Scores
 from labctl.probe.facts.clones import primitive_of
 from labctl.scheduler.decision import decide
-from labctl.text import Joined, Text
 
 MOST_NODES = 3  # for which a move or a missing instance is examined
 HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from xml.etree import ElementTree as ET
 
+from labctl.base.text import Text
 from labctl.checks.cluster import trouble
 from labctl.checks.resource_state import find
 from labctl.checks.timeline import why_fenced
@@ -14,7 +15,6 @@ from labctl.explain.inquiry import Inquiry
 from labctl.explain.resource import Story
 from labctl.explain.suspects_constraints import listed
 from labctl.scheduler.saved import assume_online, decide_saved, use_old_words
-from labctl.text import Text
 
 
 class SavedCluster:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.base.text import Text
 from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Rank, Suspect, option
@@ -12,7 +13,6 @@ from labctl.pacemaker.cib_building import option_set
 from labctl.pacemaker.cib_configuration import META, CibPair
 from labctl.probe.facts import INFINITY, UNPROMOTED
 from labctl.probe.facts.clones import primitive_of
-from labctl.text import Text
 
 
 def of_resources(cluster: Cluster) -> Iterator[Suspect]:

@@ -23,9 +23,9 @@ from labctl.faults.record import ActiveFault as Active
 from labctl.faults.record import Fault, names_of
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.description.model import Lab
     from labctl.engine.base import Engine
-    from labctl.paths import LabPaths
 
 __all__ = ["Active", "Fault", "Place", "active", "heal", "inject", "names_of", "turn"]
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from labctl.errors import UsageError
-from labctl.text import Text
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 
 NUMBER = r"(\d{1,9}(?:\.\d{1,6})?)"
 TIMES = {"ms": 0.001, "s": 1.0, "": 1.0, "m": 60.0, "h": 3600.0}

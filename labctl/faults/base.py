@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Text
 from labctl.engine.base import Engine, State
 from labctl.faults.record import ActiveFault, Fault
-from labctl.paths import LabPaths, lab_flag
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Lab, NodeSpec

@@ -8,17 +8,17 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
-from labctl import daemon_socket, files
-from labctl.deadline import Deadline, scaled
+from labctl.base import daemon_socket, files
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, HostLacks, LabError, UsageError, unknown
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, HostLacks, LabError, UsageError, unknown
 from labctl.faults.base import Kind, LabConnection
 from labctl.faults.network import sides
 from labctl.faults.record import ActiveFault, Fault, active
 from labctl.faults.registry import kind_of
-from labctl.paths import LabPaths, lab_flag
-from labctl.text import Text
-from labctl.wait import wait_until
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec

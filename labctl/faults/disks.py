@@ -7,17 +7,17 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
+from labctl.base.errors import UsageError, unknown
+from labctl.base.paths import lab_flag
+from labctl.base.text import Text
 from labctl.engine.base import File
 from labctl.engine.container import mac
-from labctl.errors import UsageError, unknown
 from labctl.faults import nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection
 from labctl.faults.network import Cut
 from labctl.faults.nft import Flow
 from labctl.faults.record import ActiveFault, Fault
-from labctl.paths import lab_flag
 from labctl.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
-from labctl.text import Text
 
 REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0

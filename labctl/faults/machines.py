@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from labctl.base.text import Text
 from labctl.engine.base import State
 from labctl.faults import nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection
 from labctl.faults.record import ActiveFault, Fault
-from labctl.text import Text
 
 
 class PowerOff(Kind):

@@ -10,13 +10,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.engine.container import mac
-from labctl.errors import UsageError
 from labctl.faults import amount, nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
 from labctl.faults.nft import Flow
 from labctl.faults.record import ActiveFault, Fault
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import Interface, NodeSpec

@@ -14,9 +14,9 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from labctl.errors import HostLacks
-from labctl.run import run
-from labctl.text import Text
+from labctl.base.errors import HostLacks
+from labctl.base.run import run
+from labctl.base.text import Text
 
 SECONDS = 15.0
 MULTICAST = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00"  # broadcast and multicast, IEEE 802

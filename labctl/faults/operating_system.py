@@ -6,12 +6,12 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 from labctl.faults import amount
 from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
 from labctl.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec

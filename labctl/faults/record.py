@@ -12,8 +12,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
-from labctl import files
-from labctl.paths import LabPaths
+from labctl.base import files
+from labctl.base.paths import LabPaths
 
 FORMAT = 1
 

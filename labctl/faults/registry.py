@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.errors import unknown
+from labctl.base.errors import unknown
+from labctl.base.text import Text
 from labctl.faults.base import Kind
 from labctl.faults.daemons import HangDaemon, KillDaemon
 from labctl.faults.disks import DiskGone, TargetGone
 from labctl.faults.machines import BmcGone, Crash, Freeze, PowerOff
 from labctl.faults.network import Cut, Delay, Loss, Rate
 from labctl.faults.operating_system import Clock, FullDisk
-from labctl.text import Text
 
 ALL: tuple[Kind, ...] = (
     PowerOff(), Crash(), Freeze(), KillDaemon(), HangDaemon(), FullDisk(), Clock(),

@@ -19,12 +19,12 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
-from labctl import daemon_socket
-from labctl.errors import ActionFailed, HostLacks, LabError
+from labctl.base import daemon_socket
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import LabPaths
 from labctl.faults.base import DaemonAccess
 from labctl.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
 from labctl.faults.registry import KINDS
-from labctl.paths import LabPaths
 
 log = logging.getLogger("labctl.faults")
 

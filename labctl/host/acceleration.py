@@ -14,12 +14,12 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Protocol
 
-from labctl import files
-from labctl.deadline import scaled
-from labctl.errors import Busy, HostLacks, TimedOut
+from labctl.base import files
+from labctl.base.deadline import scaled
+from labctl.base.errors import Busy, HostLacks, TimedOut
+from labctl.base.paths import vm_images
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host.trial_guest import Bootable, Kind, Trial, attempt, emulator, version
-from labctl.paths import vm_images
-from labctl.text import Joined, ProgressCallback, Text
 
 # Seconds on the wall that a guest may take to begin. Emulated, on a busy small machine, it takes 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}

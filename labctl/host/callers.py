@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from labctl.context import current
+from labctl.base.context import current
 
 # proc(5). An open one keeps showing the network namespace that it was opened in.
 CONNECTIONS: Final = Path("/proc/thread-self/net/tcp")

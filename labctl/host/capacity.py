@@ -12,8 +12,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from labctl.errors import HostLacks
-from labctl.text import Joined, Text
+from labctl.base.errors import HostLacks
+from labctl.base.text import Joined, Text
 
 NODE_FLOOR_MIB = 768
 TARGET_MIB = 512

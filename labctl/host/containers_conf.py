@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from labctl.errors import LabError
+from labctl.base.errors import LabError
+from labctl.base.run import run
 from labctl.host.needs import parse_version
 from labctl.host.packages import MORE_PATH
-from labctl.run import run
 
 # In podman's order, later ones win; podman 6 has drop-ins for root alone, too.
 HOST_FILES = (

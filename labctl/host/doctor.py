@@ -17,15 +17,15 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from labctl.errors import HostLacks, LabError
+from labctl.base.errors import HostLacks, LabError
+from labctl.base.run import run, stream
+from labctl.base.text import ProgressCallback, Text
 from labctl.host import filesystems, needs, packages, processes
 from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.needs import Cgroups, Finding
-from labctl.run import run, stream
-from labctl.text import ProgressCallback, Text
 
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md

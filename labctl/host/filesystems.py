@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
-from labctl.errors import LabError
+from labctl.base.errors import LabError
+from labctl.base.run import run
+from labctl.base.text import Text
 from labctl.host.needs import Finding
-from labctl.run import run
-from labctl.text import Text
 
 REGISTERED = Path("/proc/filesystems")
 # Those of the course, and of most clusters.

@@ -17,9 +17,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from types import ModuleType
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 from labctl.host import packages
-from labctl.text import Text
 
 # Where distributions keep Python modules: Debian and Ubuntu; Fedora, RHEL and SUSE; Arch.
 SITE_FOLDERS = (

@@ -9,9 +9,9 @@ import re
 from dataclasses import dataclass
 from enum import StrEnum
 
-from labctl.errors import HostLacks
-from labctl.run import run
-from labctl.text import Text
+from labctl.base.errors import HostLacks
+from labctl.base.run import run
+from labctl.base.text import Text
 
 MIB = 1024**2
 GIB = 1024**3

@@ -13,12 +13,12 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.context import current
-from labctl.deadline import Deadline
-from labctl.errors import HostLacks
-from labctl.paths import state_root
-from labctl.run import Result, run, spawn
-from labctl.text import Joined, ProgressCallback, Text
+from labctl.base.context import current
+from labctl.base.deadline import Deadline
+from labctl.base.errors import HostLacks
+from labctl.base.paths import state_root
+from labctl.base.run import Result, run, spawn
+from labctl.base.text import Joined, ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
@@ -173,7 +173,7 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
 
 def _run_logged(argv: tuple[str, ...], log: Path, on_line: ProgressCallback) -> Result:
     """Run a package manager. It is never killed, because that would leave packages half installed."""
-    from labctl.wait import wait_until  # slow to import, and rarely needed
+    from labctl.base.wait import wait_until  # slow to import, and rarely needed
 
     def wait() -> None:
         wait_until(argv[0], lambda: process.poll() is not None, timeout=Deadline.fixed(_INSTALL_SECONDS))

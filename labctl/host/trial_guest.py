@@ -13,12 +13,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, Protocol
 
-from labctl.deadline import Deadline
-from labctl.errors import HostLacks, TimedOut
+from labctl.base.deadline import Deadline
+from labctl.base.errors import HostLacks, TimedOut
+from labctl.base.run import Result, kill_group, run, spawn
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.host import packages, processes
-from labctl.run import Result, kill_group, run, spawn
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 Kind = Literal["kvm", "tcg"]
 

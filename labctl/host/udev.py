@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
-from labctl.errors import LabError
-from labctl.run import run
+from labctl.base.errors import LabError
+from labctl.base.run import run
 
 RULES = Path("/run/udev/rules.d")
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
+from labctl.base.text import Joined, Text
 from labctl.host import packages
 from labctl.host.acceleration import KVM, cache_file, remembered, unusable
 from labctl.host.capacity import Guest, fit, read_host
 from labctl.host.libvirt_binding import agent_binding
 from labctl.host.needs import Finding
-from labctl.text import Joined, Text
 
 ARCHITECTURE = "x86_64"  # the node image has a kernel for machines of no other
 

@@ -14,8 +14,10 @@ from typing import IO, Any
 import pydantic
 import zstandard
 
-from labctl import run
-from labctl.errors import BadFile, CommandFailed, HostLacks, UsageError, is_full
+from labctl.base import run
+from labctl.base.errors import BadFile, CommandFailed, HostLacks, UsageError, is_full
+from labctl.base.paths import require_output_path
+from labctl.base.text import Measured, ProgressCallback, Text
 from labctl.host.callers import caller_account
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage
@@ -23,8 +25,6 @@ from labctl.image.identity import require_image, require_usable
 from labctl.image.store import ImageStore
 from labctl.image.transaction import transaction
 from labctl.image.transfer import drain, transfer
-from labctl.paths import require_output_path
-from labctl.text import Measured, ProgressCallback, Text
 
 CHUNK = 4 * 1024**2
 FRAGMENT = 8 * 1024  # of compressed data at a time: it can expand by a factor of 32,768

@@ -13,8 +13,9 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import run
-from labctl.errors import CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base import run
+from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host import packages
 from labctl.host.capacity import available_memory
 from labctl.image import watchdog
@@ -23,7 +24,6 @@ from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
-from labctl.text import Joined, ProgressCallback, Text
 
 BASES = "localhost/labctl/base"  # of those that were made from packages
 ANSWER_SECONDS = 20.0

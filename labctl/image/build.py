@@ -18,7 +18,8 @@ from pathlib import Path
 from typing import Any
 
 import labctl
-from labctl.errors import ActionFailed, HostLacks, LabError
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.text import ProgressCallback, Text
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image import base_image
 from labctl.image.build_log import BuildLog
@@ -26,7 +27,6 @@ from labctl.image.bundle import get_bundle
 from labctl.image.family import AUTO, Family, auto_families, load_family, sources
 from labctl.image.inputs import input_files, inputs_hash, stage
 from labctl.image.store import ImageStore
-from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 3600.0
 EMPTY_CIB = "/usr/lib/labctl/empty-cib.xml"

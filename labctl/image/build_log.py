@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from labctl.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.image.store import BUILD, BUILD_NEEDS, disk_full_error
-from labctl.text import ProgressCallback, Text, without_colours
 
 _GROUP = re.compile(r"^labctl: group ([\w-]+):(.*)")
 _PACKAGE = (

@@ -15,13 +15,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import paths, run
-from labctl.errors import CommandFailed
+from labctl.base import paths, run
+from labctl.base.errors import CommandFailed
+from labctl.base.text import Text
 from labctl.image.cloud_file import CloudFile, require_boot_code
 from labctl.image.cloud_seed import user_data
 from labctl.image.family import families
 from labctl.image.vm import CMDLINE, DISK_MIB, VmImage, clear_partial, complete, publish, require_free_space
-from labctl.text import Text
 
 # Counted up when the preparation changes in what labctl itself does.
 _FORMAT = 1

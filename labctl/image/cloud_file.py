@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal
 
-from labctl import run
-from labctl.errors import BadFile, HostLacks, UsageError
+from labctl.base import run
+from labctl.base.errors import BadFile, HostLacks, UsageError
+from labctl.base.text import Text
 from labctl.image.vm import DISK_MIB
-from labctl.text import Text
 
 MIB = 1024**2
 LEAST_MIB = 256

@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from labctl.errors import ActionFailed, BadFile, CommandFailed
+from labctl.base.errors import ActionFailed, BadFile, CommandFailed
+from labctl.base.text import ProgressCallback, Text
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.build import BuiltImage
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
-from labctl.text import ProgressCallback, Text
 
 SECONDS: Final = 3600.0
 HOST: Final = Path("/var/lib/containers/storage")  # root's images of the host's podman

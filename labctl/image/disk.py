@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.text import ProgressCallback, Text
 from labctl.image import watchdog
 from labctl.image.store import ImageStore
-from labctl.text import ProgressCallback, Text
 
 BUILD_SECONDS = 1800.0
 PACK_SECONDS = 1800.0

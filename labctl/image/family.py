@@ -15,10 +15,10 @@ from typing import Annotated, Any
 import pydantic
 from pydantic import Field
 
-from labctl.errors import BadFile, UsageError, unknown
-from labctl.packaged import data_file
-from labctl.text import Text
-from labctl.yamlfile.validate import load
+from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.packaged import data_file
+from labctl.base.text import Text
+from labctl.base.yamlfile.validate import load
 
 AUTO = "auto"
 FILE = "family.yaml"

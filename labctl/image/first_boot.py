@@ -12,14 +12,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, BadFile, CommandFailed, HostLacks, TimedOut
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, BadFile, CommandFailed, HostLacks, TimedOut
+from labctl.base.run import kill_group, spawn
+from labctl.base.text import ProgressCallback, Text, without_colours
+from labctl.base.wait import wait_until
 from labctl.host.acceleration import cache_file, remembered, unusable
 from labctl.host.trial_guest import KILL_SECONDS, Kind, emulator
 from labctl.image.watchdog import BuildStalled, watching
-from labctl.run import kill_group, spawn
-from labctl.text import ProgressCallback, Text, without_colours
-from labctl.wait import wait_until
 
 MEMORY_MIB = 2048
 CPUS = 2

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from labctl.errors import BadFile, UsageError
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.text import Text
 from labctl.image.build import BuiltImage, find_image, image_from_inspect
 from labctl.image.family import families, load_family, sources
 from labctl.image.inputs import inputs_hash
 from labctl.image.layer import architecture
 from labctl.image.store import ImageStore
-from labctl.text import Text
 
 FAMILY_LABEL = "labctl.family"
 

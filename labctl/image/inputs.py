@@ -6,9 +6,9 @@ import hashlib
 import os
 from pathlib import Path
 
-from labctl.errors import BadFile
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 from labctl.image.family import Family
-from labctl.text import Text
 
 Files = dict[str, bytes]  # contents by relative path
 

@@ -7,8 +7,9 @@ import secrets
 import shutil
 from pathlib import Path
 
-from labctl import paths
-from labctl.errors import HostLacks, LabError, UsageError
+from labctl.base import paths
+from labctl.base.errors import HostLacks, LabError, UsageError
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.image import cloud, first_boot
 from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
 from labctl.image.cloud import Work
@@ -18,7 +19,6 @@ from labctl.image.family import sources
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
-from labctl.text import Joined, ProgressCallback, Text
 
 # Below the directory of prepared disks; the dot keeps it out of what is removed as unused.
 FAILED_CONSOLE = ".failed-console.log"

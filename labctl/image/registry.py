@@ -7,7 +7,8 @@ import os
 import re
 from collections.abc import Iterator
 
-from labctl.errors import ActionFailed, CommandFailed, LabError, NotPermitted, TimedOut, UsageError
+from labctl.base.errors import ActionFailed, CommandFailed, LabError, NotPermitted, TimedOut, UsageError
+from labctl.base.text import ProgressCallback, Text
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage, find_image
 from labctl.image.family import auto_families
@@ -16,7 +17,6 @@ from labctl.image.reference import Reference, login_environment, parse
 from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction, transaction
 from labctl.image.transfer import drain, transfer
-from labctl.text import ProgressCallback, Text
 
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
 IDLE_SECONDS = 60

@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from labctl import run
-from labctl.errors import HostLacks, TimedOut
+from labctl.base import run
+from labctl.base.errors import HostLacks, TimedOut
+from labctl.base.text import Text
 from labctl.host import jail
 from labctl.image.build import EMPTY_CIB, node_tag
 from labctl.image.store import ImageStore
-from labctl.text import Text
 
 
 @dataclass(frozen=True)

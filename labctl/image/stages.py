@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.errors import LabError
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, Measured, ProgressCallback, Text, without_colours
 from labctl.image.store import ImageStore
-from labctl.text import Joined, Measured, ProgressCallback, Text, without_colours
 
 KEPT_LOGS = 10
 DOWNLOADING, UNPACKING = Text("downloading packages"), Text("unpacking packages")

@@ -10,13 +10,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal
 
-from labctl import files, run
-from labctl.errors import HostLacks, NotPermitted
+from labctl.base import files, run
+from labctl.base.errors import HostLacks, NotPermitted
+from labctl.base.text import ProgressCallback, Text
 from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.image import watchdog
-from labctl.text import ProgressCallback, Text
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
@@ -78,7 +78,7 @@ class ImageStore:
         return {**environment(self.root / "containers.conf"), "TMPDIR": str(self.run_root)}
 
     def podman(self, *words: str, timeout: float, check: bool = True) -> run.Result:
-        """Run podman for this store. Raises as labctl.run.run."""
+        """Run podman for this store. Raises as labctl.base.run.run."""
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
         return run.run(argv, timeout=timeout, check=check, env=self.environment)

@@ -14,11 +14,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import files, run
-from labctl.errors import LabError
+from labctl.base import files, run
+from labctl.base.errors import LabError
+from labctl.base.text import ProgressCallback
 from labctl.image.layer import write_manifest
 from labctl.image.store import ImageStore
-from labctl.text import ProgressCallback
 
 FORMAT = 1
 PODMAN_SECONDS = 300.0

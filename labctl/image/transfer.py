@@ -14,11 +14,11 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
-from labctl import run
-from labctl.errors import CommandFailed, TimedOut
+from labctl.base import run
+from labctl.base.errors import CommandFailed, TimedOut
+from labctl.base.text import Measured, ProgressCallback, Text, without_colours
+from labctl.base.threads import ThreadPool
 from labctl.image.transaction import Transaction
-from labctl.text import Measured, ProgressCallback, Text, without_colours
-from labctl.threads import ThreadPool
 
 if TYPE_CHECKING:
     import psutil

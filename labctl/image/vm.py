@@ -14,8 +14,9 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import paths
-from labctl.errors import ActionFailed, CommandFailed, HostLacks, TimedOut
+from labctl.base import paths
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, TimedOut
+from labctl.base.text import ProgressCallback, Text
 from labctl.image import store as images
 from labctl.image.build import BuiltImage
 from labctl.image.build_log import BuildLog
@@ -24,7 +25,6 @@ from labctl.image.family import load_family, sources
 from labctl.image.inputs import below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
-from labctl.text import ProgressCallback, Text
 
 DISK_MIB = 16384
 # Layer and disk; both are mostly what the packages unpack to.

@@ -10,10 +10,10 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from labctl import run
-from labctl.errors import LabError, TimedOut
-from labctl.text import ProgressCallback, Text
-from labctl.threads import ThreadPool
+from labctl.base import run
+from labctl.base.errors import LabError, TimedOut
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import ThreadPool
 
 IDLE_SECONDS = 300.0
 SAMPLES = 60  # within IDLE_SECONDS
@@ -123,7 +123,7 @@ def watching() -> Iterator[Watchdog]:
 def stream(
     argv: Sequence[str], *, timeout: float, on_line: ProgressCallback, env: Mapping[str, str]
 ) -> run.Result:
-    """labctl.run.stream with a watchdog. Raises BuildStalled, too."""
+    """labctl.base.run.stream with a watchdog. Raises BuildStalled, too."""
     with watching() as watchdog:
 
         def line(text: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import daemon
 from labctl.cluster.cib import cluster_properties, fence_monitor
 from labctl.cluster.corosync import corosync_conf
@@ -21,7 +22,6 @@ from labctl.lab.changes import OF_CLUSTER, Changes, Component
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
-from labctl.text import ProgressCallback, Text
 
 SECONDS: Final = 60.0
 

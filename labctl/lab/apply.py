@@ -9,6 +9,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
+from labctl.base.context import cancellation, current
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
 from labctl.checks.roster import rosters_from
@@ -16,24 +22,18 @@ from labctl.cluster.boot_gate import BootGate
 from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
-from labctl.context import cancellation, current
-from labctl.deadline import Deadline
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.timeout_factor import EMULATED
-from labctl.errors import ActionFailed, LabError
 from labctl.image.build import BuiltImage
 from labctl.image.family import load_family
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
 from labctl.lab.plan import Action, ClusterSetup, Do, Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths
 from labctl.storage import disks
 from labctl.storage.driver import Driver
-from labctl.text import Joined, ProgressCallback, Text
-from labctl.threads import ThreadPool
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0

@@ -8,7 +8,8 @@ import os
 from pathlib import Path
 
 import labctl
-from labctl import files
+from labctl.base import files
+from labctl.base.paths import LabPaths
 from labctl.bmc.spec import BmcSpec
 from labctl.bubble import outside
 from labctl.bubble.settings import Bridge, Forward, Settings
@@ -26,7 +27,6 @@ from labctl.host.containers_conf import (
     programs,
 )
 from labctl.lab import machines
-from labctl.paths import LabPaths
 
 SSH_PORT = 22
 # Below those that the kernel gives to connections (ip(7), ip_local_port_range).

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from labctl import run
+from labctl.base import run
 from labctl.engine.podman_exec import ContainerExec
 from labctl.lab.transport import Transport
 

@@ -8,12 +8,12 @@ from typing import Literal
 
 from pydantic import ValidationError
 
-from labctl import files
+from labctl.base import files
+from labctl.base.errors import BadFile
+from labctl.base.paths import state_root
+from labctl.base.text import Text
 from labctl.description.sections import Frozen
-from labctl.errors import BadFile
 from labctl.lab.options import LabOptions
-from labctl.paths import state_root
-from labctl.text import Text
 
 
 class _Stored(Frozen):

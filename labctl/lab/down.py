@@ -5,19 +5,19 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import GONE, LabPaths, image_store, lab_paths, labs_root
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import loops
 from labctl.bubble import start as bubble
 from labctl.bubble.settings import made_for_libvirt
 from labctl.engine.hypervisors import hypervisor_of
-from labctl.errors import ActionFailed, LabError
 from labctl.host import processes
 from labctl.image.custom import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
 from labctl.lab.snapshots.copying import force_remove
-from labctl.paths import GONE, LabPaths, image_store, lab_paths, labs_root
 from labctl.storage.lio_host import CLAIMS
-from labctl.text import ProgressCallback, Text
 
 
 def labs() -> list[str]:

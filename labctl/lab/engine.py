@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from labctl.base.errors import HostLacks
+from labctl.base.paths import LabPaths
 from labctl.engine.base import Engine
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.podman import PodmanEngine
-from labctl.errors import HostLacks
 from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:

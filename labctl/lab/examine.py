@@ -6,6 +6,9 @@ from collections.abc import Mapping
 from concurrent.futures import wait
 from dataclasses import dataclass
 
+from labctl.base.paths import lab_paths
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
@@ -15,12 +18,9 @@ from labctl.engine.base import Engine, Machine
 from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import lab_paths
 from labctl.probe.facts import TIMED_OUT, Facts, LogEvent, NodeFacts, StorageFacts, history
 from labctl.probe.gather import gather, why_no_outside
 from labctl.storage.base import NONE
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 PROBE_SECONDS = 10.0
 DNS_ANSWER_SECONDS = 0.05  # enough for most name servers

@@ -11,6 +11,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.checks import fencing, pcs
 from labctl.checks.lab_checks import OF_MACHINE
 from labctl.checks.result import CheckResult
@@ -18,18 +22,14 @@ from labctl.checks.roster import Roster
 from labctl.cluster import state
 from labctl.cluster.cib import fence_devices
 from labctl.cluster.files import PCS_FILES, hosts_with, pcs_token_files
-from labctl.deadline import Deadline
 from labctl.description.model import Lab
 from labctl.engine.base import Node
-from labctl.errors import LabError
 from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Action, Do, Until
 from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import parse_cib
-from labctl.text import Text
-from labctl.wait import wait_until
 
 ROUNDS = 3  # a repair can reveal another problem
 COMMAND_SECONDS = 60.0

@@ -10,14 +10,14 @@ import re
 import shutil
 from pathlib import Path
 
-from labctl.errors import Busy
+from labctl.base.errors import Busy
+from labctl.base.paths import labs_root
+from labctl.base.text import ProgressCallback, Text
 from labctl.image.inventory import ImageInfo, freed_bytes, removable, stored_images
 from labctl.image.store import ImageStore
 from labctl.image.transaction import transaction
 from labctl.image.transfer import transfer
 from labctl.lab import lock
-from labctl.paths import labs_root
-from labctl.text import ProgressCallback, Text
 
 # Searched as text, so that a damaged record, or one of another version, still protects its images.
 _RECORDS = ("lab.json", "meta.json", "storage/overlay-containers/*containers.json")

@@ -8,8 +8,8 @@ import shutil
 import tempfile
 from pathlib import Path
 
+from labctl.base.paths import LabPaths
 from labctl.cluster.secrets import ssh_key_file
-from labctl.paths import LabPaths
 
 
 def lend(paths: LabPaths, user: int) -> Path:

@@ -11,11 +11,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from labctl import files
-from labctl.errors import Busy, TimedOut
+from labctl.base import files
+from labctl.base.errors import Busy, TimedOut
+from labctl.base.paths import lock_file
+from labctl.base.text import ProgressCallback, Text
 from labctl.host import processes
-from labctl.paths import lock_file
-from labctl.text import ProgressCallback, Text
 
 
 class Holder(NamedTuple):

@@ -8,22 +8,22 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass
 
+from labctl.base.deadline import scaled
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, for_lab
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.bubble.start import Bubble
 from labctl.checks.causes import of_machine
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.cluster import secrets
-from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
-from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
 from labctl.lab.transport import root_at, ssh_options
-from labctl.paths import LabPaths, for_lab
 from labctl.probe.facts import Facts, NodeFacts
-from labctl.run import run
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 KEY, PASSWORD, PCSD = "login.key", "login.password", "login.pcsd"
 LOGINS = {

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from labctl.base.errors import HostLacks
+from labctl.base.text import ProgressCallback, Text
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import Hardware
 from labctl.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
-from labctl.errors import HostLacks
 from labctl.image.family import load_family
 from labctl.storage.base import NONE, TARGET
-from labctl.text import ProgressCallback, Text
 
 if TYPE_CHECKING:
     from labctl.engine.hypervisor import Hypervisor

@@ -6,19 +6,19 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.checks.roster import Roster, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
-from labctl.errors import ActionFailed, LabError
-from labctl.paths import LabPaths
 from labctl.probe.facts import Facts, Membership, NodeFacts
 from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
 from labctl.storage.driver import Driver
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 
 @dataclass(frozen=True)

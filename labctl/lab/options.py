@@ -13,11 +13,11 @@ from typing import Annotated, Final, Literal, Self, TypedDict, get_args
 
 from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
+from labctl.base.errors import unknown
+from labctl.base.text import ProgressCallback, Text
 from labctl.description.model import Lab
 from labctl.description.sections import Frozen
-from labctl.errors import unknown
 from labctl.image.family import valid_family
-from labctl.text import ProgressCallback, Text
 
 Mode = Literal["container", "vm"]
 Storage = Literal["auto", "lio", "userspace", "none"]

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import TimedOut
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.cibfile import schema
 from labctl.cibfile.elements import parse_xml
 from labctl.cluster import own_cib
@@ -12,15 +15,12 @@ from labctl.cluster.pcs import await_pcsd
 from labctl.cluster.stubs import agent_files
 from labctl.description.model import NodeSpec
 from labctl.engine.base import Node
-from labctl.errors import TimedOut
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.pacemaker.cib_status import granted_tickets
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
 from labctl.pacemaker.idle import dc_stays_idle
-from labctl.text import Text
-from labctl.wait import wait_until
 
 SECONDS = 120.0
 # The stub's first probe then finds the resource running (guest/scripts/stub_agent.sh).

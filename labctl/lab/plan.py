@@ -8,9 +8,9 @@ from enum import StrEnum
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
+from labctl.base.text import Text
 from labctl.engine.base import State
 from labctl.storage.base import TARGET
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.checks.roster import Roster

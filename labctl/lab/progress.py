@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from labctl.text import ProgressCallback
+from labctl.base.text import ProgressCallback
 
 
 @dataclass

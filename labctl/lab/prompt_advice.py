@@ -12,13 +12,13 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from labctl.context import current
+from labctl.base.context import current
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.engine.base import File, Node
-from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.image.family import Family, load_family
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"

@@ -7,25 +7,25 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import lab_flag
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster, roster_of
 from labctl.cluster import remote, state
 from labctl.cluster.cib import fence_device
 from labctl.cluster.files import pacemaker_key_files
 from labctl.cluster.remote import Daemon
-from labctl.deadline import scaled
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
 from labctl.engine.timeout_factor import ClusterTimeouts
-from labctl.errors import ActionFailed, LabError
 from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.progress import Progress
 from labctl.pacemaker.idle import dc_is_busy
-from labctl.paths import lab_flag
 from labctl.probe.facts import ClusterView
-from labctl.text import Text
-from labctl.wait import wait_until
 
 CONNECT_SECONDS = 90.0
 POLL_SECONDS = 0.5

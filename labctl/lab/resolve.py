@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import labctl
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.description.model import Lab
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.hypervisors import hypervisor_of, new_hypervisor
@@ -17,8 +19,6 @@ from labctl.lab import machines, storage
 from labctl.lab.options import settled
 from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 if TYPE_CHECKING:
     from labctl.lab.progress import Progress

@@ -6,12 +6,13 @@ import contextlib
 from collections.abc import Iterable
 from pathlib import Path
 
+from labctl.base.errors import ActionFailed, CommandFailed, LabError, TimedOut
+from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.checks.roster import Roster
 from labctl.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.description.model import Lab
 from labctl.engine.timeout_factor import EMULATED
-from labctl.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, current_rosters, observe
@@ -19,7 +20,6 @@ from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
 from labctl.probe.facts import Facts, Fencing
-from labctl.text import Text
 
 ROUNDS = 4  # a round can reveal more to do
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import PurePath
 from typing import Any
 
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, lab_flag, lab_paths
+from labctl.base.text import Joined, Text
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
-from labctl.errors import LabError
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
-from labctl.paths import LabPaths, lab_flag, lab_paths
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 from labctl.storage import disks, lio_host
 from labctl.storage.base import ASKED_FOR, LIO, NONE, PORT, TARGET, USERSPACE, DriverChoice
@@ -18,7 +19,6 @@ from labctl.storage.choose import choose, choose_for_machines, userspace_lacks
 from labctl.storage.driver import Driver
 from labctl.storage.saveconfig import stable_path
 from labctl.storage.trial import trial
-from labctl.text import Joined, Text
 
 
 def choice(lab: Lab) -> DriverChoice:

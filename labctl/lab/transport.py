@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from labctl import run
-from labctl.errors import TimedOut
+from labctl.base import run
+from labctl.base.errors import TimedOut
+from labctl.base.paths import LabPaths
 from labctl.guest import scripts
-from labctl.paths import LabPaths
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble

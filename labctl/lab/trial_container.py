@@ -15,19 +15,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
+from labctl.base.run import run
+from labctl.base.text import Joined, Text
 from labctl.bubble import start as bubble
 from labctl.description.load import load_lab
 from labctl.engine import container
 from labctl.engine.podman_api import Api, reason_of
-from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.host import packages
 from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import Finding, parse_version
 from labctl.lab.bubble import prepare
-from labctl.paths import SOCKET_PATH_MAX, LabPaths
-from labctl.run import run
-from labctl.text import Joined, Text
 
 ID = "container"
 NAME = "labctl_trial"  # no node's: a host name has no underscore

@@ -6,6 +6,9 @@ import time
 from pathlib import Path
 
 from labctl import faults
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, image_store, lab_paths
+from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
@@ -13,7 +16,6 @@ from labctl.cluster import secrets
 from labctl.description.model import Lab
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.timeout_factor import EMULATED
-from labctl.errors import LabError
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
@@ -32,9 +34,7 @@ from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, wi
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
 from labctl.lab.snapshots import capture, swap
-from labctl.paths import LabPaths, image_store, lab_paths
 from labctl.storage.base import NONE
-from labctl.text import Text
 
 
 def bring_up(request: Request, progress: Progress) -> Outcome:

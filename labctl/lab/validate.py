@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from contextlib import closing
 
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
 from labctl.bubble.start import Bubble
 from labctl.checks.causes import linked
 from labctl.checks.result import CheckResult
 from labctl.cluster.pcs import await_pcsd
 from labctl.cluster.state import member_of
 from labctl.engine.base import Engine
-from labctl.errors import LabError
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import examine
 from labctl.lab.logins import Logins
-from labctl.paths import LabPaths
 from labctl.probe.facts import Facts, NodeFacts
 
 

@@ -10,9 +10,9 @@ from typing import Literal
 from pydantic import Field
 
 import labctl
-from labctl import files
+from labctl.base import files
+from labctl.base.paths import state_root
 from labctl.description.sections import Frozen
-from labctl.paths import state_root
 
 JUDGES = ("acceptance", "checks")
 

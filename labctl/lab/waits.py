@@ -9,20 +9,20 @@ import contextlib
 import re
 from collections.abc import Iterator, Sequence
 
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
-from labctl.deadline import Deadline, scaled
 from labctl.description.model import NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
-from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.apply import Context, together
 from labctl.pacemaker.idle import is_idle
 from labctl.probe.facts import ClusterView, Membership
 from labctl.storage.base import TARGET
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 # Generous: what a small machine takes for many nodes, not what a good one does.
 BOOT_SECONDS = 60.0

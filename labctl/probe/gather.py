@@ -8,16 +8,16 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, Text
+from labctl.base.threads import ThreadPool
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
-from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.probe.facts.history import EVENT_MARKERS
-from labctl.text import Joined, Text
-from labctl.threads import ThreadPool
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = (

@@ -12,7 +12,7 @@ import pytest
 
 from labctl.api.lab import Lab
 from labctl.api.up import LabOptions, UpOptions
-from labctl.errors import did_you_mean
+from labctl.base.errors import did_you_mean
 
 Setup = Callable[[Lab], object]
 

@@ -10,12 +10,12 @@ from typing import Any, Final
 
 import pytest
 
-from labctl import events
 from labctl.api.handle import require_root
 from labctl.api.lab import Lab
 from labctl.api.temporary import LOCK_SECONDS, TemporaryLab, random_name
-from labctl.context import Context
-from labctl.errors import LabError
+from labctl.base import events
+from labctl.base.context import Context
+from labctl.base.errors import LabError
 from labctl.pytest_plugin.marker import LabRequest, Setup
 
 log = logging.getLogger(__package__)

@@ -11,7 +11,7 @@ import pytest
 
 from labctl.api.handle import ROOT_REQUIRED
 from labctl.api.lab import Lab
-from labctl.errors import LabError
+from labctl.base.errors import LabError
 
 
 @contextmanager

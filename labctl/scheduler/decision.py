@@ -6,15 +6,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 from labctl.cibfile.schema import EXIT_IF_BROKEN, Runner
-from labctl.errors import ActionFailed
 from labctl.probe.facts import ClusterView, Scores, parse_crm_mon
 from labctl.probe.facts.clones import primitive_of
 from labctl.probe.facts.elements import parse
 from labctl.probe.facts.scores import parse_scores
 from labctl.scheduler import placement
 from labctl.scheduler.placement import Placement
-from labctl.text import Text
 
 SECONDS = 120.0
 SEPARATOR = "\036"  # XML cannot contain it

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import ActionFailed, BadFile
+from labctl.base.text import Text
 from labctl.cibfile import schema
 from labctl.cibfile.elements import OLD_NAMES, ONLINE
 from labctl.cibfile.schema import Runner
-from labctl.errors import ActionFailed, BadFile
 from labctl.scheduler.decision import Decision, decide
-from labctl.text import Text
 
 # Pacemaker 2.1.7 and later write the time of joining, or 0 (lib/pengine/unpack.c, unpack_node_member()).
 WORDS = {"in_ccm": ("false", "true"), "crmd": ("offline", "online")}

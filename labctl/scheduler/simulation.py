@@ -9,12 +9,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 from labctl.cibfile.elements import parse_xml
 from labctl.cibfile.schema import Runner
-from labctl.errors import ActionFailed
 from labctl.probe.facts import PROMOTED, primitive_of
 from labctl.probe.facts.cluster import STARTED
-from labctl.text import Text
 
 SIMULATE = ("crm_simulate", "--xml-pipe", "--simulate", "--show-scores", "--output-as=xml")
 # Pacemaker 3.0.0 omits everything after an injected event from its XML output. So a first run only applies

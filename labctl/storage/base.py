@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from labctl.text import Text
+from labctl.base.text import Text
 
 TARGET = "target"  # the machine's name
 PORT = 3260  # RFC 7143

@@ -6,12 +6,12 @@ import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
-from labctl.errors import HostLacks, LabError, UsageError
+from labctl.base.errors import HostLacks, LabError, UsageError
+from labctl.base.run import run
+from labctl.base.text import Joined, Text
 from labctl.host.needs import Finding
-from labctl.run import run
 from labctl.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
 from labctl.storage.lio_host import Lack
-from labctl.text import Joined, Text
 
 
 def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:

@@ -10,13 +10,13 @@ import logging
 from collections.abc import Sequence
 from pathlib import Path
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed, LabError
 from labctl.host import processes
-from labctl.run import run
 from labctl.storage.base import PROGRAM, TARGET
-from labctl.text import Text
-from labctl.threads import ThreadPool
 
 log = logging.getLogger(__name__)
 

@@ -8,15 +8,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl import files
-from labctl.errors import ActionFailed, HostLacks
+from labctl.base import files
+from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.text import Joined, Text
 from labctl.storage import saveconfig
 from labctl.storage.base import CONFIG_NAME
-from labctl.text import Joined, Text
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.description.model import Lab
-    from labctl.paths import LabPaths
 
 
 def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:

@@ -10,19 +10,19 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import Result
+from labctl.base.text import Text
 from labctl.engine.base import Appliance, Engine, File, Node
-from labctl.errors import ActionFailed, LabError
 from labctl.guest import scripts
 from labctl.guest.initiator.records import record_path, record_text
 from labctl.image.family import load_family
 from labctl.probe.facts import TargetFacts
-from labctl.run import Result
 from labctl.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
-from labctl.text import Text
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.description.model import Lab, NodeSpec
-    from labctl.paths import LabPaths
 
 SESSIONS = "/run/labctl-iscsi/sessions"
 LOGIN_SECONDS = 60.0

@@ -10,12 +10,14 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
-from labctl.errors import ActionFailed, HostLacks, LabError
 from labctl.guest import scripts
-from labctl.paths import LabPaths, lab_paths
 from labctl.storage import lio_host, lio_kernel, lio_node, saveconfig
 from labctl.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
 from labctl.storage.driver import Driver
@@ -23,8 +25,6 @@ from labctl.storage.lio_access import SERVING_SECONDS, AccessPlan, DiskAccess
 from labctl.storage.lio_host import Claim
 from labctl.storage.lio_session import Account, Initiator
 from labctl.storage.userspace import Userspace
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 
 class Lio(Driver):

@@ -14,18 +14,18 @@ from pathlib import Path
 
 from pydantic import Field
 
-from labctl import files
-from labctl.deadline import Deadline
+from labctl.base import files
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.description.sections import Frozen
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed, LabError, TimedOut
-from labctl.run import run
 from labctl.storage import lio_kernel, lio_node
 from labctl.storage.base import CONFIG, TARGET
 from labctl.storage.lio_kernel import IscsiSession
 from labctl.storage.lio_session import LOOPBACK, RECOVERY_SECONDS, Account, Initiator, iface_name
-from labctl.text import Text
-from labctl.wait import wait_until
 
 log = logging.getLogger(__name__)
 

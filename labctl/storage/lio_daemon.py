@@ -11,14 +11,14 @@ import socket
 import threading
 from pathlib import Path
 
-from labctl.deadline import Deadline
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.engine.base import Engine
-from labctl.errors import LabError
 from labctl.storage import lio_kernel
 from labctl.storage.lio_access import AccessPlan, DiskAccess, through
 from labctl.storage.lio_session import iface_name
-from labctl.text import Text
-from labctl.wait import wait_until
 
 log = logging.getLogger(__name__)
 

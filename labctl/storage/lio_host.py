@@ -13,13 +13,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import files, run
+from labctl.base import files, run
+from labctl.base.errors import HostLacks, LabError
+from labctl.base.text import Text
 from labctl.description.sections import Frozen
-from labctl.errors import HostLacks, LabError
 from labctl.host import packages, processes, udev
 from labctl.storage import lio_kernel
 from labctl.storage.lio_session import LOOPBACK
-from labctl.text import Text
 
 CLAIMS = Path("/run/labctl-lio")
 # iSCSI's and iSNS's. SELinux lets iscsid connect to these, but not to an ephemeral port

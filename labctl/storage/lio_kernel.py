@@ -12,8 +12,8 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.errors import ActionFailed
-from labctl.text import Text
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
 
 SYS = Path("/sys")
 CONFIGFS = Path("kernel/config/target")

@@ -14,13 +14,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, LabError
-from labctl.run import Result, run
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import Result, run
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.storage import lio_kernel
 from labctl.storage.lio_kernel import IscsiSession
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 log = logging.getLogger(__name__)
 

@@ -16,8 +16,8 @@ from labctl.storage.base import CONFIG, CONFIG_NAME, LIO, PROGRAM, TARGET
 from labctl.storage.driver import Driver
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.description.model import Lab, NodeSpec
-    from labctl.paths import LabPaths
 
 OWN_DISKS = "--own-disks"
 

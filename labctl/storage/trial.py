@@ -9,14 +9,14 @@ from __future__ import annotations
 import secrets
 from collections.abc import Sequence
 
+from labctl.base.errors import LabError
+from labctl.base.text import Text
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, Node, State
-from labctl.errors import LabError
 from labctl.guest.command import BUNDLE
 from labctl.probe.facts import DataTestFacts, TargetFacts
 from labctl.storage import saveconfig
 from labctl.storage.base import PORT
-from labctl.text import Text
 
 STEP_SECONDS = 20.0
 BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb each other

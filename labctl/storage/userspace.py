@@ -17,8 +17,8 @@ from labctl.storage.base import CONFIG, TARGET, USERSPACE
 from labctl.storage.driver import SESSIONS, Driver
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.description.model import Lab, NodeSpec
-    from labctl.paths import LabPaths
 
 GUEST = Path(guest.__file__).parent
 LIBRARY = "/usr/local/lib"

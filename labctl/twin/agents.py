@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Mapping
 from xml.etree import ElementTree as ET
 
+from labctl.base.errors import unknown
+from labctl.base.text import Text, printable
 from labctl.cibfile.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent
-from labctl.errors import unknown
 from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.text import Text, printable
 from labctl.twin.report import Report
 
 NO_ALERT = "/bin/true"

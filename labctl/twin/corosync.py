@@ -6,11 +6,11 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import get_args
 
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 from labctl.description.sections import QuorumOption, TotemOption
 from labctl.description.values import NODE_CHOICE
-from labctl.errors import BadFile
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, significant_lines, unsigned
-from labctl.text import Text
 from labctl.twin.report import Report
 
 MAX_LINKS = 8

@@ -11,8 +11,8 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from labctl.errors import HostLacks, UsageError, is_full
-from labctl.text import Text
+from labctl.base.errors import HostLacks, UsageError, is_full
+from labctl.base.text import Text
 
 
 def require_free(directory: Path) -> None:

@@ -7,8 +7,8 @@ from typing import Literal
 
 from pydantic import Field
 
-from labctl.result_model import Message, Result
-from labctl.text import printable
+from labctl.base.result_model import Message, Result
+from labctl.base.text import printable
 
 Kind = Literal[
     "schema", "node", "node-id", "corosync", "property", "agent", "fence-device", "parameter", "password",

@@ -17,8 +17,8 @@ from starlette.staticfiles import StaticFiles
 from starlette.websockets import WebSocket
 
 from labctl.api.lab import Lab
-from labctl.context import Cancellation
-from labctl.errors import Busy, LabError, NotPermitted, UsageError
+from labctl.base.context import Cancellation
+from labctl.base.errors import Busy, LabError, NotPermitted, UsageError
 from labctl.web import routes, sockets
 from labctl.web.guard import LOOPBACK, OwnUsers, PeerFilter, RequireToken, SameOrigin, error_response
 from labctl.web.settings import Settings

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import Iterator, Mapping
 
-from labctl.language import Code
+from labctl.base.language import Code
 from labctl.web.protocol import encoded
 
 

@@ -10,8 +10,8 @@ from typing import Any, TypeVar
 
 from starlette.concurrency import run_in_threadpool
 
-from labctl.errors import LabError, from_os
-from labctl.text import Text
+from labctl.base.errors import LabError, from_os
+from labctl.base.text import Text
 
 T = TypeVar("T")
 log = logging.getLogger(__name__)

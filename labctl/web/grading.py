@@ -11,8 +11,8 @@ from dataclasses import replace
 from labctl.api.course.following import attempt_state
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
-from labctl.context import Cancellation
-from labctl.errors import LabError
+from labctl.base.context import Cancellation
+from labctl.base.errors import LabError
 from labctl.web.board import Board
 from labctl.web.calls import call, until_set
 from labctl.web.protocol import CourseState, Problem

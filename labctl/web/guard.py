@@ -11,9 +11,9 @@ from starlette.requests import HTTPConnection
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from labctl.errors import Busy, LabError, NotPermitted
-from labctl.language import Code, known
-from labctl.text import Text
+from labctl.base.errors import Busy, LabError, NotPermitted
+from labctl.base.language import Code, known
+from labctl.base.text import Text
 from labctl.web.protocol import MAX_SOCKETS, Problem, encoded
 
 LOOPBACK = ("127.0.0.1", "localhost", "[::1]")

@@ -14,10 +14,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import files
-from labctl.errors import HostLacks, TimedOut
-from labctl.paths import LabPaths
-from labctl.text import Text
+from labctl.base import files
+from labctl.base.errors import HostLacks, TimedOut
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 
 DIRECTORY = Path("/run/labctl-web")  # outside the lab, because the server outlives `down`
 FORMAT = 1

@@ -17,8 +17,8 @@ import urllib.request
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from labctl.errors import HostLacks
-from labctl.text import Text
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 
 DEFAULT_REGISTRY = "https://registry.npmjs.org/"
 GLOBAL_FILES = tuple(Path(prefix, "etc/npmrc") for prefix in ("/", "/usr", "/usr/local"))

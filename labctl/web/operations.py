@@ -9,13 +9,13 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from labctl import events
 from labctl.api.course.results import StepFinished, StepStarted
 from labctl.api.drill_result import FaultMeasured
 from labctl.api.lab import Lab
-from labctl.context import Cancellation
-from labctl.errors import Busy, Cancelled, LabError, UsageError
-from labctl.text import Text
+from labctl.base import events
+from labctl.base.context import Cancellation
+from labctl.base.errors import Busy, Cancelled, LabError, UsageError
+from labctl.base.text import Text
 from labctl.web.actions import Action, CourseAction
 from labctl.web.board import Board
 from labctl.web.calls import call

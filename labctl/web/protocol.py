@@ -12,9 +12,9 @@ from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 from labctl.api.course.following import AttemptState
 from labctl.api.course.results import Marks
 from labctl.api.result import Message, Result
-from labctl.errors import LabError, UsageError
-from labctl.language import Code, load
-from labctl.text import Text, translate
+from labctl.base.errors import LabError, UsageError
+from labctl.base.language import Code, load
+from labctl.base.text import Text, translate
 
 MAX_MESSAGE_BYTES = 64 * 1024  # a request's body, or a WebSocket message from the page
 MAX_TERMINALS = 32  # of each lab

@@ -15,8 +15,8 @@ from labctl.api.course import offline
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.result import Result
-from labctl.errors import UsageError
-from labctl.text import Text
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.web import guide, protocol
 from labctl.web.actions import ACTION, Action, Word
 from labctl.web.calls import call

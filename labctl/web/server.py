@@ -21,9 +21,9 @@ from starlette.types import ASGIApp
 from labctl.api import host_user
 from labctl.api.handle import require_root
 from labctl.api.lab import Lab
-from labctl.errors import Busy
-from labctl.paths import state_root
-from labctl.text import ProgressCallback, Text
+from labctl.base.errors import Busy
+from labctl.base.paths import state_root
+from labctl.base.text import ProgressCallback, Text
 from labctl.web import npm, vendor
 from labctl.web.app import create_app, page_routes
 from labctl.web.guard import OwnUsers, PeerFilter

@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator
 from labctl.api import live
 from labctl.api.lab import Lab
 from labctl.api.live_result import LiveState, Update
-from labctl.context import Cancellation
-from labctl.errors import LabError
+from labctl.base.context import Cancellation
+from labctl.base.errors import LabError
 from labctl.web.board import Board
 from labctl.web.calls import call
 from labctl.web.grading import LiveGrading

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
-from labctl.context import Context
+from labctl.base.context import Context
 
 
 @dataclass(frozen=True)

@@ -9,9 +9,9 @@ from starlette.requests import HTTPConnection
 
 from labctl.api.course.following import course_labs
 from labctl.api.lab import Lab
-from labctl.errors import UsageError
-from labctl.language import Code
-from labctl.text import Text
+from labctl.base.errors import UsageError
+from labctl.base.language import Code
+from labctl.base.text import Text
 from labctl.web.calls import call
 from labctl.web.guard import language_of
 from labctl.web.session import LabSession

@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator
 from starlette.routing import WebSocketRoute
 from starlette.websockets import WebSocket, WebSocketDisconnect
 
-from labctl.errors import LabError, UsageError
-from labctl.text import Text
+from labctl.base.errors import LabError, UsageError
+from labctl.base.text import Text
 from labctl.web import protocol
 from labctl.web.board import Reader
 from labctl.web.calls import until_first_ends

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from labctl.api.shell import Channel
-from labctl.deadline import Deadline
-from labctl.errors import LabError
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
 from labctl.web.calls import call, until_set
 from labctl.web.protocol import MAX_INPUT_BYTES, SCROLLBACK_BYTES, WINDOW_BYTES, TerminalState
 

@@ -11,9 +11,9 @@ from functools import partial
 from labctl.api import shell
 from labctl.api.lab import Lab
 from labctl.api.live_result import LiveState
-from labctl.errors import Busy, unknown
-from labctl.language import Code
-from labctl.text import Text
+from labctl.base.errors import Busy, unknown
+from labctl.base.language import Code
+from labctl.base.text import Text
 from labctl.web.board import Board
 from labctl.web.protocol import MAX_TERMINALS
 from labctl.web.settings import Settings

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from labctl.text import ProgressCallback, Text
+from labctl.base.text import ProgressCallback, Text
 from labctl.web import npm
 
 BUNDLED = Path(__file__).with_name("bundled")  # only in a wheel (ci/build_hook.py)

@@ -7,10 +7,10 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from labctl.base.errors import ActionFailed, CommandFailed
+from labctl.base.run import Result
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Appliance, File, Machine, State
-from labctl.errors import ActionFailed, CommandFailed
-from labctl.run import Result
 
 Answer = Result | Callable[[tuple[str, ...], str | None], Result]
 

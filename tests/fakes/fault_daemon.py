@@ -7,10 +7,10 @@ import socket
 import threading
 from collections.abc import Iterator
 
+from labctl.base.paths import LabPaths
+from labctl.base.wait import wait_until
 from labctl.faults.base import DaemonAccess
 from labctl.faults.server import FaultServer
-from labctl.paths import LabPaths
-from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from labctl.base.run import Result
 from labctl.cluster.state import MEMBERSHIP
 from labctl.pacemaker.idle import DC_STATE
-from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
 

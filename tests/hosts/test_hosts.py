@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.driver import FAMILY
 
 HOSTS = Path(__file__).parents[2] / "ci" / "hosts"

@@ -11,13 +11,13 @@ import socket
 import pytest
 
 from labctl.acceptance.temporary_lab import NAME
-from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED
+from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED
+from labctl.base.paths import image_store, state_root
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.image.store import ImageStore
 from labctl.lab import verdicts
 from labctl.lab.down import labs
-from labctl.paths import image_store, state_root
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.host_snapshot import of_the_lab
 

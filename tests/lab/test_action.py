@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import USAGE
+from labctl.base.errors import USAGE
+from labctl.base.run import spawn
+from labctl.base.wait import wait_until
 from labctl.host.namespaces import unshare
-from labctl.run import spawn
-from labctl.wait import wait_until
 from tests.rig.action import ACTION, STEPS, Job
 from tests.rig.tiny_images import empty_state
 

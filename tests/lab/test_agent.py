@@ -17,9 +17,9 @@ from labctl.agents.environment import PROBE
 from labctl.agents.preflight import find_site
 from labctl.agents.resource import ID, Request
 from labctl.agents.standalone import read_meta_data
-from labctl.errors import INTERRUPTED
+from labctl.base.errors import INTERRUPTED
+from labctl.base.wait import wait_until
 from labctl.lab import resolved
-from labctl.wait import wait_until
 from tests.rig.agents import NODES, assert_no_traces, run_test, small_lab
 from tests.rig.driver import FQDN, LABCTL, Begun
 

@@ -7,9 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from labctl import Cancellation, Context, Lab, events
-from labctl.errors import FAILED
-from labctl.wait import wait_until
+from labctl import Cancellation, Context, Lab
+from labctl.base import events
+from labctl.base.errors import FAILED
+from labctl.base.wait import wait_until
 from tests.rig.driver import FAMILY, labctl, refused
 from tests.rig.errors import raises_code
 

@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from labctl.errors import HostLacks, TimedOut
+from labctl.base.errors import HostLacks, TimedOut
 from labctl.image import base_image, bundle
 from labctl.image.base_image import from_packages, host_mirrors, host_proxies
 from labctl.image.build import build

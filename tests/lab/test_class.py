@@ -9,8 +9,8 @@ import socket
 import pytest
 from playwright.sync_api import expect
 
-from labctl.errors import BUSY, FAILED
-from labctl.wait import wait_until
+from labctl.base.errors import BUSY, FAILED
+from labctl.base.wait import wait_until
 from tests.rig.classroom import EXERCISE, PageClient, forget, steps, write_class
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab

@@ -9,10 +9,10 @@ from collections import Counter
 import pytest
 from playwright.sync_api import expect
 
+from labctl.base.errors import FAILED, HOST_LACKS
+from labctl.base.wait import wait_until
 from labctl.classroom import process
 from labctl.classroom.record import Store
-from labctl.errors import FAILED, HOST_LACKS
-from labctl.wait import wait_until
 from tests.rig.classroom import EXERCISE, SECOND_EXERCISE, PageClient, forget, steps, write_class
 from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun, labctl, refused
 from tests.rig.incus import BASE, MEMBERS, Cluster

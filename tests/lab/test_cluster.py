@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.bubble.outside import outbound_command
 from labctl.engine.base import State
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 from tests.rig.driver import ALL, LABCTL, ROOT, Driver
 
 

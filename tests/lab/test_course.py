@@ -13,9 +13,9 @@ import pytest
 
 from labctl import Context, Lab
 from labctl.api.course import students
+from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
+from labctl.base.run import Result, run
 from labctl.course import catalog
-from labctl.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
-from labctl.run import Result, run
 from tests.rig.course import COURSE, LONG, graded, wrong
 from tests.rig.driver import LABCTL, ROOT, Driver, labctl, refused
 

@@ -3,7 +3,7 @@
 import pytest
 
 from labctl.api.sandbox import pacemaker_sandbox
-from labctl.context import Context
+from labctl.base.context import Context
 from labctl.scheduler.what_if import can_run
 from tests.rig.cib_states import cib, location, node, primitive, result
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import BAD_FILE, BUSY, FAILED, INTERRUPTED, OK
-from labctl.wait import wait_until
+from labctl.base.errors import BAD_FILE, BUSY, FAILED, INTERRUPTED, OK
+from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 

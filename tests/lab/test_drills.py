@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
+from labctl.base.wait import wait_until
 from labctl.drills.service import DIRECTORY, GROUP, LOG, UNIT
-from labctl.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.guest.scripts.drill_log import RECORD, START
-from labctl.wait import wait_until
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 

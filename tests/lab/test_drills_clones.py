@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from labctl.errors import FAILED, OK
+from labctl.base.errors import FAILED, OK
 from tests.rig.driver import LABCTL, Begun, Driver, labctl
 
 LONG = 900.0  # s; a drill on a slow machine

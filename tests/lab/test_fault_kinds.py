@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from labctl.errors import HOST_LACKS, USAGE
+from labctl.base.errors import HOST_LACKS, USAGE
+from labctl.base.wait import wait_until
 from labctl.faults import active
-from labctl.wait import wait_until
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, inject, tables

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from labctl import packaged
-from labctl.errors import BAD_FILE, FAILED, HOST_LACKS, NOT_PERMITTED, OK, USAGE
-from labctl.run import run
-from labctl.wait import wait_until
+from labctl.base import packaged
+from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, NOT_PERMITTED, OK, USAGE
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 

@@ -7,9 +7,9 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.engine.container import mac
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import ALL, FQDN, TIMEOUT
 
 pytestmark = pytest.mark.usefixtures("image")

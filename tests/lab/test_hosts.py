@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from labctl.errors import HOST_LACKS
+from labctl.base.errors import HOST_LACKS
+from labctl.base.paths import state_root
+from labctl.base.run import Result, run
 from labctl.host.containers_conf import candidates
-from labctl.paths import state_root
-from labctl.run import Result, run
 from tests.rig.driver import FAMILY, LABCTL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
 pytestmark = pytest.mark.lab

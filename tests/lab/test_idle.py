@@ -5,7 +5,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.api.sandbox import pacemaker_sandbox
-from labctl.context import Context
+from labctl.base.context import Context
 from labctl.pacemaker.idle import NO_ACTIONS
 from tests.rig.cib_states import cib, group, node, primitive, result
 from tests.rig.stopped_cases import STOPPED, app

@@ -11,10 +11,10 @@ import psutil
 import pytest
 import zstandard
 
-from labctl.errors import BAD_FILE, BUSY, HOST_LACKS, INTERRUPTED, USAGE
+from labctl.base.errors import BAD_FILE, BUSY, HOST_LACKS, INTERRUPTED, USAGE
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.lab import lock
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import LABCTL, TIMEOUT, refused
 from tests.rig.tiny_images import empty_state, small_state, tar_of, write_archive
 

@@ -14,13 +14,13 @@ import time
 
 import pytest
 
-from labctl.errors import BAD_FILE, FAILED, HOST_LACKS, INTERRUPTED, NOT_PERMITTED, USAGE
+from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, INTERRUPTED, NOT_PERMITTED, USAGE
+from labctl.base.text import Measured
 from labctl.image import reference
 from labctl.image.identity import published_tag
 from labctl.image.registry import pull, pull_matching, push
 from labctl.lab.progress import Progress
 from labctl.lab.resolve import node_image
-from labctl.text import Measured
 from tests.rig.driver import TIMEOUT, refused
 from tests.rig.registry import LOGIN, plain_http, serving
 from tests.rig.tiny_images import empty_state, small_state

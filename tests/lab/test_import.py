@@ -11,7 +11,7 @@ from import_corpus import compare, placement, simulate
 
 from labctl import Context, cibfile
 from labctl.api.sandbox import pacemaker_sandbox
-from labctl.errors import BAD_FILE, USAGE
+from labctl.base.errors import BAD_FILE, USAGE
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.driver import ROOT, labctl, refused
 

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from labctl.errors import LabError
-from labctl.run import Result, run
-from labctl.wait import wait_until
+from labctl.base.errors import LabError
+from labctl.base.run import Result, run
+from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver
 
 BLOCKS = "iqn.2023-02.com.example:blocks"

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble.settings import made_for_libvirt
 from labctl.host.namespaces import unshare
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import TIMEOUT, Begun, Driver, labctl
 from tests.rig.host_snapshot import (
     MARK,

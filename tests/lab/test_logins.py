@@ -3,7 +3,7 @@
 import json
 import shlex
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.driver import LABCTL, TIMEOUT
 
 

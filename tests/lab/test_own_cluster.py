@@ -10,7 +10,7 @@ import shlex
 
 import pytest
 
-from labctl.wait import wait_until
+from labctl.base.wait import wait_until
 from tests.rig.driver import Driver, dos, labctl
 
 # In this order, so that the node ids differ from the lab's, too.

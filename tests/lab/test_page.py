@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from labctl.wait import wait_until
+from labctl.base.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
 from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, chromium, new_tab

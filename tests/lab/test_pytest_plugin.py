@@ -8,8 +8,8 @@ import signal
 import pytest
 
 from labctl import Lab
+from labctl.base.wait import wait_until
 from labctl.lab.down import labs
-from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, TIMEOUT, Driver
 from tests.rig.suite import Suite
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from labctl.base.errors import FAILED
+from labctl.base.run import run
 from labctl.bubble import start as bubble
-from labctl.errors import FAILED
-from labctl.run import run
 from tests.rig.driver import Driver, refused
 from tests.rig.labs import MakeLab
 

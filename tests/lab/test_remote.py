@@ -20,16 +20,16 @@ from time import sleep
 
 import pytest
 
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks
+from labctl.base.paths import LabPaths
+from labctl.base.run import kill_group, run, spawn
+from labctl.base.wait import wait_until
 from labctl.engine import exports
 from labctl.engine.base import State
 from labctl.engine.hypervisor_remote import RemoteHypervisor
 from labctl.engine.libvirt import LibvirtEngine
 from labctl.engine.ssh import FOLDER, SshConnection, temporary_connection
-from labctl.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.host.packages import find_program
-from labctl.paths import LabPaths
-from labctl.run import kill_group, run, spawn
-from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, host_ssh
 

@@ -10,8 +10,8 @@ import pytest
 
 from labctl.api import twin, why_saved
 from labctl.api.sandbox import pacemaker_sandbox
-from labctl.context import Context
-from labctl.errors import CommandFailed, HostLacks, TimedOut
+from labctl.base.context import Context
+from labctl.base.errors import CommandFailed, HostLacks, TimedOut
 from tests.rig.cibs import cib, primitive
 from tests.rig.errors import raises_code
 

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import BUSY, HOST_LACKS, INTERRUPTED, USAGE
+from labctl.base.paths import lab_paths
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.engine.base import State
-from labctl.errors import BUSY, HOST_LACKS, INTERRUPTED, USAGE
-from labctl.paths import lab_paths
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
 NAME = "t-snap"

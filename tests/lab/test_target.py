@@ -8,10 +8,10 @@ import shlex
 
 import pytest
 
-from labctl.errors import FAILED
+from labctl.base.errors import FAILED
+from labctl.base.run import Result
+from labctl.base.wait import wait_until
 from labctl.guest.command import BUNDLE
-from labctl.run import Result
-from labctl.wait import wait_until
 from tests.rig import learner_target
 from tests.rig.driver import TIMEOUT, Driver, refused
 from tests.rig.learner_target import (

@@ -6,9 +6,9 @@ import pytest
 
 from labctl import Lab
 from labctl.api.node import transport_of
+from labctl.base.run import run
 from labctl.engine.podman_exec import Frames, communicate
 from labctl.lab.channel import open_channel
-from labctl.run import run
 from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Driver
 from tests.rig.engine_contract import TROUBLE, checksum, large_text
 

@@ -10,9 +10,9 @@ import psutil
 import pytest
 
 from labctl import Lab
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.docs import page
 from tests.rig.driver import FAMILY, ROOT, labctl

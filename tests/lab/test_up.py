@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.engine.base import State
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.labs import MakeLab
 

@@ -17,12 +17,12 @@ import psutil
 import pytest
 
 from labctl.api.node import transport_of
-from labctl.errors import BUSY
+from labctl.base.errors import BUSY
+from labctl.base.paths import state_root
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.lab.channel import open_channel
 from labctl.lab.watch.feed import Feed
-from labctl.paths import state_root
-from labctl.run import run
-from labctl.wait import wait_until
 from labctl.web.app import STATIC
 from tests.rig.driver import ROOT, TIMEOUT, labctl, refused
 from tests.rig.page import chromium, new_tab

@@ -10,9 +10,9 @@ import pytest
 
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.api.why_saved import why_saved
-from labctl.context import Context
-from labctl.errors import BadFile, UsageError
-from labctl.run import run
+from labctl.base.context import Context
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.run import run
 from tests.rig.cib_states import (
     cib,
     clone,

@@ -1,4 +1,4 @@
-"""Only labctl.deadline applies the timeout factor, and each wait states whether the factor applies to it."""
+"""Only labctl.base.deadline applies the timeout factor, and each wait states whether the factor applies to it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 SOURCE = Path(__file__).parents[2] / "labctl"
-IN_NODES = {"guest", "exercises"}  # directories of programs that cannot import labctl.deadline
+IN_NODES = {"guest", "exercises"}  # directories of programs that cannot import labctl.base.deadline
 APPLY_THE_FACTOR = {"deadline.py", "timeout_factor.py"}
 FACTOR = re.compile(r"(\w*_)?(pace|factor)")
 
@@ -42,7 +42,7 @@ def test_the_source_leaves_the_timeout_factor_to_deadline():
         if path.name not in APPLY_THE_FACTOR and IN_NODES.isdisjoint(path.relative_to(SOURCE).parts)
         for line in offending_lines(path.read_text())
     ]
-    assert offences == [], "use Deadline, Deadline.fixed or scaled of labctl.deadline"
+    assert offences == [], "use Deadline, Deadline.fixed or scaled of labctl.base.deadline"
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from markdown_it import MarkdownIt
 
-from labctl.run import run
+from labctl.base.run import run
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"

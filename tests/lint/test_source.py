@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course.environment import variable_names
+from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.lint import lint
-from labctl.run import run
 
 ROOT = Path(__file__).parents[2]
 COMMANDS = {

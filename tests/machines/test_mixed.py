@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from labctl.wait import wait_until
+from labctl.base.wait import wait_until
 from tests.machines.test_vm import BLOCK, BOOT_ID, UP_SECONDS, disk, status
 from tests.rig.driver import FAMILY, Driver
 

@@ -15,12 +15,12 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import BAD_FILE, HOST_LACKS
+from labctl.base.wait import wait_until
 from labctl.engine.base import File, State
 from labctl.engine.timeout_factor import EMULATED
-from labctl.errors import BAD_FILE, HOST_LACKS
 from labctl.host.tsc import counter_khz
 from labctl.lab import resolved
-from labctl.wait import wait_until
 from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.host_snapshot import (
     MARK,
@@ -394,7 +394,7 @@ def await_lines(vm: Driver, node: str, wanted: Mapping[str, int]) -> None:
 
 def quietly(ask: Any) -> bool:
     """Whether the answer is yes; a machine that boots gives none."""
-    from labctl.errors import LabError
+    from labctl.base.errors import LabError
 
     try:
         return bool(ask())

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import BAD_FILE, USAGE
-from labctl.paths import vm_images
-from labctl.run import run
+from labctl.base.errors import BAD_FILE, USAGE
+from labctl.base.paths import vm_images
+from labctl.base.run import run
 from tests.machines.test_vm import MACHINES, UP_SECONDS, disk, status
 from tests.rig.driver import FAMILY, Driver, refused
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 from junitparser import JUnitXml
 
-from labctl.errors import FAILED
-from labctl.paths import labs_root, students_root
+from labctl.base.errors import FAILED
+from labctl.base.paths import labs_root, students_root
 from tests.rig.course import LONG, write_variant
 from tests.rig.driver import FAMILY, labctl
 

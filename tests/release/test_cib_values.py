@@ -7,8 +7,8 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from labctl.api.sandbox import pacemaker_sandbox
+from labctl.base.context import Context
 from labctl.cibfile.elements import milliseconds
-from labctl.context import Context
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.pacemaker.cib_status import rule_attributes
 from tests.rig.driver import FAMILY

@@ -6,9 +6,9 @@ import signal
 import pytest
 
 from labctl.api.course.testing import select
-from labctl.errors import INTERRUPTED
-from labctl.paths import labs_root
-from labctl.wait import wait_until
+from labctl.base.errors import INTERRUPTED
+from labctl.base.paths import labs_root
+from labctl.base.wait import wait_until
 from tests.rig.course import documented_example, open_tester, write_variant
 from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun
 

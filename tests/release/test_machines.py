@@ -2,7 +2,7 @@
 
 import pytest
 
-from labctl.wait import wait_until
+from labctl.base.wait import wait_until
 from tests.rig.driver import FQDN, Driver
 from tests.rig.engine_contract import check_large_io
 from tests.rig.machines import (

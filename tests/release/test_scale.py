@@ -13,7 +13,7 @@ from xml.etree import ElementTree as ET
 import pytest
 from playwright.sync_api import expect
 
-from labctl.errors import FAILED
+from labctl.base.errors import FAILED
 from tests.rig.cibs import pairs, primitive
 from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.page import chromium, new_tab

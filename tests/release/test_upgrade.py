@@ -18,16 +18,16 @@ from pathlib import Path
 import pytest
 from checkouts import ROOT, Checkout, check_out
 
-from labctl import files
+from labctl.base import files
+from labctl.base.paths import image_store
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.bubble import daemon
 from labctl.classroom import process as gateway
 from labctl.classroom.record import Store
 from labctl.host import processes
 from labctl.image.store import ImageStore
-from labctl.paths import image_store
-from labctl.run import run
-from labctl.text import Text
-from labctl.wait import wait_until
 from tests.rig import host_snapshot
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import yaml
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.driver import ROOT
 
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text())

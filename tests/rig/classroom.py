@@ -12,11 +12,11 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from labctl.base.paths import lab_paths, state_root, students_root
+from labctl.base.wait import wait_until
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
-from labctl.paths import lab_paths, state_root, students_root
-from labctl.wait import wait_until
 from tests.rig.web import Client
 
 EXERCISE, SECOND_EXERCISE = "own/file", "own/second"

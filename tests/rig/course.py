@@ -17,11 +17,11 @@ from labctl import Context, Lab
 from labctl.api.course.contract import Depth
 from labctl.api.course.environment import environment_of, variable_names
 from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.base.errors import FAILED
 from labctl.course import catalog
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.needs import NEED_SCENARIO, NEED_VM
-from labctl.errors import FAILED
 from tests.rig.driver import FAMILY, ROOT, Driver
 
 COURSE = catalog.load(variables=variable_names())

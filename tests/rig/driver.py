@@ -14,18 +14,18 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.paths import LabPaths, lab_paths, state_root
+from labctl.base.run import Result, run, spawn
+from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.bubble.start import Bubble
 from labctl.cluster import state
 from labctl.cluster.state import Member
 from labctl.engine.base import Engine, State
 from labctl.engine.podman import PodmanEngine
-from labctl.errors import ActionFailed, LabError, TimedOut
 from labctl.lab.engine import engine_of
-from labctl.paths import LabPaths, lab_paths, state_root
 from labctl.probe.facts import ClusterView
-from labctl.run import Result, run, spawn
-from labctl.wait import wait_until
 from tests.rig.errors import error_codes
 from tests.rig.sharing import PREFIX, Share
 from tests.rig.warm import labctl_warm

@@ -13,10 +13,10 @@ from dataclasses import replace
 
 import pytest
 
+from labctl.base.errors import ActionFailed, CommandFailed
+from labctl.base.wait import wait_until
 from labctl.description.model import Lab
 from labctl.engine.base import Appliance, Engine, File, Node, State
-from labctl.errors import ActionFailed, CommandFailed
-from labctl.wait import wait_until
 from tests.rig.driver import TIMEOUT
 
 NAME = "t-engine"

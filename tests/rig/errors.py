@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from labctl.errors import LabError
+from labctl.base.errors import LabError
 
 
 def error_codes(stderr):

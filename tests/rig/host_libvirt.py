@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 
 ACCOUNT = 64055  # Debian's libvirt-qemu
 SOMEBODY = 64100  # a user of that host, who may use its libvirtd

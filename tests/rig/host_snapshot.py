@@ -16,8 +16,8 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.paths import image_store, labs_root, state_root, vm_images
-from labctl.run import run
+from labctl.base.paths import image_store, labs_root, state_root, vm_images
+from labctl.base.run import run
 
 if TYPE_CHECKING:
     from tests.rig.driver import Driver

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import asyncssh
 
-from labctl.run import spawn
-from labctl.wait import wait_until
+from labctl.base.run import spawn
+from labctl.base.wait import wait_until
 
 ROOT = Path(__file__).parents[2]
 ADDRESS = "127.0.0.1"

@@ -17,10 +17,10 @@ from pathlib import Path
 import certifi
 import psutil
 
+from labctl.base.paths import state_root
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.host.cgroups import REMOUNTED
-from labctl.paths import state_root
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 
 MEMBERS = ("m1", "m2", "m3")
 BASE = "debian-13"  # stands for images:debian/13

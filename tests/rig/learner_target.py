@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from labctl.run import Result
-from labctl.wait import wait_until
+from labctl.base.run import Result
+from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver
 
 BLOCKS = "iqn.2023-02.com.example:blocks"

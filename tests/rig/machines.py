@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from labctl import Lab
-from labctl.run import Result
+from labctl.base.run import Result
 from tests.rig.driver import Driver
 
 UP_SECONDS = 900.0  # emulated, on a machine with other work

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl.paths import state_root
-from labctl.run import run
+from labctl.base.paths import state_root
+from labctl.base.run import run
 from tests.rig.driver import FAMILY
 
 ROOT = Path(__file__).parents[2]

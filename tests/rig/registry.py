@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.host import packages
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 
 PACKAGES = {"dnf": "docker-distribution", "zypper": "distribution-registry"}
 LOGIN = ("learner", "secret")

@@ -9,7 +9,7 @@ import fcntl
 import os
 from contextlib import suppress
 
-from labctl.wait import wait_until
+from labctl.base.wait import wait_until
 
 PREFIX = "t-"
 WAIT_SECONDS = 7200

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from junitparser import JUnitXml
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.driver import FAMILY, Begun
 
 SECONDS = 1800

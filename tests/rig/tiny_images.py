@@ -13,12 +13,12 @@ from pathlib import Path
 import psutil
 import zstandard
 
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.image.build import find_image, node_tag
 from labctl.image.identity import current_inputs
 from labctl.image.layer import architecture
 from labctl.image.store import ImageStore
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl
 
 

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
+from labctl.base.run import Result, run
 from labctl.course import student
-from labctl.run import Result, run
 from tests.rig.driver import Begun, Driver
 from tests.rig.wheel import WITHOUT_THE_CHECKOUT
 

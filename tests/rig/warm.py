@@ -24,8 +24,8 @@ from queue import Empty, LifoQueue
 from typing import NamedTuple, NoReturn
 
 import labctl
-from labctl.errors import CommandFailed, TimedOut
-from labctl.run import CLEAN_LOCALE, Result
+from labctl.base.errors import CommandFailed, TimedOut
+from labctl.base.run import CLEAN_LOCALE, Result
 
 ROOT = Path(__file__).parents[2]
 

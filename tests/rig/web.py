@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 import requests
 from websockets.sync.client import connect
 
-from labctl.text import without_colours
+from labctl.base.text import without_colours
 
 SECONDS = 120
 

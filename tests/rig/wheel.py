@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.driver import ROOT
 
 SECONDS = 1800

@@ -7,8 +7,8 @@ import hashlib
 import os
 from pathlib import Path
 
-from labctl.errors import LabError
-from labctl.wait import wait_until
+from labctl.base.errors import LabError
+from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver
 
 RECORD = 4096  # bytes of one write

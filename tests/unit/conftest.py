@@ -8,13 +8,13 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.api import handle
+from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.course import student
 from labctl.description.load import load_lab
 from labctl.host import packages
 from labctl.lab import engine, resolved
 from labctl.lab.options import LabOptions
-from labctl.paths import LabPaths
 from tests.fakes.engine import FakeEngine
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from labctl.acceptance import selection, units
 from labctl.api import doctor
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
 from labctl.image import build
 from labctl.image.build import BuiltImage
 from labctl.image.family import families, load_family

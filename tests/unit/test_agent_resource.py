@@ -13,9 +13,9 @@ from labctl.agents import notifications
 from labctl.agents.agent import TIMED_OUT
 from labctl.agents.metadata import MetaData, parse_meta_data, seconds
 from labctl.agents.resource import Request, placement_xml, resource_xml
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.run import run
 from labctl.guest import scripts
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 PLAIN = MetaData({"start": 90, "stop": 20, "monitor": 30})

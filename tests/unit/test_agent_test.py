@@ -10,10 +10,10 @@ import pytest
 
 from labctl.agents.agent import DIRECTORY
 from labctl.agents.observation import QUERY, SEPARATOR
+from labctl.base.errors import FAILED, USAGE
+from labctl.base.run import Result
 from labctl.cli.main import run
-from labctl.errors import FAILED, USAGE
 from labctl.lab import engine as lab_engine
-from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 

@@ -8,8 +8,8 @@ import pytest
 from labctl import Context
 from labctl.api import handle
 from labctl.api.doctor import check_host
+from labctl.base.errors import HOST_LACKS
 from labctl.cli.main import run
-from labctl.errors import HOST_LACKS
 from labctl.host import doctor, vm_needs
 from labctl.host.needs import Finding
 from tests.rig.errors import raises_code

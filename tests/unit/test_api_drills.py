@@ -7,13 +7,13 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Cancellation, Context, Lab
+from labctl.base.context import cancellation
+from labctl.base.errors import INTERRUPTED, USAGE, Cancelled
+from labctl.base.run import Result
 from labctl.cli.main import run
-from labctl.context import cancellation
 from labctl.drills import cleanup, drill, plan, preflight, steps
 from labctl.drills.actions import ClusterActions
 from labctl.drills.ledger import Gap
-from labctl.errors import INTERRUPTED, USAGE, Cancelled
-from labctl.run import Result
 from tests.rig.errors import raises_code, refuses
 
 

@@ -6,12 +6,12 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Cancellation, Context, Lab
+from labctl.base.errors import OK, USAGE, ActionFailed, Busy, TimedOut
+from labctl.base.run import Result
 from labctl.cli.main import run
 from labctl.drills.cleanup import CleanupRecord
-from labctl.errors import OK, USAGE, ActionFailed, Busy, TimedOut
 from labctl.faults import client
 from labctl.lab import lock
-from labctl.run import Result
 from tests.fakes import fault_daemon
 from tests.rig.errors import raises_code, refuses
 

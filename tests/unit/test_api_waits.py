@@ -3,7 +3,7 @@
 import pytest
 
 from labctl import Lab
-from labctl.run import Result
+from labctl.base.run import Result
 from tests.rig.errors import raises_code
 
 

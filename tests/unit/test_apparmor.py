@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.paths import LabPaths
 from labctl.bubble import apparmor
 from labctl.host import processes
-from labctl.paths import LabPaths
 
 
 @pytest.fixture

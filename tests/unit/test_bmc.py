@@ -13,13 +13,13 @@ from dataclasses import dataclass
 
 import pytest
 
+from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.run import Result, run
+from labctl.base.wait import wait_until
 from labctl.bmc import board
 from labctl.bmc.server import serve
 from labctl.bmc.spec import BmcSpec
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed, HostLacks
-from labctl.run import Result, run
-from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 
 SWITCHES = ("power_off", "power_on")

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.errors import ActionFailed
 from labctl.cluster.boot_gate import BootGate
-from labctl.errors import ActionFailed
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 
@@ -18,7 +18,7 @@ def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, peers=None):
     """How long the gate stays closed, by a clock that only its delays advance."""
     now = 0.0
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("labctl.deadline.time", SimpleNamespace(monotonic=lambda: now))
+        patch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now))
         gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, peers=peers)
         while (delay := gate.delay()) and now < 1000:
             now += delay

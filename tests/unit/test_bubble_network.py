@@ -6,8 +6,8 @@ import os
 
 import pytest
 
+from labctl.base.run import run
 from labctl.bubble.network import ruleset
-from labctl.run import run
 
 
 def test_a_lab_without_a_way_out_has_no_rules() -> None:

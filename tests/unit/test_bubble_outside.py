@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run
 from labctl.bubble import outside
 from labctl.bubble.settings import Settings
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.packages import find_program
-from labctl.run import run
 
 # A bubble's PID 1 as far as its mounts go. In slirp4netns's place stands a program that shows the resolver.
 FIRST = """

@@ -14,12 +14,12 @@ from typing import Any
 
 import pytest
 
+from labctl.base.paths import LabPaths
+from labctl.base.run import kill_group, spawn
+from labctl.base.wait import wait_until
 from labctl.bubble import network, start
 from labctl.bubble.settings import Bridge
 from labctl.engine.container import bridge_name, mac
-from labctl.paths import LabPaths
-from labctl.run import kill_group, spawn
-from labctl.wait import wait_until
 
 
 @pytest.fixture

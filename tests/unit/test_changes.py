@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.run import Result
 from labctl.bubble.listeners import fitting
 from labctl.bubble.settings import Forward
 from labctl.cluster import secrets
@@ -21,7 +22,6 @@ from labctl.lab.plan import Do, Until
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
-from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 
 BASE = "services: {node1: {ports: ['127.0.0.1:8080:80']}}\n"

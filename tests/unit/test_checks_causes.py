@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from labctl import console
 from labctl.api.result import Check
 from labctl.checks.causes import FAILED_BY, ORDER, Injected
 from labctl.checks.lab_checks import validate
+from labctl.cli import console
 from labctl.description.load import load_lab
 from labctl.faults.registry import KINDS
 from labctl.lab.heal import repairs, unrepaired

@@ -2,8 +2,8 @@
 
 import pytest
 
+from labctl.base.text import Text
 from labctl.checks.timeline import why_fenced
-from labctl.text import Text
 
 
 @pytest.mark.parametrize("logged", ["web failed there", "web is thought to be active there"])

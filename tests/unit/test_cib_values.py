@@ -5,10 +5,10 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.base.errors import ActionFailed
 from labctl.cibfile.elements import parse_xml
 from labctl.drills.evidence import evidence
 from labctl.drills.watchlist import watchlist_of
-from labctl.errors import ActionFailed
 from labctl.pacemaker.cib_configuration import CibConfiguration
 from labctl.probe.facts import parse_cib, parse_clones, parse_configuration
 from tests.rig.cibs import cib, pairs, primitive

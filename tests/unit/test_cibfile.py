@@ -13,9 +13,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl import cibfile
+from labctl.base.errors import BadFile
 from labctl.cibfile import document, unpack
 from labctl.cibfile.elements import milliseconds
-from labctl.errors import BadFile
 from tests.rig.errors import raises_code
 
 CONFIGURATION = """<configuration>

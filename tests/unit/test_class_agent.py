@@ -13,6 +13,9 @@ from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
 from labctl.api.course import students
+from labctl.base.context import Context
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import lab_paths
 from labctl.classroom import capacity
 from labctl.classroom.incus import channel, material
 from labctl.classroom.incus.channel import HEADER, Channel, Kind
@@ -20,10 +23,7 @@ from labctl.classroom.incus.connection import Target, run_task
 from labctl.classroom.incus.page import InstancePage
 from labctl.classroom.record import ClassRecord, LabSettings, Store
 from labctl.classroom.tasks import Heal, LabSpec, Remove
-from labctl.context import Context
 from labctl.course import progress
-from labctl.errors import ActionFailed
-from labctl.paths import lab_paths
 from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
 

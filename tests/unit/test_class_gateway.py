@@ -12,11 +12,11 @@ import pytest
 import requests
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
+from labctl.base.context import Context
 from labctl.classroom import grades, lifecycle, process
 from labctl.classroom.gateway import Gateway
 from labctl.classroom.record import GatewaySettings, LabSettings, Store
 from labctl.classroom.roster import Entry
-from labctl.context import Context
 from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
 

@@ -5,13 +5,13 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.context import Context
+from labctl.base.errors import HostLacks
+from labctl.base.run import run
 from labctl.classroom.incus import image
 from labctl.classroom.incus.client import Incus
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import IncusSettings
-from labctl.context import Context
-from labctl.errors import HostLacks
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 # The agent answers the second command, and reports no process count.

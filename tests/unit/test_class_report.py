@@ -13,11 +13,11 @@ from types import MappingProxyType
 import pytest
 
 from labctl.api.course.offline import class_report
+from labctl.base.errors import OK, USAGE, UsageError
 from labctl.cli.main import run
 from labctl.course import catalog, gradebook
 from labctl.course.class_report import merge
 from labctl.course.progress import CourseProgress
-from labctl.errors import OK, USAGE, UsageError
 
 COURSE = catalog.load()
 

@@ -8,6 +8,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.base.errors import BadFile
 from labctl.cluster import secrets
 from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
@@ -16,7 +17,6 @@ from labctl.cluster.state import Member, parse
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File
-from labctl.errors import BadFile
 from labctl.probe.facts.corosync import member_states
 from tests.rig.errors import raises_code
 

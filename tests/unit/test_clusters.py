@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from labctl.api.status import Status
+from labctl.base.errors import BadFile, UsageError
 from labctl.checks.arbitration import qnetd
 from labctl.checks.lab_checks import validate
 from labctl.cli.status_text import cluster_lines, headline, node_table
@@ -19,7 +20,6 @@ from labctl.cluster.state import Member
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
-from labctl.errors import BadFile, UsageError
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.status import status_document

@@ -7,9 +7,9 @@ import shlex
 import pytest
 import typer.main
 
+from labctl.base.errors import OK, USAGE
 from labctl.cli.help import result_models, sections
 from labctl.cli.main import app, run
-from labctl.errors import OK, USAGE
 from tests.rig.errors import refuses
 
 ROOT = typer.main.get_command(app)

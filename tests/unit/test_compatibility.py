@@ -8,7 +8,7 @@ import pytest
 import yaml
 from interface import command_line
 
-from labctl import errors
+from labctl.base import errors
 from labctl.checks.lab_checks import validate
 from labctl.cli.main import run
 from labctl.course import catalog

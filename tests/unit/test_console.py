@@ -7,9 +7,9 @@ import sys
 import pytest
 from rich.text import Text
 
-from labctl.console import fold
-from labctl.run import run
-from labctl.streams import OUT
+from labctl.base.run import run
+from labctl.cli.console import fold
+from labctl.cli.streams import OUT
 
 WORK = """
 import sys, time

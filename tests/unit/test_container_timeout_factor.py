@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from labctl.base.errors import UsageError
+from labctl.base.paths import LabPaths
 from labctl.engine.hypervisors import hypervisor_of
-from labctl.errors import UsageError
 from labctl.lab.engine import engine_of
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths
 
 
 @pytest.fixture

@@ -9,15 +9,16 @@ import json
 import pytest
 import yaml
 
-from labctl import Context, Lab, events
+from labctl import Context, Lab
 from labctl.api.course import environment, results
+from labctl.base import events
+from labctl.base.errors import FAILED, OK, USAGE, Busy
+from labctl.base.run import Result
 from labctl.cli.main import run
 from labctl.cluster import pcs
 from labctl.course import attempt, catalog, progress
 from labctl.course.record import ExerciseRecord
-from labctl.errors import FAILED, OK, USAGE, Busy
 from labctl.lab import resolved
-from labctl.run import Result
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.rig.errors import raises_code, refuses

@@ -10,6 +10,11 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import ActionFailed, BadFile, Busy, TimedOut, UsageError
+from labctl.base.language import load
+from labctl.base.paths import LabPaths
+from labctl.base.run import Result
+from labctl.base.text import translate as in_language
 from labctl.checks.result import Status
 from labctl.cluster import pcs
 from labctl.course import attempt, progress
@@ -21,11 +26,6 @@ from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.description.load import load_lab
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, BadFile, Busy, TimedOut, UsageError
-from labctl.language import load
-from labctl.paths import LabPaths
-from labctl.run import Result
-from labctl.text import translate as in_language
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course.environment import variable_names
+from labctl.base.errors import UsageError
+from labctl.base.paths import LabPaths
 from labctl.course import cases, catalog, next_exercise, progress
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
-from labctl.errors import UsageError
-from labctl.paths import LabPaths
 
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)

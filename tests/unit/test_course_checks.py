@@ -10,6 +10,10 @@ from typing import Any
 import pytest
 from pydantic import TypeAdapter
 
+from labctl.base.errors import ActionFailed
+from labctl.base.language import load
+from labctl.base.run import Result, run
+from labctl.base.text import translate
 from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv, with_lab
@@ -21,12 +25,8 @@ from labctl.course.variables import of_lab as variables_of
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import State
-from labctl.errors import ActionFailed
-from labctl.language import load
 from labctl.probe.facts import Fencing, NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
-from labctl.run import Result, run
-from labctl.text import translate
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

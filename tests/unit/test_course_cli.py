@@ -9,6 +9,10 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course import convert
+from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE
+from labctl.base.language import load
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.text import translate
 from labctl.cli import course_output
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import catalog, guide, progress
@@ -16,11 +20,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.record import ExerciseRecord
 from labctl.description.load import load_lab
 from labctl.description.sections import Mode
-from labctl.errors import BAD_FILE, FAILED, OK, USAGE
 from labctl.host import capacity
-from labctl.language import load
-from labctl.paths import LabPaths, lab_paths
-from labctl.text import translate
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses

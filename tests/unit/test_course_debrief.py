@@ -7,14 +7,14 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course.environment import variable_names
+from labctl.base.errors import OK, USAGE, HostLacks
+from labctl.base.paths import lab_paths
 from labctl.cli.main import run
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
 from labctl.course.progress import CourseProgress
 from labctl.description.load import load_lab
-from labctl.errors import OK, USAGE, HostLacks
 from labctl.host import capacity
-from labctl.paths import lab_paths
 from tests.rig.errors import refuses
 
 COURSE = catalog.load(variables=variable_names())

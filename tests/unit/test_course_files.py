@@ -12,6 +12,9 @@ import pytest
 import yaml
 
 from labctl.api.course.environment import variable_names
+from labctl.base.errors import BAD_FILE, USAGE, BadFile, UsageError
+from labctl.base.language import CODES, from_locale
+from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.bilingual import HANGUL
 from labctl.course.catalog import bad_course, read_exercise
@@ -19,9 +22,6 @@ from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.variables import fill, unknown_variables
-from labctl.errors import BAD_FILE, USAGE, BadFile, UsageError
-from labctl.language import CODES, from_locale
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 VARIABLES = variable_names()

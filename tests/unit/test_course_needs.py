@@ -8,14 +8,14 @@ import pytest
 
 from labctl.api.course.other_labs import candidates
 from labctl.api.handle import LabHandle, valid_lab_name
+from labctl.base.errors import UsageError
+from labctl.base.language import load
+from labctl.base.paths import lab_paths
+from labctl.base.text import translate
 from labctl.course import catalog, needs
-from labctl.errors import UsageError
 from labctl.image.family import families
 from labctl.lab import resolved
 from labctl.lab.options import LabOptions
-from labctl.language import load
-from labctl.paths import lab_paths
-from labctl.text import translate
 
 COURSE = catalog.load()
 APACHE, DRBD, LVM = (COURSE.find(name) for name in ("apache", "drbd", "ha-lvm"))

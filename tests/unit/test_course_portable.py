@@ -6,11 +6,11 @@ import re
 
 import pytest
 
+from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.contents import named_by_exercises
 from labctl.course.shell import programs
 from labctl.guest.scripts.has_password import compare
-from labctl.run import run
 
 COURSE = catalog.load()
 # From pcs's CHANGELOG.md, 0.11.6 to 0.12.2: each pattern with a command that it must find.

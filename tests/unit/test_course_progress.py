@@ -11,18 +11,18 @@ from pathlib import Path
 import pytest
 
 from labctl.api.course.environment import variable_names
-from labctl.context import Context
+from labctl.base.context import Context
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.events import Event
+from labctl.base.language import load
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.text import translate
+from labctl.base.wait import wait_until
 from labctl.course import catalog, gradebook, progress, student
 from labctl.course.bilingual import HANGUL
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord, graded, helped, started
-from labctl.errors import BadFile, UsageError
-from labctl.events import Event
 from labctl.lab import down
-from labctl.language import load
-from labctl.paths import LabPaths, lab_paths
-from labctl.text import translate
-from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
 COURSE = catalog.load(variables=variable_names())

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from labctl.base.language import load
+from labctl.base.run import run
+from labctl.base.text import translate
 from labctl.course.proofs import PROBLEM, reason
-from labctl.language import load
-from labctl.run import run
-from labctl.text import translate
 
 
 @pytest.mark.parametrize(

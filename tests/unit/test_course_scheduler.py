@@ -7,13 +7,13 @@ from xml.etree import ElementTree as ET
 import pytest
 from pydantic import TypeAdapter
 
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.course.scheduler_checks import ineffective_constraints, problems
-from labctl.errors import ActionFailed
-from labctl.run import Result
 from labctl.scheduler.simulation import parsed
 from labctl.scheduler.what_if import FAILURES, failure, forget, move, stop
 from tests.fakes.course import FakeHost

@@ -7,12 +7,12 @@ import re
 import pytest
 import yaml
 
+from labctl.base.language import load
+from labctl.base.run import run
+from labctl.base.text import translate
 from labctl.course import catalog, lint, script_files
 from labctl.course.proofs import PROBLEM, reason
 from labctl.course.variables import fill
-from labctl.language import load
-from labctl.run import run
-from labctl.text import translate
 
 TEXT = {"en": "words"}
 

@@ -12,10 +12,10 @@ import pytest
 
 from labctl import Context, Lab
 from labctl.api.course import offline, students
+from labctl.base.errors import OK
+from labctl.base.paths import lab_paths, students_root
 from labctl.cli.main import run
 from labctl.course import progress, record, student
-from labctl.errors import OK
-from labctl.paths import lab_paths, students_root
 from tests.rig.errors import raises_code
 
 RELEASED = Path(__file__).parent / "recorded/0.1.0/labs/course/log/course.json"

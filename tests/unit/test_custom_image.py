@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.errors import ActionFailed, BadFile
+from labctl.base.errors import ActionFailed, BadFile
 from labctl.image.custom import Wanted, custom_image, remove_unused
 from tests.rig.errors import raises_code
 

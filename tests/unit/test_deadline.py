@@ -8,11 +8,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.deadline import Deadline, WallSeconds, scaled
+from labctl.base.deadline import Deadline, WallSeconds, scaled
+from labctl.base.errors import TimedOut
+from labctl.base.wait import wait_until
 from labctl.engine.libvirt import LibvirtNode
 from labctl.engine.podman import PodmanNode
-from labctl.errors import TimedOut
-from labctl.wait import wait_until
 
 SLOW_LAB = SimpleNamespace(timeout_factor=20.0)
 
@@ -20,7 +20,7 @@ SLOW_LAB = SimpleNamespace(timeout_factor=20.0)
 @pytest.fixture
 def clock(monkeypatch):
     clock = SimpleNamespace(now=1000.0, monotonic=lambda: clock.now)
-    monkeypatch.setattr("labctl.deadline.time", clock)
+    monkeypatch.setattr("labctl.base.deadline.time", clock)
     return clock
 
 

@@ -12,11 +12,11 @@ import pytest
 from typer.core import TyperArgument, TyperOption
 
 from ci import reference
-from labctl import errors
+from labctl.base import errors
+from labctl.base.run import run
 from labctl.checks.lab_checks import validate
 from labctl.description.file.form import ComposeForm
 from labctl.description.load import load_lab
-from labctl.run import run
 from tests.fakes import recorded
 
 ROOT = Path(__file__).parents[2]

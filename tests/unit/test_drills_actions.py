@@ -11,7 +11,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl import daemon_socket, faults
+from labctl import faults
+from labctl.base import daemon_socket
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import LabPaths
+from labctl.base.run import run
 from labctl.description.load import load_lab
 from labctl.drills import actions, drill, plan, steps
 from labctl.drills.actions import ClusterActions
@@ -19,11 +23,8 @@ from labctl.drills.ledger import Gap
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
 from labctl.drills.verdict import DrillOutcome, verdict
-from labctl.errors import ActionFailed
 from labctl.faults import client
 from labctl.faults.record import ActiveFault, Fault
-from labctl.paths import LabPaths
-from labctl.run import run
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power

@@ -13,13 +13,13 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.drills import ledger
 from labctl.drills.ledger import Answer, Run
 from labctl.drills.trace import parse
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 
 RECORDED = Path(__file__).with_name("recorded")
 SCRIPTS = Path(drill_log.__file__).parent

@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
 
+from labctl.base.paths import LabPaths
+from labctl.base.run import spawn
 from labctl.drills.workload import Workload, in_caller_environment
 from labctl.guest.scripts import drill_log
-from labctl.paths import LabPaths
-from labctl.run import spawn
 
 HERE = SimpleNamespace(enter=lambda *_: [])
 TIMEOUT = 60.0

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import from_os
+from labctl.base.errors import from_os
 
 
 def test_a_deleted_current_directory_is_no_bug(tmp_path, monkeypatch):

@@ -4,8 +4,8 @@ import pytest
 
 from labctl.api.course.tester import LabChoice
 from labctl.api.course.testing import select
+from labctl.base.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.cli.main import run
-from labctl.errors import BAD_FILE, USAGE, BadFile, UsageError
 from tests.rig.course import COURSE, EXERCISES, IN_DEFAULT_LAB, IN_MACHINES, IN_SCENARIOS, write_variant
 from tests.rig.errors import error_codes
 

@@ -8,7 +8,8 @@ import pytest
 
 from labctl.api.why import require_answers
 from labctl.api.why_result import account_fields
-from labctl.errors import TimedOut
+from labctl.base.errors import TimedOut
+from labctl.base.run import Result
 from labctl.explain.answer import not_examined
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import BATCH_BYTES, Inquiry
@@ -18,7 +19,6 @@ from labctl.explain.search import MOST_PARTS, Goal, Search
 from labctl.explain.suspect import without
 from labctl.explain.suspects import Suspects
 from labctl.probe.facts import INFINITY, ClusterNode, ClusterView, Fencing, NodeFacts, ProbeFailure, Resource
-from labctl.run import Result
 from labctl.scheduler.placement import Placement, after
 from tests.rig.cib_states import (
     NEVER,

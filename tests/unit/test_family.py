@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.run import run
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
-from labctl.errors import BadFile, UsageError
 from labctl.image.base_image import packages_tag
 from labctl.image.contents import Contents, promised, question
 from labctl.image.family import PATH_VARIABLE, auto_families, families, load_family, sources
 from labctl.image.inputs import family_files, inputs_hash, stage
 from labctl.image.vm import image_id
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 

@@ -10,9 +10,12 @@ from dataclasses import replace
 import pytest
 
 from labctl import faults
+from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.run import Result
+from labctl.base.wait import wait_until
 from labctl.description.load import load_lab
 from labctl.engine.container import mac
-from labctl.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.faults import amount, client, nft
 from labctl.faults.base import DaemonAccess, LabConnection
 from labctl.faults.disks import without
@@ -20,11 +23,8 @@ from labctl.faults.network import flows
 from labctl.faults.record import ActiveFault, Fault, save
 from labctl.faults.registry import ALL
 from labctl.faults.server import FaultServer
-from labctl.paths import LabPaths
 from labctl.places import lab_places
-from labctl.run import Result
 from labctl.storage import saveconfig
-from labctl.wait import wait_until
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power

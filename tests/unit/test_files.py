@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl import files
-from labctl.errors import TimedOut
+from labctl.base import files
+from labctl.base.errors import TimedOut
 
 
 def test_a_file_is_written_whole_with_its_rights(tmp_path: Path) -> None:

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import ActionFailed
+from labctl.base.run import kill_group, run, spawn
 from labctl.bubble import forward, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
-from labctl.errors import ActionFailed
 from labctl.host.callers import CONNECTIONS, PeerUidFilter
-from labctl.run import kill_group, run, spawn
 
 
 def _answer_at_the_end(server: socket.socket) -> None:

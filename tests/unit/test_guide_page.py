@@ -8,11 +8,11 @@ import sys
 import pytest
 from rich.cells import cell_len
 
+from labctl.base.run import run
+from labctl.base.text import without_colours
 from labctl.cli import main
 from labctl.cli.guide_page import lines, render
 from labctl.course import guide
-from labctl.run import run
-from labctl.text import without_colours
 
 PAGES = [(day, lang) for day in (*guide.days(), guide.ERRATA) for lang in ("en", "ko")]
 NO_WORDS = re.compile(r"\[한국어\]\(#정오표\)|-{3}|[#*|→\\\s]")

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
 from labctl.host import doctor, limits, needs, packages
 from labctl.host.needs import GIB, MIB, Cgroups, Finding
 

@@ -9,16 +9,17 @@ from pathlib import Path
 import pytest
 import run_tests
 
-from labctl import Cancellation, Context, Lab, console
+from labctl import Cancellation, Context, Lab
 from labctl.api import doctor, images, up
+from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, USAGE, ActionFailed, HostLacks
+from labctl.base.text import ENGLISH
 from labctl.classroom import lifecycle, serve
+from labctl.cli import console
 from labctl.cli.main import run
-from labctl.errors import BAD_FILE, FAILED, HOST_LACKS, USAGE, ActionFailed, HostLacks
 from labctl.host import packages, vm_needs
 from labctl.image import base_image
 from labctl.image.family import load_family
 from labctl.image.store import ImageStore
-from labctl.text import ENGLISH
 from tests.rig.errors import raises_code, refuses
 
 REACHED = "test.reached"

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.run import run
 from labctl.pacemaker import idle
-from labctl.run import run
 from tests.fakes.engine import FakeEngine
 
 BUSY, IDLE = "S_TRANSITION_ENGINE", "S_IDLE"

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import FAILED, HOST_LACKS, HostLacks
+from labctl.base.errors import FAILED, HOST_LACKS, HostLacks
 from labctl.host import packages
 from labctl.host.cgroups import is_pure_v2
 from labctl.image.base_image import host_mirrors, pull_reason

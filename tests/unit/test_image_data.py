@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import UsageError
+from labctl.base.errors import UsageError
+from labctl.base.run import run
 from labctl.image.family import Family, auto_families, families, load_family, sources
 from labctl.image.inputs import family_files, stage
-from labctl.run import run
 
 IMAGES = sources() / "images"
 GROUPS = ["base", "cluster", "fencing", "arbitration", "storage", "services", "learner"]

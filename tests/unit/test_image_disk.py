@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from ci.lio.folder_disk import pack_folder
-from labctl.errors import CommandFailed
-from labctl.run import run
+from labctl.base.errors import CommandFailed
+from labctl.base.run import run
 
 
 def ask(image: Path, request: str) -> str:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from labctl import console
-from labctl.errors import ActionFailed
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Measured, Text
+from labctl.cli import console
 from labctl.image import stages
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
-from labctl.text import Measured, Text
 
 COUNT = range(1, 501)
 APT = [

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.errors import UsageError
+from labctl.base.errors import UsageError
 from labctl.image.inventory import ImageInfo, removable
 from labctl.image.reference import parse
 from labctl.image.registry import REPOSITORY, TIMEOUT, pull_matching

@@ -19,9 +19,12 @@ from pathlib import Path
 import pytest
 
 from labctl.api import handle, images
+from labctl.base.errors import ActionFailed, CommandFailed
+from labctl.base.run import Result, run
+from labctl.base.text import Measured
+from labctl.base.wait import wait_until
 from labctl.cli import main
 from labctl.engine.domain import FILES_SERIAL
-from labctl.errors import ActionFailed, CommandFailed
 from labctl.host import vm_needs
 from labctl.image import vm
 from labctl.image.build import BuiltImage
@@ -39,9 +42,6 @@ from labctl.image.vm import (
 )
 from labctl.image.vm_kernel import startable
 from labctl.lab import machines
-from labctl.run import Result, run
-from labctl.text import Measured
-from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"

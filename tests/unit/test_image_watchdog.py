@@ -6,12 +6,12 @@ from itertools import count
 
 import pytest
 
-from labctl import run
-from labctl.errors import FAILED
+from labctl.base import run
+from labctl.base.errors import FAILED
+from labctl.base.wait import wait_until
 from labctl.host import processes
 from labctl.image import watchdog
 from labctl.image.watchdog import IDLE_BYTES, BuildStalled, Usage, usage
-from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
 WORK = """

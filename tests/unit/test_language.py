@@ -10,21 +10,20 @@ from typing import Any
 
 import pytest
 
-from labctl import console
 from labctl.api.status import StorageStatus
-from labctl.cli import status_text
+from labctl.base.errors import HOST_LACKS, HostLacks, TimedOut
+from labctl.base.paths import LabPaths, image_store, lab_paths
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.cli import console, status_text
 from labctl.cli.language import select_language
 from labctl.cli.main import how_to_go_on, run
 from labctl.course import progress
 from labctl.course.bilingual import HANGUL
-from labctl.errors import HOST_LACKS, HostLacks, TimedOut
 from labctl.image import build
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots import snapshot as snapshots
-from labctl.paths import LabPaths, image_store, lab_paths
-from labctl.text import Text
-from labctl.wait import wait_until
 
 
 @pytest.fixture(autouse=True)

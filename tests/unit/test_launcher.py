@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import Result, run
 from labctl.host.packages import MORE_PATH
-from labctl.run import Result, run
 
 ROOT = Path(__file__).parents[2]
 # What the launcher itself needs; everything else on PATH is a stand-in.

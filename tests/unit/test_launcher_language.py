@@ -6,8 +6,8 @@ import re
 
 import pytest
 
+from labctl.base.language import from_locale
 from labctl.course.bilingual import HANGUL
-from labctl.language import from_locale
 from tests.unit import test_launcher
 from tests.unit.test_launcher import ROOT, Clone
 

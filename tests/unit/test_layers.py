@@ -14,24 +14,24 @@ from pathlib import Path
 
 import pytest
 
-from labctl.run import run
+from labctl.base.run import run
 
 ROOT = Path(__file__).parents[2]
 
 # Layer: (modules, longest prefix wins; layers they may use beside their own).
 GROUND = ("text", "errors", "context", "run", "wait", "paths", "packaged", "files", "daemon_socket", "family")
 LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
-    "text": (("labctl.text", "labctl.language", "labctl.deadline"), ()),
+    "text": (("labctl.base.text", "labctl.base.language", "labctl.base.deadline"), ()),
     "errors": (("labctl.errors",), ("text",)),
-    "context": (("labctl.context", "labctl.events", "labctl.threads"), ("text", "errors")),
-    "run": (("labctl.run", "labctl.revision"), ("text", "errors", "context")),
-    "wait": (("labctl.wait",), ("text", "errors", "context")),
-    "paths": (("labctl.paths", "labctl.places"), ("text", "errors", "context")),
-    "packaged": (("labctl.packaged",), ("text", "errors")),
-    "files": (("labctl.files",), ("text", "wait")),
-    "daemon_socket": (("labctl.daemon_socket",), ("paths", "text", "errors")),
-    "console": (("labctl.console", "labctl.streams", "labctl.wrapping"), ("text", "errors", "context")),
-    "yamlfile": (("labctl.yamlfile",), ("text", "errors")),
+    "context": (("labctl.base.context", "labctl.events", "labctl.base.threads"), ("text", "errors")),
+    "run": (("labctl.base.run", "labctl.base.revision"), ("text", "errors", "context")),
+    "wait": (("labctl.base.wait",), ("text", "errors", "context")),
+    "paths": (("labctl.base.paths", "labctl.places"), ("text", "errors", "context")),
+    "packaged": (("labctl.base.packaged",), ("text", "errors")),
+    "files": (("labctl.base.files",), ("text", "wait")),
+    "daemon_socket": (("labctl.base.daemon_socket",), ("paths", "text", "errors")),
+    "console": (("labctl.cli.console", "labctl.cli.streams", "labctl.cli.wrapping"), ("text", "errors", "context")),
+    "yamlfile": (("labctl.base.yamlfile",), ("text", "errors")),
     "cibfile": (("labctl.cibfile",), ("text", "errors", "run")),
     "twin": (("labctl.twin",), ("cibfile", "description", "facts", *GROUND)),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
@@ -109,10 +109,10 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
 }  # fmt: skip
 
-# labctl.guest runs in nodes, where labctl.run is not.
+# labctl.guest runs in nodes, where labctl.base.run is not.
 ONLY_IN = {
     "subprocess": (
-        "labctl.run",
+        "labctl.base.run",
         "labctl.guest.command",
         "labctl.guest.scripts.drill_watch",
         "labctl.guest.scripts.lio_target",
@@ -121,7 +121,7 @@ ONLY_IN = {
         "labctl.guest.scripts.run_agent",
         "labctl.guest.scripts.watch",
     ),
-    "rich": ("labctl.console", "labctl.streams", "labctl.wrapping"),
+    "rich": ("labctl.cli.console", "labctl.cli.streams", "labctl.cli.wrapping"),
 }
 OTHER_WAYS_TO_START_A_PROGRAM = {
     "os.system", "os.popen", "os.posix_spawn", "os.posix_spawnp", "os.spawnv", "os.spawnl", "pty.spawn",
@@ -185,11 +185,13 @@ def violations(module: str, source: str, *, package: bool = False) -> list[str]:
     tree = ast.walk(ast.parse(source))
     attributes = (ast.unparse(node) for node in tree if isinstance(node, ast.Attribute))
     started = [name for name in attributes if name in OTHER_WAYS_TO_START_A_PROGRAM]
-    if "ThreadPoolExecutor" in source and not module.startswith(("labctl.threads", "labctl.guest")):
-        found.append(f"{module} uses ThreadPoolExecutor: only labctl.threads.ThreadPool keeps the context")
-    if module != "labctl.run" and not module.startswith("labctl.guest") and UNSAFE_PYTHON.search(source):
+    if "ThreadPoolExecutor" in source and not module.startswith(("labctl.base.threads", "labctl.guest")):
+        found.append(
+            f"{module} uses ThreadPoolExecutor: only labctl.base.threads.ThreadPool keeps the context"
+        )
+    if module != "labctl.base.run" and not module.startswith("labctl.guest") and UNSAFE_PYTHON.search(source):
         found.append(f"{module} lets Python import from the current directory: use run.python_module or -I")
-    return found + [f"{module} uses {name}: programs start in labctl.run" for name in started]
+    return found + [f"{module} uses {name}: programs start in labctl.base.run" for name in started]
 
 
 @pytest.mark.parametrize("module", MODULES)
@@ -240,7 +242,7 @@ def test_nothing_imports_the_command_line() -> None:
 @pytest.mark.parametrize(
     ("module", "source"),
     [
-        ("labctl.errors", "import labctl.run"),
+        ("labctl.errors", "import labctl.base.run"),
         ("labctl.checks.quorum", "from labctl import run"),
         ("labctl.description.model", "from labctl.engine.base import Node"),
         ("labctl.host.doctor", "def late() -> None:\n    from labctl.image import store"),
@@ -266,8 +268,8 @@ def test_a_violation_is_seen(module: str, source: str) -> None:
 @pytest.mark.parametrize(
     ("module", "source"),
     [
-        ("labctl.run", "import subprocess\nfrom labctl.errors import CommandFailed"),
-        ("labctl.console", "from rich.console import Console"),
+        ("labctl.base.run", "import subprocess\nfrom labctl.errors import CommandFailed"),
+        ("labctl.cli.console", "from rich.console import Console"),
         ("labctl.engine.podman", "from labctl.engine.base import Node\nfrom labctl import wait"),
         ("labctl.cli.main", "from labctl.api import up\nfrom labctl import __version__"),
     ],

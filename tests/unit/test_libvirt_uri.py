@@ -14,6 +14,8 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.base.errors import USAGE, ActionFailed, HostLacks, NotPermitted, UsageError
+from labctl.base.paths import LabPaths
 from labctl.bubble import wires
 from labctl.description.load import load_lab
 from labctl.engine import (
@@ -34,12 +36,10 @@ from labctl.engine.libvirt import LibvirtEngine
 from labctl.engine.libvirt_host import Account, account_of
 from labctl.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
 from labctl.engine.ssh import FOLDER
-from labctl.errors import USAGE, ActionFailed, HostLacks, NotPermitted, UsageError
 from labctl.host import acceleration
 from labctl.host.trial_guest import Bootable, Kind, Trial
 from labctl.image.vm import VmImage
 from labctl.lab import down
-from labctl.paths import LabPaths
 from tests.rig.errors import raises_code
 
 LAB = load_lab("x").with_mode("vm")

@@ -9,12 +9,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import LabPaths
+from labctl.base.run import run
 from labctl.bubble.settings import Settings
 from labctl.engine import hypervisor
-from labctl.errors import ActionFailed
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.paths import LabPaths
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 # Mounts hugetlbfs as a host with systemd does, then sets up the bubble's mounts and prints them.

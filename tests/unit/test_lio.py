@@ -12,12 +12,12 @@ from typing import ClassVar
 
 import pytest
 
-from labctl import run
+from labctl.base import run
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
 from labctl.engine.base import Engine
-from labctl.errors import ActionFailed
 from labctl.guest.scripts import lio_target
 from labctl.lab.options import LabOptions, settled
-from labctl.run import Result
 from labctl.storage import lio_host, lio_kernel, lio_node
 from labctl.storage.lio import Lio
 from labctl.storage.lio_access import AccessPlan, DiskAccess

@@ -6,16 +6,16 @@ import random
 
 import pytest
 
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.packaged import data_file
+from labctl.base.text import Text
 from labctl.description.file.complete import completed
 from labctl.description.file.dotenv import parse
 from labctl.description.file.form import ComposeForm
 from labctl.description.file.interpolation import interpolate
 from labctl.description.file.properties import KNOWN, replaced_values
 from labctl.description.load import load_lab, read_files
-from labctl.errors import BadFile, UsageError
 from labctl.lab.options import LabOptions
-from labctl.packaged import data_file
-from labctl.text import Text
 from tests.rig.errors import raises_code
 
 SHOP = """

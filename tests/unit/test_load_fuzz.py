@@ -11,10 +11,10 @@ import yaml
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from labctl.base.errors import BadFile
+from labctl.base.packaged import data_file
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
-from labctl.errors import BadFile
-from labctl.packaged import data_file
 
 TEXT = data_file("compose.yaml").read_text(encoding="utf-8")
 DEFAULT: dict[str, Any] = yaml.safe_load(TEXT)

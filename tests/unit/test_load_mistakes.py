@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import BAD_FILE, BadFile
+from labctl.base.packaged import data_file
 from labctl.description.load import load_lab, read_files
-from labctl.errors import BAD_FILE, BadFile
-from labctl.packaged import data_file
 
 DEFAULT = data_file("compose.yaml").read_text(encoding="utf-8")
 

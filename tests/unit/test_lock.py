@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import Busy
+from labctl.base.errors import Busy
+from labctl.base.paths import lock_file
 from labctl.lab import lock
-from labctl.paths import lock_file
 
 
 @pytest.fixture(autouse=True)

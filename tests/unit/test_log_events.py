@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.run import run
 from labctl.course import journal
 from labctl.description.load import load_lab
 from labctl.guest import scripts
@@ -27,7 +28,6 @@ from labctl.probe.facts.history import (
     shifted,
 )
 from labctl.probe.gather import request
-from labctl.run import run
 from tests.fakes.engine import FakeEngine
 
 CONTROLLER, SCHEDULER = "pacemaker-controld[1]:  notice: ", "pacemaker-schedulerd[1]:  notice: "

@@ -8,9 +8,9 @@ import messages
 import pytest
 from babel.messages.pofile import read_po
 
+from labctl.base.language import load
+from labctl.base.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
 from labctl.course.bilingual import HANGUL
-from labctl.language import load
-from labctl.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
 
 LABCTL = Path(__file__).parents[2] / "labctl"
 KOREAN = load("ko")

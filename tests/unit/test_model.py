@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from pydantic import ValidationError
 
+from labctl.base.errors import UsageError
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
-from labctl.errors import UsageError
 from tests.rig.errors import raises_code
 
 

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
 from labctl.bubble import start
 from labctl.host import namespaces, processes
-from labctl.run import run, spawn
-from labctl.wait import wait_until
 
 ALL = ("--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation", "private")
 OURS = (sys.executable, "-I", "-S", str(Path(namespaces.__file__).with_name("unshare.py")))
@@ -75,7 +75,7 @@ def test_a_bubble_is_found_whoever_started_it(
     way: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Labs that run since before an upgrade were started by unshare(1)."""
-    from labctl.paths import LabPaths
+    from labctl.base.paths import LabPaths
 
     settings = tmp_path / "lab/conf/bubble.json"
     inner = [sys.executable, "-m", start.MODULE, str(settings)]

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run
 from labctl.cluster import pcs
 from labctl.engine.base import RELEASE_PCSD, WANTS
-from labctl.run import run
 
 SYSTEMCTL = """#!/bin/sh
 case $1 in

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import OK, UsageError
+from labctl.base.paths import LabPaths, lab_paths, state_root
 from labctl.cli.main import run
-from labctl.errors import OK, UsageError
-from labctl.paths import LabPaths, lab_paths, state_root
 from tests.rig.errors import raises_code
 
 

@@ -12,10 +12,10 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from labctl.base.errors import HostLacks
 from labctl.engine.base import Appliance, File
 from labctl.engine.podman import PodmanEngine
 from labctl.engine.podman_api import Api
-from labctl.errors import HostLacks
 from tests.rig.errors import raises_code
 
 

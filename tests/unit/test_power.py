@@ -7,11 +7,11 @@ import threading
 
 import pytest
 
+from labctl.base.errors import FAILED, OK, USAGE, ActionFailed
+from labctl.base.paths import LabPaths
+from labctl.base.wait import wait_until
 from labctl.bubble import switch
 from labctl.cli.main import run
-from labctl.errors import FAILED, OK, USAGE, ActionFailed
-from labctl.paths import LabPaths
-from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 

@@ -7,15 +7,15 @@ from collections.abc import Sequence
 
 import pytest
 
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
+from labctl.base.wait import wait_until
 from labctl.bubble import power
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Settings
 from labctl.cluster import boot_gate
 from labctl.description.load import load_lab
-from labctl.errors import ActionFailed
 from labctl.pacemaker.idle import DC_STATE
-from labctl.run import Result
-from labctl.wait import wait_until
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 

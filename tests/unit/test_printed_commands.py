@@ -14,11 +14,11 @@ import typer.main
 from babel.messages.pofile import read_po
 from typer.exceptions import TyperException
 
+from labctl.base.errors import LabError
+from labctl.base.paths import for_lab
 from labctl.cli.main import app
 from labctl.course import catalog, guide
 from labctl.course.environment import with_lab
-from labctl.errors import LabError
-from labctl.paths import for_lab
 
 LABCTL = Path(__file__).parents[2] / "labctl"
 PARSER = typer.main.get_command(app)

@@ -15,14 +15,14 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.run import Result
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import State
-from labctl.errors import ActionFailed, TimedOut
 from labctl.guest.scripts import probe as script
 from labctl.probe.facts import FORMAT, NodeFacts, ProbeFailure
 from labctl.probe.gather import gather, request, script_source, why_no_outside
-from labctl.run import Result
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 

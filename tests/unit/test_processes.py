@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.paths import LabPaths
+from labctl.base.run import kill_group, spawn
+from labctl.base.wait import wait_until
 from labctl.bubble import start
 from labctl.host import processes
-from labctl.paths import LabPaths
-from labctl.run import kill_group, spawn
-from labctl.wait import wait_until
 
 NAME = "a) Z (b"  # looks like the end of the name in /proc/PID/stat, followed by a zombie's state
 

@@ -8,10 +8,10 @@ import pytest
 from checkouts import check_out
 
 import labctl
-from labctl import revision
+from labctl.base import revision
+from labctl.base.errors import BUG, UsageError
+from labctl.base.run import run
 from labctl.cli import main
-from labctl.errors import BUG, UsageError
-from labctl.run import run
 
 
 def git(directory, *arguments):

@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from labctl.api.logs import UNTIL_END_OF_INPUT
-from labctl.errors import TimedOut
+from labctl.base.errors import TimedOut
+from labctl.base.run import Process, attach, python_module, run, spawn, stream
+from labctl.base.wait import wait_until
 from labctl.guest import scripts
 from labctl.lab.transport import MARKED
-from labctl.run import Process, attach, python_module, run, spawn, stream
-from labctl.wait import wait_until
 
 ROOT = Path(__file__).parents[2]
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.run import run
+from labctl.base.run import run
 from tests.rig.record import Record, durations
 
 ROOT = Path(__file__).parents[2]

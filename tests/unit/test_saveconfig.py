@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.errors import BadFile
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.description.sections import Chap, Disk
-from labctl.errors import BadFile
 from labctl.storage import saveconfig
 
 BLOCKS = "iqn.2023-02.com.example:blocks"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import TimedOut
-from labctl.run import run
+from labctl.base.errors import TimedOut
+from labctl.base.run import run
 from tests.rig.sharing import Share
 
 KILLED_RUN = """

@@ -16,11 +16,14 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.bubble.guard import guard
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
-from labctl.errors import ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
 from labctl.lab import lock, resolved
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Until
@@ -29,9 +32,6 @@ from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
-from labctl.paths import LabPaths, lab_paths
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.errors import raises_code
 
 NAME = "unit"

@@ -10,15 +10,15 @@ from pathlib import Path
 import pytest
 
 from labctl.api.ssh_access import inventory_groups
+from labctl.base.errors import NOT_PERMITTED, OK, USAGE
+from labctl.base.paths import LabPaths
+from labctl.base.run import run as start
 from labctl.bubble.settings import Forward, Settings
 from labctl.cli.main import run
 from labctl.description.load import load_lab
-from labctl.errors import NOT_PERMITTED, OK, USAGE
 from labctl.host import callers
 from labctl.host.callers import caller
 from labctl.lab import bubble, lent_key
-from labctl.paths import LabPaths
-from labctl.run import run as start
 
 KEY = "a key\n"
 PORTS = {"node1": 20016, "node2": 20018}

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base.run import run
+from labctl.base.wait import wait_until
 from labctl.cli.status_pane import OutputFilter
-from labctl.run import run
-from labctl.wait import wait_until
 from tests.rig.status_pane import ROWS
 
 ROOT = Path(__file__).parents[2]

@@ -9,10 +9,12 @@ from typing import Any
 
 import pytest
 
+from labctl.base.errors import ActionFailed, HostLacks, UsageError
+from labctl.base.paths import LabPaths
+from labctl.base.run import Result
 from labctl.bubble import loops
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
-from labctl.errors import ActionFailed, HostLacks, UsageError
 from labctl.guest.initiator import protocol
 from labctl.lab import storage
 from labctl.lab.apply import Context, apply
@@ -20,9 +22,7 @@ from labctl.lab.observe import observe
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
-from labctl.paths import LabPaths
 from labctl.probe.facts import DiskFacts, NodeFacts, StorageFacts
-from labctl.run import Result
 from labctl.storage import cut, disks, lio_host, saveconfig
 from labctl.storage.base import CONFIG, DriverChoice, NodeDisks
 from labctl.storage.choose import choose, choose_for_machines, userspace_lacks

@@ -9,8 +9,8 @@ from html.parser import HTMLParser
 import pytest
 
 from labctl.api.course import teaching
+from labctl.base.context import Context
 from labctl.classroom.handout import render
-from labctl.context import Context
 from labctl.course import catalog, variables
 from tests.rig.errors import raises_code
 

@@ -5,11 +5,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl import Context, Lab, events
+from labctl import Context, Lab
 from labctl.api import temporary
 from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.base import events
+from labctl.base.errors import HostLacks
 from labctl.course import catalog
-from labctl.errors import HostLacks
 from labctl.pytest_plugin.marker import LabRequest
 from labctl.pytest_plugin.provider import OwnLab
 

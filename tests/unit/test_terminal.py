@@ -12,17 +12,17 @@ from typing import Any
 
 import pytest
 
-from labctl import run as real
+from labctl.base import run as real
+from labctl.base.errors import FAILED, OK, USAGE
+from labctl.base.run import Result
 from labctl.cli.main import run
-from labctl.errors import FAILED, OK, USAGE
 from labctl.lab import resolved, transport
-from labctl.run import Result
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 
 
 class Programs:
-    """Plays labctl.run. ssh: whether the machine lets anybody in; shared: a connection is there already."""
+    """Plays labctl.base.run. ssh: whether the machine lets anybody in; shared: a connection is there already."""
 
     def __init__(self, *, ssh: bool, shared: bool = False) -> None:
         self.asked: list[tuple[str, ...]] = []

@@ -12,11 +12,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl import cibfile
+from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.cibfile.elements import FENCE_AGENT
 from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
-from labctl.errors import BadFile, HostLacks, UsageError
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
 from labctl.pacemaker.cib_configuration import CibConfiguration

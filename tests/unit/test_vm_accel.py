@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import Busy, HostLacks
+from labctl.base.errors import Busy, HostLacks
 from labctl.host import acceleration, packages, trial_guest
 from labctl.host.acceleration import Acceleration, detect, remembered
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
 from labctl.host import libvirt_binding, packages
 
 NAMES = ("labctl_trial", "labctl_trialmod")

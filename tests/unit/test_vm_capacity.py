@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
 from labctl.host import capacity
 from labctl.host.capacity import Fit, Guest, Host, fit, read_host, target_guest
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.errors import HostLacks
+from labctl.base.errors import HostLacks
 from labctl.host import acceleration, capacity, packages, vm_needs
 from labctl.host.needs import Finding
 from tests.rig.errors import raises_code

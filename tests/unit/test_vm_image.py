@@ -11,7 +11,8 @@ from pathlib import Path
 import pycdlib
 import pytest
 
-from labctl.errors import BadFile, CommandFailed, HostLacks, LabError, UsageError
+from labctl.base.errors import BadFile, CommandFailed, HostLacks, LabError, UsageError
+from labctl.base.run import run
 from labctl.host.trial_guest import Kind
 from labctl.image import cloud, first_boot, prepare
 from labctl.image.cloud_file import (
@@ -28,7 +29,6 @@ from labctl.image.family import families, sources
 from labctl.image.first_boot import Console, Limits, command, plain
 from labctl.image.store import ImageStore
 from labctl.image.vm import CMDLINE
-from labctl.run import run
 from tests.rig.errors import raises_code
 
 PREPARE = sources() / "images/vm/prepare/prepare"

@@ -9,17 +9,17 @@ from typing import Any, cast
 import pytest
 import tenacity
 
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.run import Result, run
+from labctl.base.wait import pauses
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.state import Member, parse
 from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
-from labctl.errors import ActionFailed, TimedOut
 from labctl.lab.apply import Context
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.pacemaker.idle import IDLE
 from labctl.probe.facts import TargetFacts
-from labctl.run import Result, run
-from labctl.wait import pauses
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
 
@@ -114,7 +114,7 @@ def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() ->
 
 def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
     engine, now = FakeEngine(on=["node1"]), [0.0]
-    monkeypatch.setattr("labctl.deadline.time", SimpleNamespace(monotonic=lambda: now[0]))
+    monkeypatch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now[0]))
 
     def ask(*_):
         if now[0]:

@@ -15,12 +15,12 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from labctl.api import host_user, shell
 from labctl.api.lab import Lab
-from labctl.context import Context
+from labctl.base.context import Context
+from labctl.base.paths import LabPaths
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.lab import lock
 from labctl.lab.channel import HostTerminal
-from labctl.paths import LabPaths
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 from labctl.web import guide, instance, protocol, routes, session, terminals
 from labctl.web.actions import ACTION
 from labctl.web.app import create_app, page_routes

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from labctl.base.run import run
+from labctl.cli.wrapping import cell_len, fold, fold_script, shortened
 from labctl.course import catalog
-from labctl.run import run
-from labctl.wrapping import cell_len, fold, fold_script, shortened
 
 LONG = "pcs resource create vip ocf:heartbeat:IPaddr2 ip=10.0.0.1 meta note='a b c' --group web"
 TRICKY = f"""cat >f <<'EOF' && {LONG}

@@ -11,16 +11,16 @@ from labctl.api.course.environment import connected
 from labctl.api.course.results import Grade
 from labctl.api.course.session import Course
 from labctl.api.result import Check
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.course.check_types import Proof
 from labctl.course.exercise import AlsoRight, Exercise, NearMiss
 from labctl.course.fingerprint import Fingerprint, differences, fingerprint
 from labctl.course.harmless import run_harmless_commands
 from labctl.course.observe import gather_facts
 from labctl.course.steps import run_steps
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 Depth = Literal["solution", "near-misses", "thorough"]
 BOOT_SECONDS: Final = 240.0

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from labctl.api.course import results
+from labctl.base.text import InlineTranslation, Text
 from labctl.checks.result import CheckResult, Status
 from labctl.course import catalog, guide, needs
 from labctl.course.environment import ExerciseEnv
@@ -14,7 +15,6 @@ from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
 from labctl.description.model import Lab
-from labctl.text import InlineTranslation, Text
 
 # The slide's Korean heading, in parentheses at the end of an exercise's `slide`.
 KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from labctl.api.handle import LabHandle
+from labctl.base.errors import BadFile
 from labctl.course import needs
 from labctl.course.environment import ExerciseEnv
 from labctl.course.variables import of_lab
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
 from labctl.engine.timeout_factor import ClusterTimeouts
-from labctl.errors import BadFile
 from labctl.image.family import families, load_family
 from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap

@@ -9,6 +9,8 @@ from labctl.api.course.environment import connected
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
 from labctl.api.handle import LabHandle
+from labctl.base.errors import is_full
+from labctl.base.text import Text
 from labctl.checks.result import Status
 from labctl.course import progress, record
 from labctl.course.exercise import Exercise
@@ -17,8 +19,6 @@ from labctl.course.grade import grade
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.scheduler_checks import ineffective_constraints_on
-from labctl.errors import is_full
-from labctl.text import Text
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:

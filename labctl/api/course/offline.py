@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING
 
 from labctl.api.course import results
 from labctl.api.handle import require_root
-from labctl.context import Context, current
-from labctl.errors import UsageError
-from labctl.language import Code, known
-from labctl.text import Text
+from labctl.base.context import Context, current
+from labctl.base.errors import UsageError
+from labctl.base.language import Code, known
+from labctl.base.text import Text
 
 if TYPE_CHECKING:
+    from labctl.base.yamlfile.mistake import Mistake
     from labctl.course.progress import CourseProgress
-    from labctl.yamlfile.mistake import Mistake
 
 
 def valid_language(name: str) -> Code:

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from labctl.api.handle import LAB_NAME, LabHandle
+from labctl.base.errors import HostLacks, LabError, UsageError
+from labctl.base.paths import LabPaths, lab_paths, labs_root
+from labctl.base.text import Joined, Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.description.model import Lab
-from labctl.errors import HostLacks, LabError, UsageError
 from labctl.lab import resolved
-from labctl.paths import LabPaths, lab_paths, labs_root
-from labctl.text import Joined, Text
 
 
 def states(lab: LabHandle, *, mentioning: str = "") -> Iterator[tuple[LabHandle, CourseProgress]]:

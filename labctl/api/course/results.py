@@ -9,10 +9,10 @@ from typing import Annotated, Literal
 from pydantic import Field, PlainSerializer
 
 from labctl.api.result import CheckReport, Message, Result, internal, optional
+from labctl.base.events import Event
+from labctl.base.language import Code, load
+from labctl.base.text import translate
 from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
-from labctl.events import Event
-from labctl.language import Code, load
-from labctl.text import translate
 
 State = Literal["todo", "open", "done"]
 Status = Literal["passed", "failed", "skipped"]

@@ -7,12 +7,12 @@ from pathlib import Path
 
 from labctl.api.course import other_labs
 from labctl.api.handle import LabHandle
-from labctl.context import Context
+from labctl.base.context import Context
+from labctl.base.errors import LabError, UsageError, is_full
+from labctl.base.text import Text
 from labctl.course import cases, catalog, migration, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
-from labctl.errors import LabError, UsageError, is_full
-from labctl.text import Text
 
 
 def load_record(lab: LabHandle, student: str = "") -> CourseProgress:

@@ -13,13 +13,13 @@ from labctl.api.course.environment import connected, environment_of, refresh_adv
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
 from labctl.api.handle import LabHandle, operation
+from labctl.base.errors import LabError, UsageError
+from labctl.base.text import Text
 from labctl.course import attempt, gradebook, next_exercise, progress, shell_history
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.steps import run_step
 from labctl.course.student import ROOT, path_of
-from labctl.errors import LabError, UsageError
-from labctl.text import Text
 
 
 class Course:

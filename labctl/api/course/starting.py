@@ -8,11 +8,11 @@ from pathlib import Path
 from labctl.api.course import convert, other_labs, results, selection
 from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
+from labctl.base.text import Text
 from labctl.course import attempt, cases, needs, next_exercise, progress
 from labctl.course import student as students
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
-from labctl.text import Text
 
 
 @dataclass(frozen=True)

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from labctl.api.course import results
 from labctl.api.handle import operation
-from labctl.context import Context
+from labctl.base.context import Context
+from labctl.base.paths import lab_paths
 from labctl.course import gradebook, progress, student
 from labctl.course.progress import CourseProgress
 from labctl.lab.down import labs
-from labctl.paths import lab_paths
 
 
 @operation

@@ -11,13 +11,13 @@ from labctl.api.course import convert, results
 from labctl.api.course.environment import printed_variables
 from labctl.api.course.selection import load_catalog
 from labctl.api.result import Message, Result, optional
-from labctl.context import Context, current
+from labctl.base.context import Context, current
+from labctl.base.text import MappedText, Text
 from labctl.course import catalog, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, NEED_VM
 from labctl.course.variables import fill
 from labctl.image.family import load_family
-from labctl.text import MappedText, Text
 
 
 class TimetableEntry(Result):

@@ -8,25 +8,25 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
 
-from labctl import files
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.testing_results import TestedExercise, TestedStep
 from labctl.api.handle import LabHandle, operation
 from labctl.api.logs import logs
 from labctl.api.temporary import TemporaryLab, random_name
-from labctl.context import Context
+from labctl.base import files
+from labctl.base.context import Context
+from labctl.base.errors import Cancelled, LabError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import Fingerprint
 from labctl.description.load import load_lab
 from labctl.description.model import Lab as Description
-from labctl.errors import Cancelled, LabError
 from labctl.host import vm_needs
 from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
-from labctl.paths import DEFAULT_LAB
-from labctl.text import Text
 
 STUDENT: Final = "exercise-test"
 JOURNAL_LINES: Final = 5000  # of each node

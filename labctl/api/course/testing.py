@@ -15,12 +15,12 @@ from labctl.api.course.selection import load_catalog
 from labctl.api.course.tester import ExerciseTester, LabChoice
 from labctl.api.course.testing_results import ExerciseTested, ExerciseTestReport
 from labctl.api.handle import operation
-from labctl.context import Context, current
+from labctl.base.context import Context, current
+from labctl.base.errors import UsageError
+from labctl.base.paths import exercise_tests_root, require_output_path
+from labctl.base.text import Text
 from labctl.course.exercise import Exercise
-from labctl.errors import UsageError
 from labctl.lab.options import Mode, Storage
-from labctl.paths import exercise_tests_root, require_output_path
-from labctl.text import Text
 
 KEEP_JOURNALS_SECONDS: Final = 14 * 24 * 3600
 

@@ -9,10 +9,10 @@ from typing import Literal
 from pydantic import Field
 
 from labctl.api.result import Message, Result
+from labctl.base.events import Event
+from labctl.base.language import Code, load
+from labctl.base.text import Joined, Text, translate
 from labctl.checks.result import CheckResult, Status
-from labctl.events import Event
-from labctl.language import Code, load
-from labctl.text import Joined, Text, translate
 
 
 class TestedStep(Result):

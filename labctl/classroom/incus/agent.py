@@ -12,16 +12,16 @@ from typing import Any
 from pydantic import JsonValue, TypeAdapter
 from starlette.types import Message, Scope
 
-from labctl import events
 from labctl.api.course import students
+from labctl.base import events
+from labctl.base.context import Context
+from labctl.base.errors import LabError
+from labctl.base.paths import state_root
 from labctl.classroom.incus import material
 from labctl.classroom.incus.channel import NORMAL, Channel, Kind, Stream, forward, socket_content
 from labctl.classroom.incus.messages import Failure, Report, Request, Response, Setup, Translated
 from labctl.classroom.local import LocalPage, student_lab
 from labctl.classroom.tasks import Task
-from labctl.context import Context
-from labctl.errors import LabError
-from labctl.paths import state_root
 from labctl.web.calls import call
 from labctl.web.protocol import SUBPROTOCOL
 

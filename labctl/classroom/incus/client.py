@@ -15,13 +15,13 @@ from pathlib import Path
 from typing import Any, Literal
 from urllib.parse import urlencode, urlsplit
 
-from labctl import run
+from labctl.base import run
+from labctl.base.context import cancellation
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, TimedOut
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.classroom.record import IncusSettings
-from labctl.context import cancellation
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, HostLacks, TimedOut
-from labctl.text import Text
-from labctl.wait import wait_until
 
 PROGRAM = "incus"
 FEW = 3

@@ -12,14 +12,14 @@ from pathlib import Path
 from pydantic import JsonValue, ValidationError
 
 from labctl.api.course import students
+from labctl.base.context import Cancellation, Context, cancellation, current
+from labctl.base.errors import ActionFailed, BadFile, LabError, TimedOut
+from labctl.base.run import Process, converse, finish
+from labctl.base.text import ProgressCallback, Text, printable
 from labctl.classroom.incus import material
 from labctl.classroom.incus.channel import Channel, Kind
 from labctl.classroom.incus.messages import Report, Setup
 from labctl.classroom.tasks import LabSpec, Task
-from labctl.context import Cancellation, Context, cancellation, current
-from labctl.errors import ActionFailed, BadFile, LabError, TimedOut
-from labctl.run import Process, converse, finish
-from labctl.text import ProgressCallback, Text, printable
 from labctl.web.calls import call
 
 AGENT_LOG = "/var/log/labctl-agent.log"

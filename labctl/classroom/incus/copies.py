@@ -10,11 +10,11 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 from labctl.classroom.incus.client import Found
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import Copy, Instance, Student
-from labctl.errors import HostLacks
-from labctl.text import Text
 
 SNAPSHOT = "labctl-"
 

@@ -6,18 +6,18 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl import run
 from labctl.api import images
 from labctl.api.course import students
+from labctl.base import run
+from labctl.base.context import current
+from labctl.base.errors import ActionFailed, HostLacks, UsageError
+from labctl.base.text import Text
 from labctl.classroom.incus import source
 from labctl.classroom.incus.client import OWNER_KEY, WORK_SECONDS
 from labctl.classroom.incus.connection import run_task
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import ClassRecord
 from labctl.classroom.tasks import LabSpec, Remove, Start
-from labctl.context import current
-from labctl.errors import ActionFailed, HostLacks, UsageError
-from labctl.text import Text
 
 FAMILY_KEY, SOURCE_KEY = "user.labctl.family", "user.labctl.source"
 UNPACK = "mkdir -p /opt/labctl && tar -x -C /opt/labctl"

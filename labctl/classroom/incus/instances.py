@@ -8,16 +8,16 @@ import math
 import re
 from collections.abc import Mapping
 
-from labctl import run
+from labctl.base import run
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, TimedOut, UsageError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 from labctl.classroom import capacity
 from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Found, Incus
 from labctl.classroom.incus.connection import AGENT, Target
 from labctl.classroom.record import ClassRecord, Student
 from labctl.classroom.tasks import LabSpec
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, TimedOut, UsageError
-from labctl.text import Text
-from labctl.wait import wait_until
 
 BOOT_SECONDS = 300.0
 # The nodes are privileged containers, and their shared disks are loop devices (major number 7).

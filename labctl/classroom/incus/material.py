@@ -9,9 +9,9 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
 from labctl.classroom.tasks import LabSpec
-from labctl.errors import BadFile
-from labctl.text import Text
 
 MAX_BYTES = 8 * 1024 * 1024
 

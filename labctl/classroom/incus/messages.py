@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pydantic import ConfigDict, Field, JsonValue
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.language import load
+from labctl.base.text import InlineTranslation, printable, translate
 from labctl.classroom.record import Model
 from labctl.classroom.tasks import LabSpec
-from labctl.errors import ActionFailed, LabError
-from labctl.language import load
-from labctl.text import InlineTranslation, printable, translate
 
 MAX_TEXT = 4000
 

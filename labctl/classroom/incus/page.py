@@ -15,13 +15,13 @@ from pydantic import ValidationError
 from starlette import requests, responses
 from starlette.types import Receive, Scope, Send
 
+from labctl.base.context import Context
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
 from labctl.classroom.incus.channel import LOST, NORMAL, Kind, Stream, forward, socket_content
 from labctl.classroom.incus.connection import Connection, Target
 from labctl.classroom.incus.messages import Request, Response
-from labctl.context import Context
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, LabError
-from labctl.text import Text
 from labctl.web.calls import call, until_first_ends
 from labctl.web.guard import refuse
 from labctl.web.protocol import CLOSE_ENDED, CLOSE_REFUSED, MAX_SOCKETS, SUBPROTOCOL

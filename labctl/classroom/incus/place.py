@@ -13,6 +13,13 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from labctl.api.course import students as progress
+from labctl.base.context import current
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, Cancelled, LabError
+from labctl.base.paths import class_flag
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.base.wait import wait_until
 from labctl.classroom.incus import copies, image, material, resources, source
 from labctl.classroom.incus.client import STANDALONE, Found, Incus
 from labctl.classroom.incus.connection import Target, run_task
@@ -21,13 +28,6 @@ from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
 from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store, Student
 from labctl.classroom.results import LabState, Outcome
 from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, StartExercise, Task
-from labctl.context import current
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, Cancelled, LabError
-from labctl.paths import class_flag
-from labctl.text import Text
-from labctl.threads import ThreadPool
-from labctl.wait import wait_until
 
 MAX_WORKERS = 64
 LOCK_SECONDS = 3600.0  # the gateway may be copying the instance

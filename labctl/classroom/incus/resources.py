@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from labctl.base.context import current
+from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.text import Text
 from labctl.classroom import capacity
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import ClassRecord
-from labctl.context import current
-from labctl.errors import ActionFailed, HostLacks
-from labctl.text import Text
 
 # Beside the lab (docs/how-to/class-incus.md, "Sizing"). A copy shares no blocks with the image.
 INSTANCE_MEMORY, IMAGE_DISK = 0.2 * capacity.GIB, 2 * capacity.GIB

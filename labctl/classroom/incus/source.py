@@ -10,7 +10,7 @@ from importlib import metadata
 from pathlib import Path
 
 import labctl
-from labctl import packaged
+from labctl.base import packaged
 
 PACKAGE = Path(labctl.__file__).parent
 # Only the gateway serves the page's files. A wheel's data is added like a clone's.

@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from ipaddress import IPv4Address, IPv4Network
 
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
+from labctl.base.yamlfile.tree import Data, keys_at
 from labctl.description.file.form import ComposePart
 from labctl.description.file.own_cib import identity_problems
 from labctl.description.file.ports import PortForm
 from labctl.description.file.properties import wrong_properties
 from labctl.description.sections import MAX_NODES, MIN_NODES
 from labctl.description.values import OPEN_ADDRESS
-from labctl.errors import did_you_mean
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Problem
-from labctl.yamlfile.tree import Data, keys_at
 
 MAX_NETWORKS = 16
 BRIDGE_LETTERS = 12

@@ -12,10 +12,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import Mistake, Where, shown
+from labctl.base.yamlfile.read import read_text
 from labctl.description.file.interpolation import interpolate
-from labctl.text import Text
-from labctl.yamlfile.mistake import Mistake, Where, shown
-from labctl.yamlfile.read import read_text
 
 MAX_BYTES: Final = 64 * 1024
 # A value in quotes may go over several lines; one without ends at a comment, which a space comes before.

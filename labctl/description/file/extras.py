@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from labctl.base.errors import BadFile
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.yamlfile.mistake import bad_file
 from labctl.description.file.dotenv import read_dotenv
 from labctl.description.file.form import BuildForm, ServiceForm
 from labctl.description.file.mounts import EnvFileForm, VolumeForm
 from labctl.description.model import Extras, Volume
-from labctl.errors import BadFile
-from labctl.text import ProgressCallback, Text
-from labctl.yamlfile.mistake import bad_file
 
 NODE_IMAGE: Final = "localhost/labctl/node"
 OF_LAB: Final = ("/dev", "/proc", "/run", "/sys")  # its own, whatever the host has there

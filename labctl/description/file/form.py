@@ -11,6 +11,7 @@ from typing import Annotated, Any, Final
 
 from pydantic import BeforeValidator, ConfigDict, Field
 
+from labctl.base.text import Text
 from labctl.description.file.compose_section import ComposeSection, words
 from labctl.description.file.mounts import EnvFiles, Environment, Sysctls, Volumes
 from labctl.description.file.ports import Published
@@ -33,7 +34,6 @@ from labctl.description.values import (
     Subnet,
     Votes,
 )
-from labctl.text import Text
 
 # Keys of the specification that would change what a node is; ignoring them would mislead.
 REFUSED: Final = dict.fromkeys(

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from labctl.text import Text
+from labctl.base.text import Text
 
 MAX_DEPTH: Final = 8
 _NAME: Final = r"[A-Za-z_][A-Za-z0-9_]*"

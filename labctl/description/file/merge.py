@@ -12,10 +12,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Final
 
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake
+from labctl.base.yamlfile.tree import Data, Entry, Item
 from labctl.description.file.ports import LOCAL, as_long
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake
-from labctl.yamlfile.tree import Data, Entry, Item
 
 # By their path without the names of services and networks.
 REPLACED: Final = ("services.command", "services.entrypoint", "services.healthcheck.test")

@@ -8,10 +8,10 @@ from typing import Annotated, Final, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
+from labctl.base.text import Text
 from labctl.description.file.compose_section import ComposeSection
 from labctl.description.file.compose_section import words as keys
 from labctl.description.values import Flag, HostPath
-from labctl.text import Text
 
 Kind = Literal["bind", "volume", "tmpfs"]
 # A path, with its options behind it; Windows' own paths make no sense here.

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv4Network
 
-from labctl.yamlfile.edit import at, keys, put
-from labctl.yamlfile.tree import Item
+from labctl.base.yamlfile.edit import at, keys, put
+from labctl.base.yamlfile.tree import Item
 
 
 def without_outdated(root: Item) -> Item:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from labctl.errors import UsageError
-from labctl.text import Text
-from labctl.yamlfile.edit import at, keys, put
-from labctl.yamlfile.tree import Item
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+from labctl.base.yamlfile.edit import at, keys, put
+from labctl.base.yamlfile.tree import Item
 
 
 def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:

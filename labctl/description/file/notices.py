@@ -6,6 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, shown
+from labctl.base.yamlfile.tree import Item
 from labctl.description.file.compose_section import ComposeSection
 from labctl.description.file.form import (
     AttachmentForm,
@@ -17,9 +20,6 @@ from labctl.description.file.form import (
 )
 from labctl.description.file.ports import LOCAL
 from labctl.description.file.properties import PLACE, replaced_values, unknown_properties
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, shown
-from labctl.yamlfile.tree import Item
 
 EACH: Final = "*"
 # Where each form is, by its key path; EACH stands for any name or position.

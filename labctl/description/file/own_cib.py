@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from labctl import cibfile
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import Problem
 from labctl.description.file.form import ComposePart, ServiceForm
 from labctl.description.model import Lab
-from labctl.errors import BadFile
 from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.text import Text
-from labctl.yamlfile.mistake import Problem
 
 
 def identity_problems(form: ComposePart) -> Iterator[Problem]:

@@ -7,9 +7,9 @@ from typing import Annotated, Final, Literal
 
 from pydantic import BeforeValidator, model_validator
 
+from labctl.base.text import Text
 from labctl.description.file.compose_section import ComposeSection, words
 from labctl.description.values import ANY_PORTS, Port
-from labctl.text import Text
 
 LOCAL: Final = "127.0.0.1"
 

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from difflib import get_close_matches
 from typing import Final
 
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.description.file.compose_section import words
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Problem
 
 PLACE: Final = ("x-lab", "cluster", "properties")
 # A name this near to a known one is a slip; another one may be of a newer Pacemaker, or a script's own.

@@ -7,8 +7,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
+from labctl.base.yamlfile.mistake import Mistake
 from labctl.description.file.dotenv import read_dotenv
-from labctl.yamlfile.mistake import Mistake
 
 # How ./lab hands over what a file asks for, when sudo has dropped it.
 HANDED: Final = "LABCTL_FILE_"

@@ -12,9 +12,11 @@ import json
 from dataclasses import asdict, replace
 from pathlib import Path
 
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.errors import ActionFailed, LabError
 from labctl.faults import active, names_of
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
@@ -32,8 +34,6 @@ from labctl.lab.snapshots.snapshot import (
     new_name,
     remove_incomplete,
 )
-from labctl.paths import LabPaths, lab_flag
-from labctl.text import ProgressCallback, Text
 
 # The snapshot that `up` takes of a new lab, for each value of --until.
 INITIAL_SNAPSHOTS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}

@@ -16,11 +16,11 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.deadline import Deadline
-from labctl.errors import ActionFailed, HostLacks, is_full
-from labctl.run import run
-from labctl.text import Text
-from labctl.wait import wait_until
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, is_full
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
 
 COPY_SECONDS = 1800.0
 SYNC_SECONDS = 60.0

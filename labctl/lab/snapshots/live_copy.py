@@ -7,18 +7,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
 from labctl.cluster.state import Member
-from labctl.deadline import scaled
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
-from labctl.errors import ActionFailed, LabError
 from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
-from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2

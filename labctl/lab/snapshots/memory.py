@@ -14,14 +14,14 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import TypeVar
 
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import ThreadPool
 from labctl.engine.base import Engine, State
 from labctl.engine.libvirt import LibvirtEngine
-from labctl.errors import LabError
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
-from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
-from labctl.threads import ThreadPool
 
 MEMORY = "memory"  # directory in a snapshot, with one file per running VM
 CLOCK_SECONDS = 20.0

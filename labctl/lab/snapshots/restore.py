@@ -10,13 +10,16 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import BadFile, HostLacks, UsageError
+from labctl.base.paths import LabPaths, image_store
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
-from labctl.deadline import Deadline, scaled
 from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
-from labctl.errors import BadFile, HostLacks, UsageError
 from labctl.image.store import ImageStore
 from labctl.lab import lock, machines, resolved
 from labctl.lab.engine import engine_of
@@ -27,9 +30,6 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
-from labctl.paths import LabPaths, image_store
-from labctl.text import Joined, Text
-from labctl.wait import wait_until
 
 QUORUM_SECONDS = 90.0
 PODMAN_SECONDS = 60.0

@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import labctl
-from labctl.errors import BadFile, UsageError, did_you_mean
+from labctl.base.errors import BadFile, UsageError, did_you_mean
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
 from labctl.lab import lock
 from labctl.lab.snapshots import copying, swap
-from labctl.paths import LabPaths
-from labctl.text import ProgressCallback, Text
 
 FORMAT = 1  # increase it if older snapshots can no longer be restored
 NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,62}")

@@ -6,9 +6,11 @@ snapshot. Later resets restore it.
 
 from __future__ import annotations
 
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.errors import BadFile, UsageError
 from labctl.lab import lock, machines, resolved
 from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
@@ -17,8 +19,6 @@ from labctl.lab.snapshots import copying, snapshot, swap
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up_locked
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 STARTS = {"nodes": Until.NODES, "cluster": Until.CLUSTER, "fresh": Until.ALL}
 

@@ -12,13 +12,13 @@ import time
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from labctl import files
-from labctl.errors import ActionFailed, is_full
+from labctl.base import files
+from labctl.base.errors import ActionFailed, is_full
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
 from labctl.lab.down import end_processes
 from labctl.lab.snapshots import copying
 from labctl.lab.snapshots.copying import remove_tree
-from labctl.paths import LabPaths
-from labctl.text import Text
 
 # Runtime state, logs and this module's own files: never part of a snapshot, and never replaced.
 EXCLUDED = frozenset(

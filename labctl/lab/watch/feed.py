@@ -15,18 +15,18 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from labctl.context import Cancellation, Interrupted, current
-from labctl.deadline import Deadline, scaled
+from labctl.base.context import Cancellation, Interrupted, current
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import LabError
+from labctl.base.threads import ThreadPool
 from labctl.engine.base import Engine
 from labctl.engine.podman_exec import Frames
-from labctl.errors import LabError
 from labctl.guest import scripts
 from labctl.lab.channel import Channel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
 from labctl.probe.facts.history import EVENT_MARKERS, TRANSITION_MARKERS
-from labctl.threads import ThreadPool
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec

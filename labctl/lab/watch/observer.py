@@ -8,12 +8,13 @@ from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from labctl.base.deadline import scaled
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.checks.partitions import Partition, partitions
 from labctl.checks.roster import Roster, rosters_from
-from labctl.deadline import scaled
 from labctl.engine.base import Engine, Machine, State
-from labctl.errors import LabError
 from labctl.faults import record
 from labctl.faults.registry import KINDS
 from labctl.host import processes
@@ -24,7 +25,6 @@ from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed, NodeReport
 from labctl.lab.watch.journal import ReportedJournals
-from labctl.paths import LabPaths
 from labctl.probe.facts import LogEvent
 from labctl.storage.base import TARGET
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from labctl.text import Text
+from labctl.base.text import Text
 
 
 @dataclass(frozen=True)

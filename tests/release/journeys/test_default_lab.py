@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
-from labctl.errors import FAILED, INTERRUPTED, USAGE
-from labctl.wait import wait_until
+from labctl.base.errors import FAILED, INTERRUPTED, USAGE
+from labctl.base.wait import wait_until
 from tests.rig.classroom import free_port
 from tests.rig.docs import page
 from tests.rig.driver import ALL, FQDN, ROOT, TIMEOUT, refused

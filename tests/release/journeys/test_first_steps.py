@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from labctl import revision
+from labctl.base import revision
 from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.tiny_images import empty_state

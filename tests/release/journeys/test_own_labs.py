@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.errors import BAD_FILE, FAILED
+from labctl.base.errors import BAD_FILE, FAILED
 from tests.rig.docs import page
 from tests.rig.driver import dos
 from tests.rig.user import failed

@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from labctl.errors import FAILED
+from labctl.base.errors import FAILED
 from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.user import failed

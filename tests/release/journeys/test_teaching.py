@@ -13,9 +13,9 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from labctl.errors import FAILED, USAGE
-from labctl.run import hung_up, within
-from labctl.wait import wait_until
+from labctl.base.errors import FAILED, USAGE
+from labctl.base.run import hung_up, within
+from labctl.base.wait import wait_until
 from tests.rig.classroom import EXERCISE, forget, steps, write_class
 from tests.rig.docs import page
 from tests.rig.driver import ALL, TIMEOUT, refused

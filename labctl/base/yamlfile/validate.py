@@ -11,11 +11,11 @@ from typing import Any, Final, TypeVar
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from labctl.errors import did_you_mean, nearest
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake, bad_file
-from labctl.yamlfile.read import read_tree
-from labctl.yamlfile.tree import Data, Item, keys_at, value_at
+from labctl.base.errors import did_you_mean, nearest
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, bad_file
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Data, Item, keys_at, value_at
 
 M = TypeVar("M", bound=BaseModel)
 

@@ -8,10 +8,10 @@ from contextlib import suppress
 from pathlib import Path
 
 import labctl
-from labctl.errors import LabError
-from labctl.run import run
+from labctl.base.errors import LabError
+from labctl.base.run import run
 
-PACKAGE = Path(__file__).resolve().parent
+PACKAGE = Path(__file__).resolve().parents[1]
 STAMP = "data/commit"  # in the package; written by ci/build_hook.py
 DIGITS = 12
 GIT_SECONDS = 10.0

@@ -9,8 +9,8 @@ from typing import Annotated, Any
 
 from pydantic import BaseModel, ConfigDict, Field, PlainSerializer, SerializationInfo, WrapValidator
 
-from labctl.language import Code, load
-from labctl.text import ENGLISH, Text, translate
+from labctl.base.language import Code, load
+from labctl.base.text import ENGLISH, Text, translate
 
 
 def _keep_text(value: Any, validate: Any) -> Any:

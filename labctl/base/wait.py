@@ -7,10 +7,10 @@ from typing import TypeVar, cast
 
 import tenacity
 
-from labctl.context import cancellation
-from labctl.deadline import Deadline
-from labctl.errors import TimedOut
-from labctl.text import Text
+from labctl.base.context import cancellation
+from labctl.base.deadline import Deadline
+from labctl.base.errors import TimedOut
+from labctl.base.text import Text
 
 T = TypeVar("T")
 

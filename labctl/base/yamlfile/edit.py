@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from labctl.yamlfile.tree import Entry, Item
+from labctl.base.yamlfile.tree import Entry, Item
 
 
 def at(item: Item, *path: str) -> Item | None:

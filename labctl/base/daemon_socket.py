@@ -9,8 +9,8 @@ from pathlib import Path
 from socketserver import StreamRequestHandler, ThreadingUnixStreamServer
 from typing import TypeVar
 
-from labctl.errors import ActionFailed
-from labctl.paths import LabPaths, lab_flag
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import LabPaths, lab_flag
 
 T = TypeVar("T")
 

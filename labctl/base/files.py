@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import IO
 
-from labctl.deadline import Deadline
-from labctl.text import Text
+from labctl.base.deadline import Deadline
+from labctl.base.text import Text
 
 WRITE_SECONDS = 60.0
 
@@ -34,7 +34,7 @@ def locked(
         return file >= 0
 
     if not taken():
-        from labctl.wait import wait_until  # slow to import, and rarely needed
+        from labctl.base.wait import wait_until  # slow to import, and rarely needed
 
         on_wait()
         wait_until(what, taken, timeout=Deadline.fixed(timeout), every=0.05)

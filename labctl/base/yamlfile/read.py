@@ -10,9 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from labctl.text import Text
-from labctl.yamlfile.mistake import Mistake, Where
-from labctl.yamlfile.tree import Item, parse
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import Mistake, Where
+from labctl.base.yamlfile.tree import Item, parse
 
 MAX_BYTES: Final = 1024 * 1024
 
@@ -22,7 +22,7 @@ def read_tree(
 ) -> tuple[Item | None, list[Mistake]]:
     """The mapping that a file is, None when it cannot be read, and all errors in it.
 
-    most: bytes of the file.  fill: see labctl.yamlfile.tree.parse.
+    most: bytes of the file.  fill: see labctl.base.yamlfile.tree.parse.
     """
     text, wrong = read_text(path, most=most)
     if text is None:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from labctl.errors import HostLacks
-from labctl.text import Text
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
 
 NAMES: Final = ("compose.yaml", "Containerfile.node", "images", "docs/reference/errata.md")
 
-_PACKAGE: Final = Path(__file__).resolve().parent
+_PACKAGE: Final = Path(__file__).resolve().parents[1]
 
 
 def data_file(name: str) -> Path:

@@ -21,9 +21,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from labctl.context import cancellation, current
-from labctl.errors import CommandFailed, HostLacks, TimedOut
-from labctl.text import ProgressCallback, Text
+from labctl.base.context import cancellation, current
+from labctl.base.errors import CommandFailed, HostLacks, TimedOut
+from labctl.base.text import ProgressCallback, Text
 
 log = logging.getLogger(__name__)
 

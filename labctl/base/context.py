@@ -14,10 +14,10 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from labctl import events
-from labctl.errors import Cancelled
-from labctl.language import Code, load
-from labctl.text import Measured, Text, translate
+from labctl.base import events
+from labctl.base.errors import Cancelled
+from labctl.base.language import Code, load
+from labctl.base.text import Measured, Text, translate
 
 
 class Interrupted(KeyboardInterrupt):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from labctl.errors import BadFile
-from labctl.text import Joined, Text
+from labctl.base.errors import BadFile
+from labctl.base.text import Joined, Text
 
 KeyPath = tuple[str | int, ...]
 Problem = tuple[KeyPath, str, str]

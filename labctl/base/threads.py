@@ -9,7 +9,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, ParamSpec, TypeVar
 
-from labctl.context import ACTIVE, Cancellation, cancellation, current
+from labctl.base.context import ACTIVE, Cancellation, cancellation, current
 
 P = ParamSpec("P")
 T = TypeVar("T")

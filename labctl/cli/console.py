@@ -19,11 +19,11 @@ from typing import TYPE_CHECKING, Any
 
 from rich.cells import cell_len
 
-from labctl import events
-from labctl import text as texts
-from labctl.errors import LabError
-from labctl.text import ENGLISH, Joined, Language, Measured, Text
-from labctl.wrapping import fold, fold_script, shortened
+from labctl.base import events
+from labctl.base import text as texts
+from labctl.base.errors import LabError
+from labctl.base.text import ENGLISH, Joined, Language, Measured, Text
+from labctl.cli.wrapping import fold, fold_script, shortened
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -64,13 +64,13 @@ def translate(text: str) -> str:
 
 
 def _out() -> Console:
-    from labctl.streams import OUT
+    from labctl.cli.streams import OUT
 
     return OUT
 
 
 def _err() -> Console:
-    from labctl.streams import ERR
+    from labctl.cli.streams import ERR
 
     return ERR
 

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import platformdirs
 
-from labctl.context import current
-from labctl.errors import UsageError
-from labctl.text import Text
+from labctl.base.context import current
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 
 SOCKET_PATH_MAX = 107
 DEFAULT_LAB = "default"

@@ -8,11 +8,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, Literal
 
-from labctl.text import ENGLISH, Language
+from labctl.base.text import ENGLISH, Language
 
 Code = Literal["en", "ko"]
 CODES: Final[tuple[Code, ...]] = ("en", "ko")
-LOCALE: Final = Path(__file__).parent / "locale"
+LOCALE: Final = Path(__file__).parents[1] / "locale"
 
 
 @functools.cache

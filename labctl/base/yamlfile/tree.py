@@ -13,8 +13,8 @@ from typing import Any, Final, NoReturn
 
 import yaml
 
-from labctl.text import Text
-from labctl.yamlfile.mistake import KeyPath, Mistake, Problem, Where, shown
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem, Where, shown
 
 MAX_DEPTH: Final = 32
 MAX_ITEMS: Final = 5_000

@@ -22,12 +22,13 @@ from xml.etree import ElementTree as ET
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from labctl import Context, Lab, LabError, cibfile
+from labctl import Context, Lab, LabError
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.api.twin import ImportResult, import_cluster
-from labctl.cibfile.elements import FENCE_AGENT
 from labctl.image.sandbox import Sandbox
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT
 
 SECONDS = 600.0
 LAB = "corpus-twin"

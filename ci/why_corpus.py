@@ -34,9 +34,9 @@ from labctl.explain.answer import Account
 from labctl.explain.saved import SavedCluster
 from labctl.explain.search import Goal, Trial
 from labctl.image.sandbox import Sandbox
-from labctl.probe.facts import PROMOTED
-from labctl.probe.facts.cluster import STARTED
-from labctl.scheduler.simulation import SIMULATE
+from labctl.pacemaker.cib.parsing import PROMOTED
+from labctl.pacemaker.scheduler.simulation import SIMULATE
+from labctl.pacemaker.status import STARTED
 
 SECONDS = 900.0
 WANTED_SHARE = 0.98

@@ -19,8 +19,8 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.cluster.removal import removal_command
 from labctl.pacemaker.commands import COROSYNC_TOOLS
-from labctl.probe.facts.cluster import FailedAction
-from labctl.probe.facts.corosync import parse_corosync
+from labctl.pacemaker.corosync_status import parse_corosync
+from labctl.pacemaker.status import FailedAction
 
 # Timeouts, before the engine's timeout factor is applied.
 COMMAND_SECONDS: Final = 60.0

@@ -16,13 +16,12 @@ from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
 from labctl.base.errors import LabError
 from labctl.engine.base import Engine
-from labctl.pacemaker.cib_configuration import PARAMETERS, PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib_status import OperationRecord, node_records
+from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.parsing import PROMOTED, parse
+from labctl.pacemaker.cib.status import OperationRecord, node_records
 from labctl.pacemaker.commands import CRM_MON_SHELL
-from labctl.probe.facts import ClusterView, Resource, parse_crm_mon
-from labctl.probe.facts.cluster import FailedAction
-from labctl.probe.facts.elements import PROMOTED, parse
-from labctl.scheduler.decision import parse_changes
+from labctl.pacemaker.scheduler.decision import parse_changes
+from labctl.pacemaker.status import ClusterView, FailedAction, Resource, parse_crm_mon
 
 QUERY_SECONDS: Final = 15.0
 PENDING: Final = -1  # the call id of an unfinished action

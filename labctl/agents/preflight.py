@@ -12,7 +12,7 @@ from labctl.base.text import Text
 from labctl.checks.result import in_node
 from labctl.description.model import Lab
 from labctl.engine.base import Engine
-from labctl.probe.facts import ClusterView
+from labctl.pacemaker.status import ClusterView
 
 MIN_NODES = 2  # the test moves the resource
 

@@ -14,8 +14,8 @@ from xml.etree import ElementTree as ET
 from labctl.agents.metadata import MetaData
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.cibfile.elements import Agent, is_true
-from labctl.pacemaker.cib_building import option_set, primitive
+from labctl.pacemaker.cib.building import option_set, primitive
+from labctl.pacemaker.cib.elements import Agent, is_true
 
 ID: Final = "labctl-agent-test"
 CLONE_ID: Final = f"{ID}-clone"

@@ -12,7 +12,7 @@ from labctl.agents.standalone import refuse, repeat_failed
 from labctl.agents.steps import Outcome, Skipped, Steps
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
-from labctl.probe.facts import Resource
+from labctl.pacemaker.status import Resource
 
 
 @dataclass

@@ -25,7 +25,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, Text
 from labctl.bubble.switch import switch
-from labctl.probe.facts import Resource
+from labctl.pacemaker.status import Resource
 
 NOTICE_SECONDS: Final = 15.0  # several monitor intervals; the monitor's timeout is added
 

@@ -9,7 +9,7 @@ from pydantic import Field
 
 from labctl.api.result import Message, Result
 from labctl.checks.timeline import sentence
-from labctl.probe.facts import LogEvent
+from labctl.pacemaker.log_events import LogEvent
 
 HISTORY_SECONDS = 6 * 3600.0  # half a day of a course
 

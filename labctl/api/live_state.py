@@ -16,7 +16,8 @@ from labctl.faults.record import ActiveFault
 from labctl.lab.status import LabState, machine_state, member_state
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
-from labctl.probe.facts import Corosync, Resource
+from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.status import Resource
 from labctl.storage.base import NONE, PORT
 from labctl.storage.saveconfig import stable_path
 

@@ -8,15 +8,15 @@ from pathlib import Path
 
 from pydantic import Field
 
-from labctl import cibfile
 from labctl.api.families import valid_family
 from labctl.api.handle import operation
 from labctl.api.result import Result
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.base.context import Context
-from labctl.cibfile import schema
 from labctl.host.callers import caller_account
 from labctl.image.family import AUTO
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib import schema
 from labctl.twin import output as twin_output
 from labctl.twin.convert import checked, convert
 from labctl.twin.lab_file import CIB_NAME

@@ -22,7 +22,8 @@ from labctl.checks.roster import Roster, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine, State
-from labctl.probe.facts import ClusterView, Membership
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView
 
 T = TypeVar("T")
 DEFAULT_SECONDS = 120.0

@@ -18,7 +18,7 @@ from labctl.cluster.pcs import await_pcsd
 from labctl.description.model import NodeSpec
 from labctl.lab.observe import current_rosters
 from labctl.pacemaker.idle import is_idle
-from labctl.probe.facts import ClusterView, Resource
+from labctl.pacemaker.status import ClusterView, Resource
 
 ResourceState = Literal["started", "promoted", "stopped"]
 NodeState = Literal["online", "standby", "offline", "booted"]

@@ -18,9 +18,9 @@ from labctl.engine.base import Engine, State
 from labctl.explain.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
+from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.scheduler.simulation import live_cib
 from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
-from labctl.probe.facts.elements import parse
-from labctl.scheduler.simulation import live_cib
 
 __all__ = ["Explanation", "why"]
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl import cibfile
 from labctl.api.handle import operation
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
@@ -13,6 +12,7 @@ from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.explain.saved import SavedCluster
 from labctl.image.family import AUTO
+from labctl.pacemaker import cibfile
 
 
 @operation

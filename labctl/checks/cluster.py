@@ -11,7 +11,8 @@ from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster, rosters
 from labctl.description.model import Lab
-from labctl.probe.facts import ClusterNode, ClusterView, Facts, NodeFacts, authoritative_node
+from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
+from labctl.probe.facts import Facts, NodeFacts
 
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 

@@ -1,6 +1,6 @@
 """Divides a cluster's history into failovers, and each of those into phases. Pure: no I/O.
 
-Besides the kinds of labctl.probe.facts.history, events may be the host's (fault, healed, power-off, power-on,
+Besides the kinds of labctl.pacemaker.log_events, events may be the host's (fault, healed, power-off, power-on,
 frozen, thawed) and those of the DC's controller (busy, idle).
 """
 
@@ -16,7 +16,7 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
 from labctl.checks.timeline import sentence
-from labctl.probe.facts import LogEvent
+from labctl.pacemaker.log_events import LogEvent
 
 PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
 CAUSES = frozenset({"fault", "power-off", "frozen"})

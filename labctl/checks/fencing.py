@@ -22,15 +22,9 @@ from labctl.checks.result import (
     skipped,
 )
 from labctl.checks.roster import Entry, Roster
-from labctl.probe.facts import (
-    ClusterView,
-    Facts,
-    FenceDevice,
-    FenceSetup,
-    NodeFacts,
-    Resource,
-    is_fencing_on,
-)
+from labctl.pacemaker.cib.policy import FenceDevice, FenceSetup, is_fencing_on
+from labctl.pacemaker.status import ClusterView, Resource
+from labctl.probe.facts import Facts, NodeFacts
 
 WITHOUT = Text("Fencing is disabled in the lab file.")
 NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")

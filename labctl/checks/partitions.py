@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from labctl.checks.roster import Roster
-from labctl.probe.facts import ClusterView, Membership, authoritative_node
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView, authoritative_node
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,9 @@ from dataclasses import dataclass
 
 from labctl.base.text import Joined, Text
 from labctl.checks.resource_state import is_held, names_of, short, where
-from labctl.probe.facts import INFINITY, ClusterNode, ClusterPolicy, ClusterView, Resource
+from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.status import ClusterNode, ClusterView, Resource
 
 # An agent's answers that bar a resource from every node (Pacemaker Explained, "How OCF return codes are
 # interpreted": fatal errors). Pacemaker 3 capitalises them.

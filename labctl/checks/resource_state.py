@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from labctl.probe.facts import PROMOTED, UNPROMOTED, ClusterPolicy, ClusterView, Resource
+from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.status import ClusterView, Resource
 
 
 def short(host: str) -> str:

@@ -13,7 +13,9 @@ from typing import Literal
 
 from labctl.description.model import Lab, NodeSpec
 from labctl.pacemaker.corosync_conf import NodelistEntry
-from labctl.probe.facts import ClusterView, Facts, Membership, NodeFacts, authoritative_node
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView, authoritative_node
+from labctl.probe.facts import Facts, NodeFacts
 
 Kind = Literal["member", "remote", "guest"]
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from labctl.base.text import Text
 from labctl.checks.resource_state import short
-from labctl.probe.facts import OF_NODES, LogEvent
+from labctl.pacemaker.log_events import OF_NODES, LogEvent
 
 # Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
 REASONS = {

@@ -9,8 +9,8 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.cluster import state
 from labctl.engine.base import Engine, Node, State
+from labctl.pacemaker.corosync_status import member_states
 from labctl.pacemaker.idle import dc_is_busy
-from labctl.probe.facts.corosync import member_states
 
 log = logging.getLogger(__name__)
 

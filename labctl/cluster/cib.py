@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Agent, parse_xml
 from labctl.description.model import Lab, NodeSpec
-from labctl.pacemaker.cib_building import child, option_set, primitive, rule_location
+from labctl.pacemaker.cib.building import child, option_set, primitive, rule_location
+from labctl.pacemaker.cib.elements import Agent, parse_xml
 
 MONITOR = "60s"  # what pcs gives a fence device
 # Above this load average Pacemaker runs fewer actions at a time (pacemaker-controld(7)). A container reads

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
 from labctl.cluster.cib import AWAITING, cluster_properties
 from labctl.description.model import Lab
-from labctl.pacemaker.cib_configuration import PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib_status import RUNNING_PROMOTED, node_records
+from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
+from labctl.pacemaker.cib.status import RUNNING_PROMOTED, node_records
 
 # Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
 OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")

@@ -11,13 +11,13 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
-from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.cluster.cib import remote_fence_device
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Node
-from labctl.pacemaker.cib_building import primitive, rule_location
-from labctl.probe.facts import parse_cib, parse_configuration
-from labctl.probe.facts.elements import read_configuration
+from labctl.pacemaker.cib.building import primitive, rule_location
+from labctl.pacemaker.cib.elements import REMOTE_AGENT
+from labctl.pacemaker.cib.parsing import read_configuration
+from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 
 UNIT = "pacemaker_remote.service"
 KEY = "/etc/pacemaker/authkey"

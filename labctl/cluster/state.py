@@ -14,14 +14,9 @@ from labctl.base.text import Text
 from labctl.engine.base import Engine, Node, State
 from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
-from labctl.probe.facts import (
-    ClusterView,
-    Membership,
-    NodeFacts,
-    parse_connections,
-    parse_crm_mon,
-    parse_hosts,
-)
+from labctl.pacemaker.membership import Membership, parse_connections, parse_hosts
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
+from labctl.probe.facts import NodeFacts
 
 ASK_TIMEOUT = 15.0
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")

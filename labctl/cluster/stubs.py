@@ -5,11 +5,11 @@ from __future__ import annotations
 import functools
 import re
 
-from labctl.cibfile.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
 from labctl.description.model import Lab
 from labctl.engine.base import File
 from labctl.guest import scripts
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
 
 PROVIDER = f"/usr/lib/ocf/resource.d/{STUB_PROVIDER}"
 BODY = "/usr/lib/labctl/stub-agent.sh"

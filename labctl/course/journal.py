@@ -21,7 +21,7 @@ from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.pacemaker.commands import JOURNAL
-from labctl.probe.facts.history import (
+from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
     OF_NODES,
     PLACEMENT_MARKERS,

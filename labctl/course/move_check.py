@@ -15,9 +15,9 @@ from labctl.course.resource_names import resource_of
 from labctl.engine.base import Node
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
-from labctl.probe.facts import parse_crm_mon
-from labctl.scheduler.simulation import live_cib, simulate
-from labctl.scheduler.what_if import FAILURES, forget
+from labctl.pacemaker.scheduler.simulation import live_cib, simulate
+from labctl.pacemaker.scheduler.what_if import FAILURES, forget
+from labctl.pacemaker.status import parse_crm_mon
 
 SECONDS = 15.0
 # The standby lasts only until the next boot, in case labctl is killed. The loop waits for the scheduler to

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
 
 PRIMITIVES = ("primitive",)  # has operations, and can fail
 

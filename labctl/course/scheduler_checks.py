@@ -13,15 +13,15 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
-from labctl.cibfile import elements
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.engine.base import Node
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.pacemaker.constraints import named_nodes
-from labctl.scheduler.simulation import Simulation, live_cib, simulate
-from labctl.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
+from labctl.pacemaker.cib import elements
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.constraints import named_nodes
+from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
+from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: Node) -> list[str]:

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
 from labctl.drills.watchlist import Watchlist, primitives, promoted_key
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.probe.facts.elements import read_configuration
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.parsing import read_configuration
 
 Evidence = Mapping[str, tuple[str, str]]
 ADDRESSES = frozenset({"IPaddr", "IPaddr2"})

@@ -11,7 +11,7 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Result
 from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap, View, overlaps
 from labctl.drills.watchlist import Watchlist, promoted_key, resource_of
-from labctl.probe.facts import Clone
+from labctl.pacemaker.cib.clones import Clone
 
 LAG_SECONDS = 0.5  # by which one node's copy of the CIB may be behind another's
 REJOIN_SECONDS = 2.0  # in which a returning Pacemaker may have acted before it was first sampled

@@ -21,7 +21,7 @@ from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.lab.observe import current_rosters
 from labctl.pacemaker.commands import CRM_MON
-from labctl.probe.facts import ClusterView, parse_crm_mon
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 COMMAND_SECONDS = 60.0
 STOP_SECONDS = 180.0  # cluster services stop their resources first

@@ -23,7 +23,7 @@ from labctl.drills.trace_reader import TraceReader
 from labctl.drills.verdict import DrillOutcome
 from labctl.drills.watchlist import Watchlist, resource_of, watchlist_of
 from labctl.drills.workload import Workload, in_caller_environment
-from labctl.probe.facts import primitive_of
+from labctl.pacemaker.cib.clones import primitive_of
 
 FORM_SECONDS = 120.0  # for the service to start
 ANSWER_SECONDS = 30.0  # a service may be ready later than its agent reports

@@ -8,13 +8,13 @@ from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true, score
-from labctl.pacemaker import constraints
-from labctl.pacemaker.cib_configuration import CLONES, META, PARAMETERS, CibConfiguration, CibOptions, CibPair
-from labctl.pacemaker.cib_status import NodeRecord, node_records, rule_attributes
-from labctl.probe.facts import ClusterView, Resource
-from labctl.probe.facts.clones import primitive_of
-from labctl.scheduler.placement import Placement
+from labctl.pacemaker.cib import constraints
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import CLONES, META, PARAMETERS, CibConfiguration, CibOptions, CibPair
+from labctl.pacemaker.cib.elements import is_true, score
+from labctl.pacemaker.cib.status import NodeRecord, node_records, rule_attributes
+from labctl.pacemaker.scheduler.placement import Placement
+from labctl.pacemaker.status import ClusterView, Resource
 
 
 class Cluster:

@@ -7,15 +7,16 @@ from dataclasses import replace
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.cibfile.schema import Runner
 from labctl.explain.answer import Effect, Finding
 from labctl.explain.cluster import Cluster
 from labctl.explain.search import Goal, Search, Trial
 from labctl.explain.suspect import Suspect, without
 from labctl.explain.suspects import Suspects
-from labctl.probe.facts import ClusterView, Scores
-from labctl.scheduler.decision import Change, Decision, placements
-from labctl.scheduler.placement import Placement
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.decision import Change, Decision, placements
+from labctl.pacemaker.scheduler.placement import Placement
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import ClusterView
 
 BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored in the node's small /run
 

@@ -9,9 +9,9 @@ from itertools import pairwise
 
 from labctl.base.text import Text
 from labctl.explain.cluster import Cluster
-from labctl.pacemaker import constraints
-from labctl.pacemaker.cib_configuration import META
-from labctl.pacemaker.constraints import ResourceLink
+from labctl.pacemaker.cib import constraints
+from labctl.pacemaker.cib.configuration import META
+from labctl.pacemaker.cib.constraints import ResourceLink
 
 
 def describe_link(link: ResourceLink, name: str, other: str) -> Text:

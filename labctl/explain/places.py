@@ -12,9 +12,11 @@ from labctl.explain.links import Reach, Step, describe_link
 from labctl.explain.suspects import Suspects
 from labctl.explain.suspects_constraints import describe, listed, points
 from labctl.explain.suspects_resources import promotion_score
-from labctl.probe.facts import INFINITY, Resource, Scores
-from labctl.probe.facts.clones import primitive_of
-from labctl.probe.facts.configuration import configuration_of
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.policy import configuration_of
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import Resource
 
 MOST_PREFERENCES = 6
 Obstacle = tuple[str, str]  # code and clause

@@ -10,7 +10,6 @@ from labctl.base.text import Joined, Text
 from labctl.checks.placement import BUSY, anywhere
 from labctl.checks.resource_state import find, is_held
 from labctl.checks.timeline import why_fenced
-from labctl.cibfile.schema import Runner
 from labctl.explain.answer import Account, Effect, Finding, Line, finding_lines, not_examined, reason
 from labctl.explain.cluster import Cluster
 from labctl.explain.inquiry import Inquiry
@@ -18,9 +17,12 @@ from labctl.explain.links import Reach
 from labctl.explain.places import Places
 from labctl.explain.search import Goal
 from labctl.explain.suspects_constraints import listed
-from labctl.probe.facts import ClusterPolicy, ClusterView, Scores
-from labctl.probe.facts.clones import primitive_of
-from labctl.scheduler.decision import decide
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.decision import decide
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import ClusterView
 
 MOST_NODES = 3  # for which a move or a missing instance is examined
 HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails

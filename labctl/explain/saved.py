@@ -9,12 +9,12 @@ from labctl.base.text import Text
 from labctl.checks.cluster import trouble
 from labctl.checks.resource_state import find
 from labctl.checks.timeline import why_fenced
-from labctl.cibfile.schema import Runner
 from labctl.explain.answer import Account, Line, reason
 from labctl.explain.inquiry import Inquiry
 from labctl.explain.resource import Story
 from labctl.explain.suspects_constraints import listed
-from labctl.scheduler.saved import assume_online, decide_saved, use_old_words
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
 
 
 class SavedCluster:

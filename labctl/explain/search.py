@@ -13,8 +13,8 @@ from itertools import chain
 from labctl.explain.links import Reach, Step
 from labctl.explain.suspect import Rank, Suspect
 from labctl.explain.suspects import Suspects
-from labctl.probe.facts.clones import primitive_of
-from labctl.scheduler.placement import Placement
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.scheduler.placement import Placement
 
 MOST_PARTS = 8  # a remedy with more causes is not reduced further, and only its first ones are confirmed
 MOST_RUNS = 120  # per goal; checked between rounds

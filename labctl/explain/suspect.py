@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib_building import option_set
-from labctl.probe.facts import INFINITY
+from labctl.pacemaker.cib.building import option_set
+from labctl.pacemaker.cib.elements import INFINITY
 
 
 class Rank(IntEnum):

@@ -7,12 +7,13 @@ from functools import partial
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.cibfile.elements import ONLINE, is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect, option
-from labctl.pacemaker.cib_status import ticket_states
-from labctl.pacemaker.constraints import constrained
-from labctl.probe.facts import ClusterNode, is_fencing_on
+from labctl.pacemaker.cib.constraints import constrained
+from labctl.pacemaker.cib.elements import ONLINE, is_true, score
+from labctl.pacemaker.cib.policy import is_fencing_on
+from labctl.pacemaker.cib.status import ticket_states
+from labctl.pacemaker.status import ClusterNode
 
 
 def of_cluster(cluster: Cluster) -> Iterator[Suspect]:

@@ -6,12 +6,11 @@ from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Joined, Text
-from labctl.cibfile.elements import is_true
 from labctl.explain.cluster import Cluster
 from labctl.explain.links import describe_link
 from labctl.explain.suspect import Edit, Rank, Suspect, option
-from labctl.pacemaker.constraints import BY_COMMAND, LocationScores, ResourceLink
-from labctl.probe.facts import INFINITY
+from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
+from labctl.pacemaker.cib.elements import INFINITY, is_true
 
 MOST_NAMES = 5
 

@@ -9,13 +9,12 @@ import re
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Joined, Text
-from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Suspect
-from labctl.pacemaker.cib_configuration import CibPair
-from labctl.pacemaker.cib_status import PENDING, OperationRecord, ResourceRecord
-from labctl.probe.facts import INFINITY
-from labctl.probe.facts.clones import primitive_of
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import CibPair
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.status import PENDING, OperationRecord, ResourceRecord
 
 FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#:]+)")
 # Pacemaker's own words for rc-code and op-status (include/crm/common/results.h).

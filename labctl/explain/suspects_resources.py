@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.cibfile.elements import is_true, score
 from labctl.explain.cluster import Cluster
 from labctl.explain.suspect import Edit, Rank, Suspect, option
-from labctl.pacemaker.cib_building import option_set
-from labctl.pacemaker.cib_configuration import META, CibPair
-from labctl.probe.facts import INFINITY, UNPROMOTED
-from labctl.probe.facts.clones import primitive_of
+from labctl.pacemaker.cib.building import option_set
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import META, CibPair
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.parsing import UNPROMOTED
 
 
 def of_resources(cluster: Cluster) -> Iterator[Suspect]:

@@ -18,7 +18,8 @@ from labctl.engine.base import Engine, Machine
 from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
-from labctl.probe.facts import TIMED_OUT, Facts, LogEvent, NodeFacts, StorageFacts, history
+from labctl.pacemaker.log_events import LogEvent, history
+from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
 from labctl.probe.gather import gather, why_no_outside
 from labctl.storage.base import NONE
 

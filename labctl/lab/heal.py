@@ -28,8 +28,8 @@ from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Action, Do, Until
+from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.idle import is_idle
-from labctl.probe.facts import parse_cib
 
 ROUNDS = 3  # a repair can reveal another problem
 COMMAND_SECONDS = 60.0

@@ -15,7 +15,8 @@ from labctl.cluster import state
 from labctl.cluster.state import Member
 from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
-from labctl.probe.facts import Facts, Membership, NodeFacts
+from labctl.pacemaker.membership import Membership
+from labctl.probe.facts import Facts, NodeFacts
 from labctl.storage import disks
 from labctl.storage.base import TARGET, NodeDisks
 from labctl.storage.driver import Driver

@@ -7,8 +7,6 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import TimedOut
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.cibfile import schema
-from labctl.cibfile.elements import parse_xml
 from labctl.cluster import own_cib
 from labctl.cluster.cib import AWAITING
 from labctl.cluster.pcs import await_pcsd
@@ -17,8 +15,10 @@ from labctl.description.model import NodeSpec
 from labctl.engine.base import Node
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.pacemaker.cib_status import granted_tickets
+from labctl.pacemaker.cib import schema
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import parse_xml
+from labctl.pacemaker.cib.status import granted_tickets
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
 from labctl.pacemaker.idle import dc_stays_idle
 

@@ -25,7 +25,7 @@ from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.progress import Progress
 from labctl.pacemaker.idle import dc_is_busy
-from labctl.probe.facts import ClusterView
+from labctl.pacemaker.status import ClusterView
 
 CONNECT_SECONDS = 90.0
 POLL_SECONDS = 0.5

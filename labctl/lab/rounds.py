@@ -19,7 +19,8 @@ from labctl.lab.observe import Observed, current_rosters, observe
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
-from labctl.probe.facts import Facts, Fencing
+from labctl.pacemaker.status import Fencing
+from labctl.probe.facts import Facts
 
 ROUNDS = 4  # a round can reveal more to do
 

@@ -9,7 +9,8 @@ from labctl.checks.roster import Roster, roster_of, rosters
 from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Machine, State
 from labctl.lab.clones import clone_documents
-from labctl.probe.facts import ClusterNode, Facts, NodeFacts, Resource
+from labctl.pacemaker.status import ClusterNode, Resource
+from labctl.probe.facts import Facts, NodeFacts
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
 GONE = frozenset({State.OFF, State.MISSING})  # nothing runs on such a machine

@@ -21,7 +21,8 @@ from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
 from labctl.lab.apply import Context, together
 from labctl.pacemaker.idle import is_idle
-from labctl.probe.facts import ClusterView, Membership
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView
 from labctl.storage.base import TARGET
 
 # Generous: what a small machine takes for many nodes, not what a good one does.

@@ -10,7 +10,7 @@ from __future__ import annotations
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.run import Result
-from labctl.cibfile.schema import Runner
+from labctl.pacemaker.cib.schema import Runner
 
 S_IDLE, S_NOT_DC = "S_IDLE", "S_NOT_DC"
 CHEAP_SECONDS, EXACT_SECONDS = 5.0, 15.0

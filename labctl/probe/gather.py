@@ -16,8 +16,8 @@ from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.pacemaker.commands import FOR_GUEST
+from labctl.pacemaker.log_events import EVENT_MARKERS
 from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
-from labctl.probe.facts.history import EVENT_MARKERS
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = (

@@ -8,8 +8,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text, printable
-from labctl.cibfile.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent
 from labctl.twin.report import Report
 
 NO_ALERT = "/bin/true"

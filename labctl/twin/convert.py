@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, printable
-from labctl.cibfile import schema
-from labctl.cibfile.elements import REMOTE_AGENT, STUB_PROVIDER, Agent
 from labctl.description.values import COROSYNC_NAME
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.probe.facts import is_fencing_on
+from labctl.pacemaker.cib import schema
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, Agent
+from labctl.pacemaker.cib.policy import is_fencing_on
 from labctl.twin import agents, corosync, fencing, nodes, passwords, properties, state
 from labctl.twin.lab_file import lab_file
 from labctl.twin.report import Report

@@ -10,9 +10,9 @@ import re
 from collections.abc import Mapping, Sequence
 
 from labctl.base.text import Text
-from labctl.cibfile.elements import FENCE_AGENT, is_true
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.probe.facts.configuration import fence_hosts, is_fencing_on
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true
+from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
 from labctl.twin.passwords import SECRET_NAME
 from labctl.twin.report import Report
 

@@ -11,10 +11,10 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Text, printable
-from labctl.cibfile.elements import REMOTE_AGENT
 from labctl.description.sections import MAX_NODES, MIN_NODES
 from labctl.description.values import COROSYNC_NAME, MAX_NODE_ID
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT
 from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.twin.corosync import CorosyncSettings
 from labctl.twin.report import Report

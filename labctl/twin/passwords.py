@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.twin.report import Report
 
 REMOVED = "REMOVED"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from labctl.cibfile.elements import OLD_NAMES, is_true
-from labctl.pacemaker.cib_configuration import PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.elements import OLD_NAMES, is_true
 from labctl.twin.report import Report
 
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"

@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, printable
-from labctl.cibfile.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, is_true
-from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration
-from labctl.pacemaker.cib_status import NodeRecord, granted_tickets, node_records
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, is_true
+from labctl.pacemaker.cib.status import NodeRecord, granted_tickets, node_records
 from labctl.twin.nodes import Machine
 from labctl.twin.report import Report
 

@@ -4,7 +4,7 @@ import pytest
 
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
-from labctl.scheduler.what_if import can_run
+from labctl.pacemaker.scheduler.what_if import can_run
 from tests.rig.cib_states import cib, location, node, primitive, result
 
 OFF = node("n2", online=False)

@@ -9,9 +9,10 @@ import tarfile
 import pytest
 from import_corpus import compare, placement, simulate
 
-from labctl import Context, cibfile
+from labctl import Context
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.errors import BAD_FILE, USAGE
+from labctl.pacemaker import cibfile
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.driver import ROOT, labctl, refused
 

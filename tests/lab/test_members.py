@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.probe.facts import parse_crm_mon
+from labctl.pacemaker.status import parse_crm_mon
 from tests.rig.driver import ALL, FQDN
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(readonly=True)]

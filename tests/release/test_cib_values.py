@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
-from labctl.cibfile.elements import milliseconds
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.pacemaker.cib_status import rule_attributes
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import milliseconds
+from labctl.pacemaker.cib.status import rule_attributes
 from tests.rig.driver import FAMILY
 from tests.rig.random_cibs import META, NOW, PARAMETERS, PROPERTIES, RandomCib
 

@@ -25,7 +25,7 @@ from labctl.cluster.state import Member
 from labctl.engine.base import Engine, State
 from labctl.engine.podman import PodmanEngine
 from labctl.lab.engine import engine_of
-from labctl.probe.facts import ClusterView
+from labctl.pacemaker.status import ClusterView
 from tests.rig.errors import error_codes
 from tests.rig.sharing import PREFIX, Share
 from tests.rig.warm import labctl_warm

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from itertools import count
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import ONLINE
+from labctl.pacemaker.cib.elements import ONLINE
 from tests.rig.cibs import cib
 
 NOW = datetime(2024, 2, 29, 12, 30, tzinfo=UTC)

@@ -11,16 +11,9 @@ from labctl.checks.lab_checks import validate
 from labctl.checks.result import CheckResult, Status
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
-from labctl.probe.facts import (
-    ClusterPolicy,
-    Dependency,
-    FailedAction,
-    Location,
-    NodeFacts,
-    ProbeFailure,
-    Resource,
-    Unit,
-)
+from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
+from labctl.pacemaker.status import FailedAction, Resource
+from labctl.probe.facts import NodeFacts, ProbeFailure, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, Table, edited, part, view
 

@@ -11,7 +11,10 @@ from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
-from labctl.probe.facts import ClusterView, Corosync, LogEvent, Membership
+from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.log_events import LogEvent
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView
 
 LOSS = [
     LogEvent(100, "fault", "power-off-1", task="power-off node1"),

@@ -19,15 +19,10 @@ from labctl.engine.base import Machine, State
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do, Until
 from labctl.lab.status import status_document
-from labctl.probe.facts import (
-    ClusterNode,
-    FailedAction,
-    FenceDevice,
-    RemoteConnection,
-    Unit,
-    parse_cib,
-    parse_node,
-)
+from labctl.pacemaker.cib.policy import FenceDevice, parse_cib
+from labctl.pacemaker.membership import RemoteConnection
+from labctl.pacemaker.status import ClusterNode, FailedAction
+from labctl.probe.facts import Unit, parse_node
 from tests.fakes import recorded
 from tests.fakes.recorded import view
 from tests.unit.test_checks import added, cib, corosync, failing, primitive, resource, with_unit

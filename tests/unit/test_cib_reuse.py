@@ -9,7 +9,8 @@ import pytest
 from labctl.course.resource_names import resource_of
 from labctl.drills.evidence import evidence
 from labctl.drills.watchlist import watchlist_of
-from labctl.probe.facts import parse_cib, parse_configuration, parse_connections
+from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
+from labctl.pacemaker.membership import parse_connections
 
 RESOURCES = """<resources>
   <template id="fencer" class="stonith" type="fence_dummy">

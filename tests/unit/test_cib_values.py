@@ -6,11 +6,12 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.base.errors import ActionFailed
-from labctl.cibfile.elements import parse_xml
 from labctl.drills.evidence import evidence
 from labctl.drills.watchlist import watchlist_of
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.probe.facts import parse_cib, parse_clones, parse_configuration
+from labctl.pacemaker.cib.clones import parse_clones
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import parse_xml
+from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 from tests.rig.cibs import cib, pairs, primitive
 
 ON_A = '<expression attribute="#uname" operation="eq" value="a"/>'

@@ -12,10 +12,10 @@ import zstandard
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from labctl import cibfile
 from labctl.base.errors import BadFile
-from labctl.cibfile import document, unpack
-from labctl.cibfile.elements import milliseconds
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.elements import milliseconds
+from labctl.pacemaker.cibfile import document, unpack
 from tests.rig.errors import raises_code
 
 CONFIGURATION = """<configuration>

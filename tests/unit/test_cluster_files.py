@@ -17,7 +17,7 @@ from labctl.cluster.state import Member, parse
 from labctl.description.load import load_lab
 from labctl.description.model import Lab, resized
 from labctl.engine.base import File
-from labctl.probe.facts.corosync import member_states
+from labctl.pacemaker.corosync_status import member_states
 from tests.rig.errors import raises_code
 
 EMPTY = (

@@ -8,7 +8,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.cluster.state import parse, until_booted, until_formed
-from labctl.probe.facts import parse_crm_mon
+from labctl.pacemaker.status import parse_crm_mon
 
 XML = """\
 <pacemaker-result><summary><current_dc present="true" name="node1" with_quorum="true"/></summary>

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, section
-from labctl.probe.facts import Membership
+from labctl.pacemaker.membership import Membership
 from labctl.twin import corosync as twin
 from labctl.twin.report import Report
 

@@ -25,7 +25,8 @@ from labctl.course.variables import of_lab as variables_of
 from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.engine.base import State
-from labctl.probe.facts import Fencing, NodeFacts, ProbeFailure, TimeSource, Unit
+from labctl.pacemaker.status import Fencing
+from labctl.probe.facts import NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost

@@ -14,8 +14,8 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.course.scheduler_checks import ineffective_constraints, problems
-from labctl.scheduler.simulation import parsed
-from labctl.scheduler.what_if import FAILURES, failure, forget, move, stop
+from labctl.pacemaker.scheduler.simulation import parsed
+from labctl.pacemaker.scheduler.what_if import FAILURES, failure, forget, move, stop
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.unit.test_course_checks import ALL, LAB, TEXT, observed

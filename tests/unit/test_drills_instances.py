@@ -16,7 +16,7 @@ from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.trace import ActivePeriod, NodeTrace, View
 from labctl.drills.watchlist import Watchlist, watchlist_of
 from labctl.guest.scripts import drill_watch
-from labctl.probe.facts import Clone
+from labctl.pacemaker.cib.clones import Clone
 
 PROMOTABLE = '<meta_attributes><nvpair name="promotable" value="true"/></meta_attributes>'
 CONFIGURATION = f"""\

@@ -14,7 +14,8 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
-from labctl.probe.facts import ClusterPolicy, Location, NodeFacts, Unit, parse_cib
+from labctl.pacemaker.cib.policy import ClusterPolicy, Location, parse_cib
+from labctl.probe.facts import NodeFacts, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, edited, part, view
 

@@ -32,7 +32,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "daemon_socket": (("labctl.base.daemon_socket",), ("paths", "text", "errors")),
     "console": (("labctl.cli.console", "labctl.cli.streams", "labctl.cli.wrapping"), ("text", "errors", "context")),
     "yamlfile": (("labctl.base.yamlfile",), ("text", "errors")),
-    "cibfile": (("labctl.cibfile",), ("text", "errors", "run")),
+    "cibfile": (("labctl.pacemaker.cibfile",), ("text", "errors", "run")),
     "twin": (("labctl.twin",), ("cibfile", "description", "facts", *GROUND)),
     "family": (("labctl.image.family", "labctl.image.contents"), ("text", "errors", "packaged", "yamlfile")),
     "description": (("labctl.description",), ("text", "errors", "packaged", "yamlfile", "family", "cibfile")),
@@ -63,7 +63,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ),
     "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", *GROUND)),
     "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
-    "scheduler": (("labctl.scheduler",), ("cibfile", "facts", "text", "errors")),
+    "scheduler": (("labctl.pacemaker.scheduler",), ("cibfile", "facts", "text", "errors")),
     "explain": (("labctl.explain",), ("scheduler", "cibfile", "checks", "facts", "text", "errors")),
     "lab": (
         ("labctl.lab",),

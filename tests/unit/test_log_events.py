@@ -17,7 +17,7 @@ from labctl.description.load import load_lab
 from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
-from labctl.probe.facts.history import (
+from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
     PLACEMENT_MARKERS,
     TRANSITION_MARKERS,

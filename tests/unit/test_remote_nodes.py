@@ -15,7 +15,9 @@ from labctl.description.load import load_lab
 from labctl.description.model import Lab
 from labctl.lab.plan import Do
 from labctl.lab.remotes import Remote, plan
-from labctl.probe.facts import ClusterView, FailedAction, parse_cib, parse_connections
+from labctl.pacemaker.cib.policy import parse_cib
+from labctl.pacemaker.membership import parse_connections
+from labctl.pacemaker.status import ClusterView, FailedAction
 
 TWO_SITES = """\
 services:

@@ -9,15 +9,9 @@ import pytest
 from labctl.checks.roster import find_machine, roster_of, rosters, rosters_from
 from labctl.cluster import state
 from labctl.description.load import load_lab
-from labctl.probe.facts import (
-    ClusterNode,
-    ClusterView,
-    Corosync,
-    Membership,
-    RemoteConnection,
-    parse_connections,
-    parse_hosts,
-)
+from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
+from labctl.pacemaker.status import ClusterNode, ClusterView
 from tests.fakes import recorded
 
 LAB = load_lab("x", environment={})

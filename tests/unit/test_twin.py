@@ -11,15 +11,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from labctl import cibfile
 from labctl.base.errors import BadFile, HostLacks, UsageError
-from labctl.cibfile.elements import FENCE_AGENT
 from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
 from labctl.description.load import load_lab
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT
 from labctl.twin import output, passwords
 from labctl.twin.convert import convert
 from labctl.twin.report import Report

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl import cibfile
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import Problem
 from labctl.description.file.form import ComposePart, ServiceForm
 from labctl.description.model import Lab
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.configuration import CibConfiguration
 
 
 def identity_problems(form: ComposePart) -> Iterator[Problem]:

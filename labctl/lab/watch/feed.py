@@ -25,8 +25,10 @@ from labctl.guest import scripts
 from labctl.lab.channel import Channel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.pacemaker.commands import FOR_GUEST
-from labctl.probe.facts import Membership, parse_connections, parse_corosync, parse_crm_mon, parse_hosts
-from labctl.probe.facts.history import EVENT_MARKERS, TRANSITION_MARKERS
+from labctl.pacemaker.corosync_status import parse_corosync
+from labctl.pacemaker.log_events import EVENT_MARKERS, TRANSITION_MARKERS
+from labctl.pacemaker.membership import Membership, parse_connections, parse_hosts
+from labctl.pacemaker.status import parse_crm_mon
 
 if TYPE_CHECKING:
     from labctl.description.model import NodeSpec

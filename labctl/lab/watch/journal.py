@@ -6,8 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from labctl.checks.roster import Roster
-from labctl.probe.facts import OF_NODES, LogEvent, history
-from labctl.probe.facts.history import read_transitions, shifted
+from labctl.pacemaker.log_events import OF_NODES, LogEvent, history, read_transitions, shifted
 
 MAX_LINES = 500  # of each node
 

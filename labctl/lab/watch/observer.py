@@ -25,7 +25,7 @@ from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed, NodeReport
 from labctl.lab.watch.journal import ReportedJournals
-from labctl.probe.facts import LogEvent
+from labctl.pacemaker.log_events import LogEvent
 from labctl.storage.base import TARGET
 
 MAX_EVENTS = 200

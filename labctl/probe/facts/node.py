@@ -12,14 +12,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
+from labctl.pacemaker.cib.clones import Clone, parse_clones
+from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
+from labctl.pacemaker.corosync_status import Corosync, parse_corosync
 from labctl.pacemaker.idle import controller_state, is_busy_state
-from labctl.probe.facts.clones import Clone, parse_clones
-from labctl.probe.facts.cluster import ClusterView, parse_crm_mon
-from labctl.probe.facts.configuration import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
-from labctl.probe.facts.corosync import Corosync, parse_corosync
+from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
+from labctl.pacemaker.scheduler.scores import Scores, parse_scores
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
 from labctl.probe.facts.disks import DiskFacts, parse_disks
-from labctl.probe.facts.membership import Membership, RemoteConnection, parse_connections, parse_hosts
-from labctl.probe.facts.scores import Scores, parse_scores
 
 FORMAT = 1
 TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow

@@ -13,10 +13,10 @@ from itertools import pairwise
 from typing import Literal
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import INFINITY, is_true, score
-from labctl.pacemaker.cib_configuration import CibConfiguration
-from labctl.pacemaker.rules import RuleContext
-from labctl.probe.facts.elements import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.rules import RuleContext
 
 # The ids of the constraints that `pcs resource ban` and `move` make, and `pcs resource clear` removes.
 BY_COMMAND = ("cli-ban-", "cli-prefer-", "cli-standby-")

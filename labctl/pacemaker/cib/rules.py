@@ -14,7 +14,7 @@ from datetime import datetime, timedelta
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Agent, milliseconds
+from labctl.pacemaker.cib.elements import Agent, milliseconds
 
 COMPARISONS = {
     "eq": operator.eq, "ne": operator.ne, "lt": operator.lt, "lte": operator.le, "gt": operator.gt,

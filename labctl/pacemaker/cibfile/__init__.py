@@ -31,7 +31,11 @@ def read(path: Path) -> CibFile:
 
     Raises BadFile with a code "cib.…". The schema is not checked: only Pacemaker can do that.
     """
-    from labctl.cibfile import document, encoding, unpack  # slow to import, and not needed for `elements`
+    from labctl.pacemaker.cibfile import (  # slow to import, and not needed for `elements`
+        document,
+        encoding,
+        unpack,
+    )
 
     cib, corosync_conf = unpack.contents(path)
     root = document.parse(encoding.decode(cib), str(path))
@@ -48,6 +52,6 @@ def read(path: Path) -> CibFile:
 
 def read_text(path: Path) -> str:
     """A file that accompanies a CIB, such as corosync.conf, with the same encodings and limits."""
-    from labctl.cibfile import encoding, unpack
+    from labctl.pacemaker.cibfile import encoding, unpack
 
     return encoding.decode(unpack.decompressed(path))

@@ -8,7 +8,7 @@ from xml.parsers import expat
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.cibfile.encoding import UNDECODED
+from labctl.pacemaker.cibfile.encoding import UNDECODED
 
 MAX_DEPTH = 64
 MAX_ELEMENTS = 250_000

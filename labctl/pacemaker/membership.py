@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from labctl.cibfile.elements import REMOTE_AGENT
+from labctl.pacemaker.cib.elements import REMOTE_AGENT
+from labctl.pacemaker.cib.parsing import read_configuration
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf
-from labctl.probe.facts.cluster import ClusterView
-from labctl.probe.facts.corosync import Corosync
-from labctl.probe.facts.elements import read_configuration
+from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.status import ClusterView
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,6 @@
 """Simulates a transition action by action (crm_simulate --simulate).
 
-Each action copies the CIB, so this suits small transitions; labctl.scheduler.decision is faster.
+Each action copies the CIB, so this suits small transitions; labctl.pacemaker.scheduler.decision is faster.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
-from labctl.cibfile.elements import parse_xml
-from labctl.cibfile.schema import Runner
-from labctl.probe.facts import PROMOTED, primitive_of
-from labctl.probe.facts.cluster import STARTED
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import parse_xml
+from labctl.pacemaker.cib.parsing import PROMOTED
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.status import STARTED
 
 SIMULATE = ("crm_simulate", "--xml-pipe", "--simulate", "--show-scores", "--output-as=xml")
 # Pacemaker 3.0.0 omits everything after an injected event from its XML output. So a first run only applies

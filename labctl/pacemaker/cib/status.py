@@ -6,8 +6,8 @@ import re
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import is_true
-from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration, CibPair
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, CibPair
+from labctl.pacemaker.cib.elements import is_true
 
 # Values of op-status and rc-code (Pacemaker's include/crm/common/results.h).
 PENDING, DONE, CANCELLED = "-1", "0", "1"

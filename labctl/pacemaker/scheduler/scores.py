@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.cibfile.elements import score
-from labctl.probe.facts.elements import parse
+from labctl.pacemaker.cib.elements import score
+from labctl.pacemaker.cib.parsing import parse
 
 Scores = Mapping[str, Mapping[str, int]]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib_configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import CibConfiguration
 
 # Roles; the last ones are those of Pacemaker before 2.1.
 PROMOTED = frozenset({"Promoted", "Master"})

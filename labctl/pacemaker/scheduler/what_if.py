@@ -6,12 +6,12 @@ import copy
 import re
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import ONLINE
-from labctl.cibfile.schema import Runner
-from labctl.pacemaker.cib_building import option_set
-from labctl.pacemaker.cib_configuration import META, CibConfiguration
-from labctl.pacemaker.cib_status import NOT_RUNNING, node_records
-from labctl.scheduler.simulation import simulate
+from labctl.pacemaker.cib.building import option_set
+from labctl.pacemaker.cib.configuration import META, CibConfiguration
+from labctl.pacemaker.cib.elements import ONLINE
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.status import NOT_RUNNING, node_records
+from labctl.pacemaker.scheduler.simulation import simulate
 
 FAILURES = re.compile("fail-count-|last-failure-")
 GONE = frozenset({"stop", "migrate_to"})

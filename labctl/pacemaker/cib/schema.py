@@ -11,7 +11,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import BadFile
 from labctl.base.run import Result
 from labctl.base.text import Text
-from labctl.cibfile.elements import parse_xml
+from labctl.pacemaker.cib.elements import parse_xml
 
 SCHEMAS = "/usr/share/pacemaker"
 SECONDS = 300.0

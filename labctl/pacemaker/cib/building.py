@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Agent
+from labctl.pacemaker.cib.elements import Agent
 
 
 def child(parent: ET.Element, tag: str) -> ET.Element:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from xml.etree import ElementTree as ET
 
-from labctl.probe.facts.elements import PROMOTED, UNPROMOTED, parse, yes
+from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED, parse, yes
 
 STARTED = frozenset({"Started", *PROMOTED, *UNPROMOTED})
 # In a role's place while such an action is under way (Pacemaker, lib/pengine/native.c, native_pending_state).

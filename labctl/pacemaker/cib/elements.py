@@ -84,7 +84,7 @@ def score(text: str) -> int:
 
 
 def parse_xml(text: str) -> ET.Element:
-    """The root of a document that Pacemaker wrote or labctl.cibfile has checked. Raises ActionFailed."""
+    """The root of a document that Pacemaker wrote or labctl.pacemaker.cibfile has checked. Raises ActionFailed."""
     try:
         return ET.fromstring(text)  # noqa: S314
     except ET.ParseError as error:

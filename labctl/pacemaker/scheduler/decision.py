@@ -8,13 +8,13 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
-from labctl.cibfile.schema import EXIT_IF_BROKEN, Runner
-from labctl.probe.facts import ClusterView, Scores, parse_crm_mon
-from labctl.probe.facts.clones import primitive_of
-from labctl.probe.facts.elements import parse
-from labctl.probe.facts.scores import parse_scores
-from labctl.scheduler import placement
-from labctl.scheduler.placement import Placement
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, Runner
+from labctl.pacemaker.scheduler import placement
+from labctl.pacemaker.scheduler.placement import Placement
+from labctl.pacemaker.scheduler.scores import Scores, parse_scores
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 SECONDS = 120.0
 SEPARATOR = "\036"  # XML cannot contain it

@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from labctl.cibfile.elements import is_true
-from labctl.pacemaker.cib_configuration import CibConfiguration, CibOptions
-from labctl.probe.facts.elements import read_configuration
+from labctl.pacemaker.cib.configuration import CibConfiguration, CibOptions
+from labctl.pacemaker.cib.elements import is_true
+from labctl.pacemaker.cib.parsing import read_configuration
 
 
 @dataclass(frozen=True)

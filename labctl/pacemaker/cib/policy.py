@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 from itertools import product
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import INFINITY, is_true, score
-from labctl.pacemaker import constraints
-from labctl.pacemaker.cib_configuration import PARAMETERS, CibConfiguration
-from labctl.probe.facts.elements import PROMOTED, read_configuration
+from labctl.pacemaker.cib import constraints
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.parsing import PROMOTED, read_configuration
 
 
 @dataclass(frozen=True)

@@ -8,9 +8,9 @@ from functools import cached_property
 from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
-from labctl.cibfile.elements import Agent, is_true, milliseconds, score
-from labctl.pacemaker.cib_building import child
-from labctl.pacemaker.rules import CibRule, RuleContext, combined
+from labctl.pacemaker.cib.building import child
+from labctl.pacemaker.cib.elements import Agent, is_true, milliseconds, score
+from labctl.pacemaker.cib.rules import CibRule, RuleContext, combined
 
 META, PARAMETERS, PROPERTIES = "meta_attributes", "instance_attributes", "cluster_property_set"
 CLONES = ("clone", "master")

@@ -6,10 +6,10 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, BadFile
 from labctl.base.text import Text
-from labctl.cibfile import schema
-from labctl.cibfile.elements import OLD_NAMES, ONLINE
-from labctl.cibfile.schema import Runner
-from labctl.scheduler.decision import Decision, decide
+from labctl.pacemaker.cib import schema
+from labctl.pacemaker.cib.elements import OLD_NAMES, ONLINE
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.decision import Decision, decide
 
 # Pacemaker 2.1.7 and later write the time of joining, or 0 (lib/pengine/unpack.c, unpack_node_member()).
 WORDS = {"in_ccm": ("false", "true"), "crmd": ("offline", "online")}

@@ -1,0 +1,1 @@
+"""The CIB as Pacemaker reads it: resources, options, rules, constraints and the status section."""

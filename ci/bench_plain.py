@@ -17,14 +17,14 @@ from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.cluster import state
 from labctl.cluster.cib import fence_device, fence_options
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.engine.base import File, Node
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
 from labctl.lab import bubble as lab_bubble
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 
 BOOT_SECONDS = 120
 PCS_SECONDS = 600

@@ -19,11 +19,11 @@ from labctl.base.errors import LabError
 from labctl.base.files import tail
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.bubble import start as bubble
-from labctl.description.sections import Credentials
 from labctl.host.needs import Finding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
 from labctl.lab.request import mode_of
+from labctl.labfile.sections import Credentials
 
 FORMAT = 1
 LOG_BYTES = 32 * 1024

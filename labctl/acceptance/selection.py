@@ -11,9 +11,7 @@ from labctl.acceptance import temporary_lab, units
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
 from labctl.base.paths import image_store
 from labctl.base.text import Joined, Text
-from labctl.description.model import Lab
 from labctl.image.build import BuiltImage, attempt_notice, find_image, has_failed_build
-from labctl.image.family import AUTO, auto_families
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
 from labctl.lab.options import LabOptions, settled
@@ -21,6 +19,8 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request, mode_of
 from labctl.lab.resolve import node_image
 from labctl.lab.verdicts import Combination, Verdict
+from labctl.labfile.family import AUTO, auto_families
+from labctl.labfile.model import Lab
 
 VARIABLE = "LABCTL_ACCEPTANCE"
 IMAGE = "image"  # stands for a check if the image could not be pulled or built

@@ -18,8 +18,6 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble import start as bubble
 from labctl.checks.result import Status
 from labctl.course.contents import named_by_exercises
-from labctl.image import contents
-from labctl.image.family import load_family
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
@@ -31,6 +29,8 @@ from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
 from labctl.lab.validate import validate_lab
 from labctl.lab.verdicts import Combination
+from labctl.labfile import image_contents as contents
+from labctl.labfile.family import load_family
 from labctl.probe.facts import NodeFacts
 from labctl.probe.gather import gather
 from labctl.storage.base import NONE

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from labctl.base.text import Text
-from labctl.image.family import Family
 from labctl.lab.verdicts import Verdict
+from labctl.labfile.family import Family
 
 # Needed besides those that family.yaml names, and labctl's own.
 ALWAYS_NEEDED = frozenset({

@@ -17,12 +17,12 @@ from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks, UsageError
 from labctl.base.paths import labs_root, require_output_path, state_root
 from labctl.base.text import Text
-from labctl.description.load import load_lab
 from labctl.host import capacity, doctor, packages, vm_needs
 from labctl.host.needs import Finding
-from labctl.image.family import auto_families, families, load_family
 from labctl.lab import trial_container
 from labctl.lab.options import LabOptions, Mode, Storage
+from labctl.labfile.family import auto_families, families, load_family
+from labctl.labfile.load import load_lab
 from labctl.storage import choose, lio_host
 
 

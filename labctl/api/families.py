@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.image.family import AUTO, families, valid_family
+from labctl.labfile.family import AUTO, families, valid_family
 
 __all__ = ["family_names", "valid_family"]
 

@@ -21,7 +21,6 @@ from labctl.host.needs import require_podman
 from labctl.image import archive, registry
 from labctl.image import build as builder
 from labctl.image.build import BuiltImage
-from labctl.image.family import AUTO, families
 from labctl.image.identity import published_tag
 from labctl.image.inventory import ImageInfo as ImageInfo  # noqa: PLC0414 - for the command line
 from labctl.image.inventory import stored_images
@@ -29,6 +28,7 @@ from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import images
 from labctl.lab.options import Mode
+from labctl.labfile.family import AUTO, families
 
 
 class NodeImage(Result):

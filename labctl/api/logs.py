@@ -10,9 +10,9 @@ from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine
 from labctl.lab.transport import Transport
+from labctl.labfile.model import Lab as Description
 from labctl.storage.base import NONE, TARGET
 
 JOURNAL_SECONDS = 60.0

@@ -18,7 +18,7 @@ from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
 
 if TYPE_CHECKING:
     from labctl.api.power import PowerAction, PowerResult
-    from labctl.description.model import NodeSpec
+    from labctl.labfile.model import NodeSpec
 
 COMMAND_SECONDS = 120.0
 COPY_SECONDS = 600.0

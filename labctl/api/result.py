@@ -96,7 +96,7 @@ class ForwardedPort(Result):
 
     @classmethod
     def of(cls, host_port: int, requested: int, address: str, port: int) -> Self:
-        from labctl.description.values import ANY_PORTS
+        from labctl.labfile.values import ANY_PORTS
 
         wanted = None if requested == ANY_PORTS[0] else requested
         return cls(host_port=host_port, requested=wanted, address=address, port=port)

@@ -9,9 +9,9 @@ from labctl.base.context import Context
 from labctl.base.errors import CommandFailed, HostLacks, UsageError
 from labctl.base.paths import image_store
 from labctl.base.text import Text
-from labctl.image.family import AUTO, families, load_family
 from labctl.image.sandbox import Sandbox, stored_sandbox, version
 from labctl.image.store import ImageStore
+from labctl.labfile.family import AUTO, families, load_family
 
 
 def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "") -> Sandbox:

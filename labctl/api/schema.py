@@ -12,7 +12,7 @@ from pydantic.json_schema import GenerateJsonSchema
 
 
 def lab_file_schema() -> dict[str, Any]:
-    from labctl.description.file.form import lab_schema
+    from labctl.labfile.parser.form import lab_schema
 
     return lab_schema()
 

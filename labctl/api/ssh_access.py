@@ -12,10 +12,10 @@ from labctl.api.result import Result
 from labctl.base.errors import NotPermitted
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
-from labctl.description.model import Lab as Description
 from labctl.host import callers
 from labctl.lab import lent_key
 from labctl.lab.transport import UNKNOWN_HOSTS
+from labctl.labfile.model import Lab as Description
 
 # Keep-alives end the session to a node that has lost power.
 OPTIONS = {"IdentitiesOnly": "yes", "ServerAliveInterval": "15", "ServerAliveCountMax": "4", **UNKNOWN_HOSTS}

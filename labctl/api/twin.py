@@ -14,13 +14,13 @@ from labctl.api.result import Result
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.host.callers import caller_account
-from labctl.image.family import AUTO
+from labctl.labfile.family import AUTO
+from labctl.labfile.twin import output as twin_output
+from labctl.labfile.twin.convert import checked, convert
+from labctl.labfile.twin.lab_file import CIB_NAME
+from labctl.labfile.twin.report import Report, Substitution, TwinWarning
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib import schema
-from labctl.twin import output as twin_output
-from labctl.twin.convert import checked, convert
-from labctl.twin.lab_file import CIB_NAME
-from labctl.twin.report import Report, Substitution, TwinWarning
 
 LAB_FILE = "compose.yaml"
 LIST_FILE = "substitutions.txt"

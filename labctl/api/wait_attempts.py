@@ -20,8 +20,8 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster, roster_of, rosters_from
 from labctl.cluster import state
-from labctl.description.model import Lab as Description
 from labctl.engine.base import Engine, State
+from labctl.labfile.model import Lab as Description
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
 

@@ -15,8 +15,8 @@ from labctl.checks.resource_state import find, short
 from labctl.checks.roster import Roster, find_machine, roster_of
 from labctl.cluster import state
 from labctl.cluster.pcs import await_pcsd
-from labctl.description.model import NodeSpec
 from labctl.lab.observe import current_rosters
+from labctl.labfile.model import NodeSpec
 from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.status import ClusterView, Resource
 

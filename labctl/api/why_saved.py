@@ -11,7 +11,7 @@ from labctl.base.context import Context
 from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.explain.saved import SavedCluster
-from labctl.image.family import AUTO
+from labctl.labfile.family import AUTO
 from labctl.pacemaker import cibfile
 
 

@@ -6,7 +6,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import of_link, of_machine
 from labctl.checks.fencing import WITHOUT
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 
 CHECK = "bmc.answers"

@@ -10,7 +10,7 @@ from labctl.checks.corosync import any_ring
 from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster, rosters
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
 from labctl.probe.facts import Facts, NodeFacts
 

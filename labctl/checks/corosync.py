@@ -8,7 +8,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machines, of_name
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster
-from labctl.description.model import NodeSpec
+from labctl.labfile.model import NodeSpec
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 

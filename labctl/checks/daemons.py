@@ -7,7 +7,7 @@ from labctl.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_unit
 from labctl.checks.nodes import ENABLED, QDEVICE
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, in_order, judged, skipped
 from labctl.checks.roster import Roster
-from labctl.description.model import NodeSpec
+from labctl.labfile.model import NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, Unit
 
 CHECK = "daemons"

@@ -12,7 +12,7 @@ from labctl.checks.resource_state import short
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import roster_of, rosters
 from labctl.checks.timeline import concerning, last_fencing
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.log_events import LogEvent
 from labctl.probe.facts import Facts, ProbeFailure
 

@@ -26,7 +26,7 @@ from labctl.checks.bmc import bmc
 from labctl.checks.daemons import daemons
 from labctl.checks.result import CheckResult, in_node, skipped
 from labctl.checks.roster import Roster, roster_of, rosters
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 
 Stage = Literal["nodes", "cluster", "storage", "all"]

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable
 from labctl.base.text import Text
 from labctl.checks.causes import of_machine, of_unit
 from labctl.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device

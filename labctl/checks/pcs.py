@@ -6,7 +6,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import of_machine, of_machines, of_name, of_unit
 from labctl.checks.result import CheckResult, Problem, in_node, judged, skipped
 from labctl.checks.roster import Roster
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 from typing import Literal
 
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView, authoritative_node

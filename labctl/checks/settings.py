@@ -8,8 +8,8 @@ from labctl.base.text import Text
 from labctl.checks.cluster import NO_CLUSTER
 from labctl.checks.result import CheckResult, in_node, judged, skipped
 from labctl.checks.roster import Roster
-from labctl.description.file.properties import replaced_values, wrong_properties
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.parser.properties import replaced_values, wrong_properties
 from labctl.pacemaker.corosync_conf import significant_lines
 from labctl.probe.facts import Facts, NodeFacts
 

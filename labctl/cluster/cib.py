@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
-from labctl.description.model import Lab, NodeSpec
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.cib.building import child, option_set, primitive, rule_location
 from labctl.pacemaker.cib.elements import Agent, parse_xml
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.corosync_conf import section
 
 TOKEN_MS = 3000  # corosync's own

@@ -17,8 +17,8 @@ from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.stubs import agent_files
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import File, at_boot
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
 # Both families' images give hacluster:haclient these ids (RHEL's own, images/*/family.sh).

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.cluster.cib import AWAITING, cluster_properties
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
 from labctl.pacemaker.cib.status import RUNNING_PROMOTED, node_records
@@ -72,7 +72,7 @@ class NodeState:
 
 
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
-    """By lowercase node name. It reads only the probes that labctl.twin.state writes into the status."""
+    """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes into the status."""
     return {
         name: NodeState(
             roles={

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.description.model import Lab
 from labctl.engine.base import UNITS, File, Node, at_boot
+from labctl.labfile.model import Lab
 
 IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/reference/lab-file.md)
 PENDING = "/etc/labctl-passwords"

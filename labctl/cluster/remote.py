@@ -12,8 +12,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
 from labctl.cluster.cib import remote_fence_device
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Node
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.cib.building import primitive, rule_location
 from labctl.pacemaker.cib.elements import REMOTE_AGENT
 from labctl.pacemaker.cib.parsing import read_configuration

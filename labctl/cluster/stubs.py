@@ -5,9 +5,9 @@ from __future__ import annotations
 import functools
 import re
 
-from labctl.description.model import Lab
 from labctl.engine.base import File
 from labctl.guest import scripts
+from labctl.labfile.model import Lab
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
 

@@ -9,7 +9,7 @@ from typing import Annotated
 from pydantic import AfterValidator
 
 from labctl.base.text import InlineTranslation, Text
-from labctl.description.sections import Frozen
+from labctl.labfile.sections import Frozen
 
 HANGUL = re.compile(r"[\uac00-\ud7a3]")
 

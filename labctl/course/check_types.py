@@ -14,7 +14,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from labctl.base.text import Text
 from labctl.course.bilingual import Bilingual, NonEmpty
-from labctl.description.sections import Frozen
+from labctl.labfile.sections import Frozen
 
 ID: Final = r"[a-z][a-z0-9]*(-[a-z0-9]+)*"
 CheckId = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["web-answers"])]

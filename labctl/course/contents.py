@@ -10,8 +10,8 @@ from labctl.course.check_types import CommandCheck, Proof, UnitCheck
 from labctl.course.exercise import HOST, Exercise
 from labctl.course.needs import NEED_VM, absent_from
 from labctl.course.shell import programs
-from labctl.image.contents import Contents
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
+from labctl.labfile.image_contents import Contents
 
 # Providers that come in packages; an agent of any other is the learner's own.
 PROVIDER = "(heartbeat|pacemaker|linbit)"
@@ -26,7 +26,7 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     """The contents that the built-in exercises offered on this family rely on.
 
     machines: include the exercises that need virtual machines.
-    Pass the result through labctl.image.contents.promised(), which drops the paths that an exercise creates.
+    Pass the result through labctl.labfile.image_contents.promised(), which drops the paths that an exercise creates.
     """
     offered = [
         each

@@ -25,7 +25,7 @@ from labctl.course.check_types import (
     UnitCheck,
 )
 from labctl.course.exercise import ALL, HOST, Exercise, Step
-from labctl.description.sections import MAX_NODES
+from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
 # The only commands that a course may run on the host.

@@ -24,8 +24,8 @@ from labctl.course.check_types import (
     TimeSourceCheck,
     UnitCheck,
 )
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import State
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 
 MAX_PROBLEMS = 4

@@ -15,8 +15,8 @@ from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.course.exercise import Exercise
-from labctl.description.model import Lab
-from labctl.image.family import auto_families, families, load_family
+from labctl.labfile.family import auto_families, families, load_family
+from labctl.labfile.model import Lab
 
 # These need a node with its own kernel.
 NEED_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})

@@ -9,7 +9,7 @@ from labctl.course.catalog import PATH, Catalog
 from labctl.course.exercise import Exercise
 from labctl.course.needs import unmet
 from labctl.course.progress import CourseProgress
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 
 
 @dataclass(frozen=True)

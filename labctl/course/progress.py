@@ -18,7 +18,7 @@ from labctl.base.text import Text
 from labctl.course import student as students
 from labctl.course.record import Count, ExerciseRecord
 from labctl.course.student import StudentRecord
-from labctl.description.sections import Frozen
+from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 3
 OF_STUDENT: Final = {"student", "exercises", "cases"}  # not stored in the lab

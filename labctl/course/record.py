@@ -9,7 +9,7 @@ from typing import Annotated
 from pydantic import ConfigDict, Field
 
 from labctl.base.result_model import Result
-from labctl.description.sections import Frozen
+from labctl.labfile.sections import Frozen
 
 Count = Annotated[int, Field(ge=0)]
 

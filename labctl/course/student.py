@@ -19,8 +19,8 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import students_root
 from labctl.base.text import Text
 from labctl.course.record import ExerciseRecord, better, continued
-from labctl.description.sections import Frozen
 from labctl.host.callers import caller_account
+from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 1
 ROOT: Final = "root"

@@ -14,7 +14,7 @@ from typing import Final
 
 from labctl.base.errors import did_you_mean
 from labctl.base.text import Text
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 
 VARIABLE: Final = re.compile(r"(?<!\$)\{([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\}")
 

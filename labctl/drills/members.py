@@ -17,9 +17,9 @@ from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster
 from labctl.cluster import state
-from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.lab.observe import current_rosters
+from labctl.labfile.model import Lab
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.status import ClusterView, parse_crm_mon
 

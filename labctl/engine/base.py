@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Protocol
 from labctl.base.run import Result
 
 if TYPE_CHECKING:  # pydantic takes a fifth of a second, and the lab's own daemon needs none of it
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from labctl.engine.base import Appliance
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, Network, NodeSpec, Volume
+    from labctl.labfile.model import Lab, Network, NodeSpec, Volume
 
 LABEL_LAB = "labctl.lab"
 LABEL_SPEC = "labctl.spec"

@@ -13,8 +13,8 @@ from xml.etree import ElementTree as ET
 from labctl.engine.container import bridge_name, mac
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, NodeSpec
     from labctl.engine.base import Appliance
+    from labctl.labfile.model import Lab, NodeSpec
 
 NAMESPACE = "urn:labctl:machine:1"
 ABOUT = f"metadata/{{{NAMESPACE}}}machine"

@@ -13,7 +13,7 @@ from labctl.engine.domain import APPLIANCE_TARGET
 from labctl.engine.timeout_factor import EMULATED
 
 if TYPE_CHECKING:
-    from labctl.description.model import Interface, Lab, NodeSpec
+    from labctl.labfile.model import Interface, Lab, NodeSpec
 
 PROFILES = "/etc/NetworkManager/system-connections"
 # pcsd takes more processor time to start than all the rest of a boot, and Pacemaker gives a fence agent

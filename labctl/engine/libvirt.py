@@ -37,7 +37,7 @@ from labctl.engine.libvirt_link import Link
 from labctl.host.libvirt_binding import agent_binding, binding
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
 DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it

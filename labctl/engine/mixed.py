@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from labctl.engine.base import Appliance, Engine, File, Machine, Node
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 
 class MixedEngine:

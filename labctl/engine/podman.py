@@ -30,7 +30,7 @@ from labctl.engine.podman_api import Api, reason_of, timed_out
 from labctl.engine.podman_exec import DETACH_KEYS, Frames, attach, communicate, draining_input, not_started
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot

@@ -13,7 +13,7 @@ from labctl.engine.base import Engine, State
 from labctl.faults.record import ActiveFault, Fault
 
 if TYPE_CHECKING:
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ from labctl.faults.record import ActiveFault, Fault, active
 from labctl.faults.registry import kind_of
 
 if TYPE_CHECKING:
-    from labctl.description.model import NodeSpec
+    from labctl.labfile.model import NodeSpec
 
 # Powering a node off waits until none of its I/O can reach a shared disk.
 ANSWER_SECONDS = 180.0

@@ -19,7 +19,7 @@ from labctl.faults.nft import Flow
 from labctl.faults.record import ActiveFault, Fault
 
 if TYPE_CHECKING:
-    from labctl.description.model import Interface, NodeSpec
+    from labctl.labfile.model import Interface, NodeSpec
 
 SECONDS = 15.0
 # The test runs in its own network namespace, so it delays no real traffic. It also loads the module.

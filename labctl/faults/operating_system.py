@@ -14,7 +14,7 @@ from labctl.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
 
 if TYPE_CHECKING:
-    from labctl.description.model import NodeSpec
+    from labctl.labfile.model import NodeSpec
 
 SECONDS = 60.0
 DIRECTORIES = ("/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var")

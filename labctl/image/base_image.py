@@ -20,10 +20,10 @@ from labctl.host import packages
 from labctl.host.capacity import available_memory
 from labctl.image import watchdog
 from labctl.image.build_log import BuildLog
-from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
+from labctl.labfile.family import Family, load_family, sources
 
 BASES = "localhost/labctl/base"  # of those that were made from packages
 ANSWER_SECONDS = 20.0

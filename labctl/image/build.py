@@ -24,9 +24,9 @@ from labctl.host.limits import container_limits, ulimit_options
 from labctl.image import base_image
 from labctl.image.build_log import BuildLog
 from labctl.image.bundle import get_bundle
-from labctl.image.family import AUTO, Family, auto_families, load_family, sources
 from labctl.image.inputs import input_files, inputs_hash, stage
 from labctl.image.store import ImageStore
+from labctl.labfile.family import AUTO, Family, auto_families, load_family, sources
 
 BUILD_SECONDS = 3600.0
 EMPTY_CIB = "/usr/lib/labctl/empty-cib.xml"

@@ -17,9 +17,9 @@ from labctl.base.yamlfile.validate import load
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.base_image import get_base
 from labctl.image.build_log import BuildLog
-from labctl.image.family import Family, load_family, sources
 from labctl.image.inputs import Files, hashed, read_files, stage
 from labctl.image.store import ImageStore
+from labctl.labfile.family import Family, load_family, sources
 
 BUNDLES = "localhost/labctl/iscsi"
 BUILD_SECONDS = 1800.0

@@ -20,8 +20,8 @@ from labctl.base.errors import CommandFailed
 from labctl.base.text import Text
 from labctl.image.cloud_file import CloudFile, require_boot_code
 from labctl.image.cloud_seed import user_data
-from labctl.image.family import families
 from labctl.image.vm import CMDLINE, DISK_MIB, VmImage, clear_partial, complete, publish, require_free_space
+from labctl.labfile.family import families
 
 # Counted up when the preparation changes in what labctl itself does.
 _FORMAT = 1

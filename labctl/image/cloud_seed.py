@@ -16,9 +16,9 @@ from pathlib import Path
 
 import pycdlib
 
-from labctl.image.family import Family, families, load_family
 from labctl.image.inputs import below, family_files, put, read_files, stage
 from labctl.image.vm import stage_additions
+from labctl.labfile.family import Family, families, load_family
 
 LABEL = "cidata"
 OUT_SERIAL = "labctl-out"  # the disk that the guest writes its kernel to

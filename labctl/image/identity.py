@@ -7,10 +7,10 @@ from typing import Any
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.text import Text
 from labctl.image.build import BuiltImage, find_image, image_from_inspect
-from labctl.image.family import families, load_family, sources
 from labctl.image.inputs import inputs_hash
 from labctl.image.layer import architecture
 from labctl.image.store import ImageStore
+from labctl.labfile.family import families, load_family, sources
 
 FAMILY_LABEL = "labctl.family"
 

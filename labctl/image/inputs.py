@@ -8,7 +8,7 @@ from pathlib import Path
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.image.family import Family
+from labctl.labfile.family import Family
 
 Files = dict[str, bytes]  # contents by relative path
 

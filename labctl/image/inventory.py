@@ -13,9 +13,9 @@ from labctl.base.result_model import Result, internal
 from labctl.image.base_image import BASES
 from labctl.image.build import node_tag
 from labctl.image.bundle import BUNDLES
-from labctl.image.family import families
 from labctl.image.identity import FAMILY_LABEL, current_inputs
 from labctl.image.store import ImageStore
+from labctl.labfile.family import families
 
 OURS = "localhost/labctl/"
 Kind = Literal["current", "outdated", "base", "vm", "custom", "cache", "other"]

@@ -15,10 +15,10 @@ from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
 from labctl.image.cloud import Work
 from labctl.image.cloud_file import CloudFile, inspect
 from labctl.image.cloud_seed import payload, seed, word
-from labctl.image.family import sources
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
+from labctl.labfile.family import sources
 
 # Below the directory of prepared disks; the dot keeps it out of what is removed as unused.
 FAILED_CONSOLE = ".failed-console.log"

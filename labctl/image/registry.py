@@ -11,12 +11,12 @@ from labctl.base.errors import ActionFailed, CommandFailed, LabError, NotPermitt
 from labctl.base.text import ProgressCallback, Text
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage, find_image
-from labctl.image.family import auto_families
 from labctl.image.identity import published_tag, require_image, require_usable
 from labctl.image.reference import Reference, login_environment, parse
 from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction, transaction
 from labctl.image.transfer import drain, transfer
+from labctl.labfile.family import auto_families
 
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
 IDLE_SECONDS = 60

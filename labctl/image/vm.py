@@ -21,10 +21,10 @@ from labctl.image import store as images
 from labctl.image.build import BuiltImage
 from labctl.image.build_log import BuildLog
 from labctl.image.disk import add_layer, pack
-from labctl.image.family import load_family, sources
 from labctl.image.inputs import below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
+from labctl.labfile.family import load_family, sources
 
 DISK_MIB = 16384
 # Layer and disk; both are mostly what the packages unpack to.

@@ -12,15 +12,15 @@ from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import chrony_conf
 from labctl.cluster.passwords import set_passwords
 from labctl.cluster.stubs import agent_files
-from labctl.description.model import Lab
 from labctl.engine.base import File, Node
-from labctl.image.family import load_family
 from labctl.lab import own_cib
 from labctl.lab.apply import Context, together
 from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Changes, Component
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
+from labctl.labfile.family import load_family
+from labctl.labfile.model import Lab
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
 SECONDS: Final = 60.0

@@ -22,16 +22,16 @@ from labctl.cluster.boot_gate import BootGate
 from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.cluster.secrets import Secrets
 from labctl.cluster.state import Member
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.timeout_factor import EMULATED
 from labctl.image.build import BuiltImage
-from labctl.image.family import load_family
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
 from labctl.lab.plan import Action, ClusterSetup, Do, Until
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.family import load_family
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.storage import disks
 from labctl.storage.driver import Driver
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Final
 
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 
 
 class Component(StrEnum):

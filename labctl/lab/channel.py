@@ -14,7 +14,7 @@ from labctl.engine.podman_exec import ContainerExec
 from labctl.lab.transport import Transport
 
 if TYPE_CHECKING:
-    from labctl.description.model import NodeSpec
+    from labctl.labfile.model import NodeSpec
 
 # Readline needs a UTF-8 locale to edit Korean input.
 TERMINAL_ENVIRONMENT = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}

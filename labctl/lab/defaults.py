@@ -12,8 +12,8 @@ from labctl.base import files
 from labctl.base.errors import BadFile
 from labctl.base.paths import state_root
 from labctl.base.text import Text
-from labctl.description.sections import Frozen
 from labctl.lab.options import LabOptions
+from labctl.labfile.sections import Frozen
 
 
 class _Stored(Frozen):

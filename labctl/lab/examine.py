@@ -13,11 +13,11 @@ from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
-from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine
 from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.log_events import LogEvent, history
 from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
 from labctl.probe.gather import gather, why_no_outside

@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import ProgressCallback, Text
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import Hardware
 from labctl.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.storage.base import NONE, TARGET
 
 if TYPE_CHECKING:

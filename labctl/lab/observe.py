@@ -13,8 +13,8 @@ from labctl.base.threads import ThreadPool
 from labctl.checks.roster import Roster, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
-from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
+from labctl.labfile.model import Lab
 from labctl.pacemaker.membership import Membership
 from labctl.probe.facts import Facts, NodeFacts
 from labctl.storage import disks

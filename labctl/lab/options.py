@@ -15,9 +15,9 @@ from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
 from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
-from labctl.description.model import Lab
-from labctl.description.sections import Frozen
-from labctl.image.family import valid_family
+from labctl.labfile.family import valid_family
+from labctl.labfile.model import Lab
+from labctl.labfile.sections import Frozen
 
 Mode = Literal["container", "vm"]
 Storage = Literal["auto", "lio", "userspace", "none"]
@@ -108,8 +108,8 @@ class LabOptions(BasicLabOptions):
 
     def described(self, lab: str, say: ProgressCallback) -> tuple[LabOptions, Lab]:
         """These options with the environment variables that the files use, and the lab."""
-        from labctl.description.file.variables import Variables, of_process
-        from labctl.description.load import load_lab, project
+        from labctl.labfile.load import load_lab, project
+        from labctl.labfile.parser.variables import Variables, of_process
 
         variables = Variables(of_process(os.environ), project(self.file, self.overrides), self.variables)
         described = load_lab(

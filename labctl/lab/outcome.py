@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from labctl.checks.result import CheckResult
-from labctl.description.model import Lab
 from labctl.lab.plan import Action
+from labctl.labfile.model import Lab
 
 
 @dataclass(frozen=True)

@@ -11,10 +11,10 @@ from labctl.cluster import own_cib
 from labctl.cluster.cib import AWAITING
 from labctl.cluster.pcs import await_pcsd
 from labctl.cluster.stubs import agent_files
-from labctl.description.model import NodeSpec
 from labctl.engine.base import Node
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
+from labctl.labfile.model import NodeSpec
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml

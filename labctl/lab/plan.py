@@ -15,8 +15,8 @@ from labctl.storage.base import TARGET
 if TYPE_CHECKING:
     from labctl.checks.roster import Roster
     from labctl.cluster.state import Member
-    from labctl.description.model import Lab, NodeSpec
     from labctl.lab.observe import Observed, ObservedStorage
+    from labctl.labfile.model import Lab, NodeSpec
 
 
 class Until(StrEnum):

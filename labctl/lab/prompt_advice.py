@@ -18,7 +18,7 @@ from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.engine.base import File, Node
 from labctl.guest import scripts
-from labctl.image.family import Family, load_family
+from labctl.labfile.family import Family, load_family
 
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"

@@ -17,13 +17,13 @@ from labctl.cluster import remote, state
 from labctl.cluster.cib import fence_device
 from labctl.cluster.files import pacemaker_key_files
 from labctl.cluster.remote import Daemon
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine
 from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.progress import Progress
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.idle import dc_is_busy
 from labctl.pacemaker.status import ClusterView
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 import labctl
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.description.model import Lab
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.hypervisors import hypervisor_of, new_hypervisor
 from labctl.image.build import BuiltImage, build, find_image, stored_image
@@ -19,6 +18,7 @@ from labctl.lab import machines, storage
 from labctl.lab.options import settled
 from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.model import Lab
 
 if TYPE_CHECKING:
     from labctl.lab.progress import Progress

@@ -16,13 +16,13 @@ from labctl.base import files
 from labctl.base.errors import BadFile, Busy
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.description.model import Lab
-from labctl.description.sections import Frozen
 from labctl.engine.domain import Hardware
 from labctl.lab import lock, migrate_v1
 from labctl.lab.changes import Changes, merged
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
+from labctl.labfile.model import Lab
+from labctl.labfile.sections import Frozen
 
 FORMAT = 2
 

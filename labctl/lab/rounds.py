@@ -11,7 +11,6 @@ from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.checks.roster import Roster
 from labctl.cluster.pcs import START_SECONDS, await_pcsd
-from labctl.description.model import Lab
 from labctl.engine.timeout_factor import EMULATED
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
@@ -19,6 +18,7 @@ from labctl.lab.observe import Observed, current_rosters, observe
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
+from labctl.labfile.model import Lab
 from labctl.pacemaker.status import Fencing
 from labctl.probe.facts import Facts
 

@@ -6,9 +6,9 @@ from collections.abc import Container, Mapping, Sequence
 from typing import Any, Literal
 
 from labctl.checks.roster import Roster, roster_of, rosters
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Machine, State
 from labctl.lab.clones import clone_documents
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.status import ClusterNode, Resource
 from labctl.probe.facts import Facts, NodeFacts
 

@@ -8,10 +8,10 @@ from typing import Any
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
-from labctl.description.model import Lab
 from labctl.engine.base import Engine, State
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
+from labctl.labfile.model import Lab
 from labctl.probe.facts import Facts, NodeFacts, StorageFacts
 from labctl.storage import disks, lio_host
 from labctl.storage.base import ASKED_FOR, LIO, NONE, PORT, TARGET, USERSPACE, DriverChoice

@@ -19,7 +19,7 @@ from labctl.guest import scripts
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 # A recreated node has new host keys, and no other machine can have its address.
 UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}

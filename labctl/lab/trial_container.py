@@ -20,7 +20,6 @@ from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.run import run
 from labctl.base.text import Joined, Text
 from labctl.bubble import start as bubble
-from labctl.description.load import load_lab
 from labctl.engine import container
 from labctl.engine.podman_api import Api, reason_of
 from labctl.host import packages
@@ -28,6 +27,7 @@ from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import Finding, parse_version
 from labctl.lab.bubble import prepare
+from labctl.labfile.load import load_lab
 
 ID = "container"
 NAME = "labctl_trial"  # no node's: a host name has no underscore

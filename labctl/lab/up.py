@@ -13,7 +13,6 @@ from labctl.bubble import start as bubble
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
 from labctl.cluster import secrets
-from labctl.description.model import Lab
 from labctl.engine.hypervisors import hypervisor_of
 from labctl.engine.timeout_factor import EMULATED
 from labctl.host.needs import require_podman
@@ -34,6 +33,7 @@ from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, wi
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
 from labctl.lab.snapshots import capture, swap
+from labctl.labfile.model import Lab
 from labctl.storage.base import NONE
 
 

@@ -12,7 +12,7 @@ from pydantic import Field
 import labctl
 from labctl.base import files
 from labctl.base.paths import state_root
-from labctl.description.sections import Frozen
+from labctl.labfile.sections import Frozen
 
 JUDGES = ("acceptance", "checks")
 

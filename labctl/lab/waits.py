@@ -16,10 +16,10 @@ from labctl.base.wait import wait_until
 from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
 from labctl.cluster import state
 from labctl.cluster.state import Member
-from labctl.description.model import NodeSpec
 from labctl.engine.base import Engine, State
 from labctl.engine.domain import SWITCHED_ON
 from labctl.lab.apply import Context, together
+from labctl.labfile.model import NodeSpec
 from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView

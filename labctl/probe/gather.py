@@ -11,10 +11,10 @@ from typing import Any
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.pacemaker.log_events import EVENT_MARKERS
 from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node

@@ -16,7 +16,7 @@ from labctl.storage.base import CONFIG_NAME
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.description.model import Lab
+    from labctl.labfile.model import Lab
 
 
 def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:

@@ -16,13 +16,13 @@ from labctl.base.text import Text
 from labctl.engine.base import Appliance, Engine, File, Node
 from labctl.guest import scripts
 from labctl.guest.initiator.records import record_path, record_text
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
 from labctl.probe.facts import TargetFacts
 from labctl.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 SESSIONS = "/run/labctl-iscsi/sessions"
 LOGIN_SECONDS = 60.0

@@ -15,9 +15,9 @@ from labctl.base.errors import ActionFailed, HostLacks, LabError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
 from labctl.guest import scripts
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.storage import lio_host, lio_kernel, lio_node, saveconfig
 from labctl.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
 from labctl.storage.driver import Driver

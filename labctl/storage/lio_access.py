@@ -20,8 +20,8 @@ from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.description.sections import Frozen
 from labctl.engine.base import Engine
+from labctl.labfile.sections import Frozen
 from labctl.storage import lio_kernel, lio_node
 from labctl.storage.base import CONFIG, TARGET
 from labctl.storage.lio_kernel import IscsiSession

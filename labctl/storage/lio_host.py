@@ -16,8 +16,8 @@ from pathlib import Path
 from labctl.base import files, run
 from labctl.base.errors import HostLacks, LabError
 from labctl.base.text import Text
-from labctl.description.sections import Frozen
 from labctl.host import packages, processes, udev
+from labctl.labfile.sections import Frozen
 from labctl.storage import lio_kernel
 from labctl.storage.lio_session import LOOPBACK
 

@@ -17,7 +17,7 @@ from labctl.storage.driver import Driver
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 OWN_DISKS = "--own-disks"
 

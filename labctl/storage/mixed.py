@@ -6,8 +6,8 @@ programs of their own: on the wire both are initiators (RFC 7143).
 
 from __future__ import annotations
 
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, File
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.storage.driver import Driver
 from labctl.storage.machines import VmLio
 from labctl.storage.userspace import Userspace

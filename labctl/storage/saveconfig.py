@@ -8,8 +8,8 @@ from __future__ import annotations
 import uuid
 from typing import Any
 
-from labctl.description.model import Lab
-from labctl.description.sections import Chap
+from labctl.labfile.model import Lab
+from labctl.labfile.sections import Chap
 from labctl.storage.base import DISKS_INSIDE, PORT
 
 FIRST_LUN = 1  # tgtd's LUN 0 is its controller

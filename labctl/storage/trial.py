@@ -11,9 +11,9 @@ from collections.abc import Sequence
 
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Engine, Node, State
 from labctl.guest.command import BUNDLE
+from labctl.labfile.model import Lab, NodeSpec
 from labctl.probe.facts import DataTestFacts, TargetFacts
 from labctl.storage import saveconfig
 from labctl.storage.base import PORT

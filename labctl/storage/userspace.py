@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING
 from labctl import guest
 from labctl.engine.base import UNITS, VENDOR_UNITS, Engine, File, at_boot
 from labctl.guest.initiator.records import ROOT_SETTING
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
 from labctl.storage import driver
 from labctl.storage.base import CONFIG, TARGET, USERSPACE
 from labctl.storage.driver import SESSIONS, Driver
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.description.model import Lab, NodeSpec
+    from labctl.labfile.model import Lab, NodeSpec
 
 GUEST = Path(guest.__file__).parent
 LIBRARY = "/usr/local/lib"

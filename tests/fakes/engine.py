@@ -9,8 +9,8 @@ from pathlib import Path
 
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.run import Result
-from labctl.description.model import Lab, NodeSpec
 from labctl.engine.base import Appliance, File, Machine, State
+from labctl.labfile.model import Lab, NodeSpec
 
 Answer = Result | Callable[[tuple[str, ...], str | None], Result]
 

@@ -11,9 +11,9 @@ import pytest
 
 from labctl.base.run import run
 from labctl.image.base_image import from_packages
-from labctl.image.contents import promised, question
-from labctl.image.family import PATH_VARIABLE, load_family
 from labctl.image.store import ImageStore
+from labctl.labfile.family import PATH_VARIABLE, load_family
+from labctl.labfile.image_contents import promised, question
 from tests.rig.driver import ROOT, labctl
 from tests.rig.registry import serving
 

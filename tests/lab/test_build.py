@@ -22,10 +22,10 @@ from labctl.image import base_image, bundle
 from labctl.image.base_image import from_packages, host_mirrors, host_proxies
 from labctl.image.build import build
 from labctl.image.build_log import BuildFailed
-from labctl.image.family import PATH_VARIABLE, load_family
 from labctl.image.inputs import stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
+from labctl.labfile.family import PATH_VARIABLE, load_family
 
 DEBIAN = load_family("debian")
 SUITE = DEBIAN.base_from_packages.suite

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.image.contents import Contents, promised, question
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
+from labctl.labfile.image_contents import Contents, promised, question
 from labctl.storage import driver
 from labctl.storage.machines import VmLio
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.image.contents import promised, question
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
+from labctl.labfile.image_contents import promised, question
 from tests.machines.test_vm import UP_SECONDS, disk
 
 BUILD_SECONDS = 3600

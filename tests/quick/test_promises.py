@@ -17,7 +17,7 @@ from labctl import Context, Lab
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.wait import wait_until
 from labctl.engine.base import State
-from labctl.image.family import auto_families
+from labctl.labfile.family import auto_families
 from labctl.pacemaker import cibfile
 from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.host_snapshot import (

@@ -15,8 +15,8 @@ import pytest
 
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.wait import wait_until
-from labctl.description.model import Lab
 from labctl.engine.base import Appliance, Engine, File, Node, State
+from labctl.labfile.model import Lab
 from tests.rig.driver import TIMEOUT
 
 NAME = "t-engine"

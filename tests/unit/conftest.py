@@ -11,10 +11,10 @@ from labctl.api import handle
 from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.course import student
-from labctl.description.load import load_lab
 from labctl.host import packages
 from labctl.lab import engine, resolved
 from labctl.lab.options import LabOptions
+from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
 
 

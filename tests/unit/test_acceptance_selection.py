@@ -9,13 +9,13 @@ from labctl.api import doctor
 from labctl.base.errors import HostLacks
 from labctl.image import build
 from labctl.image.build import BuiltImage
-from labctl.image.family import families, load_family
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
 from labctl.lab.options import LabOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.lab.verdicts import Combination, Verdict
+from labctl.labfile.family import families, load_family
 
 
 @pytest.fixture(autouse=True)

@@ -14,13 +14,13 @@ from labctl.base.wait import wait_until
 from labctl.cli.main import run
 from labctl.cli.up import up as up_command
 from labctl.course import progress
-from labctl.description.load import load_lab
 from labctl.host import packages
 from labctl.lab import down, lock, resolved, up
 from labctl.lab.options import LabOptions, UpKeywords, UpOptions
 from labctl.lab.outcome import Outcome
 from labctl.lab.plan import Until
 from labctl.lab.request import Request, asked_for
+from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 
 

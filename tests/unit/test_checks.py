@@ -9,8 +9,8 @@ import pytest
 
 from labctl.checks.lab_checks import validate
 from labctl.checks.result import CheckResult, Status
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
 from labctl.pacemaker.status import FailedAction, Resource
 from labctl.probe.facts import NodeFacts, ProbeFailure, Unit

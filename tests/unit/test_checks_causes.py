@@ -10,9 +10,9 @@ from labctl.api.result import Check
 from labctl.checks.causes import FAILED_BY, ORDER, Injected
 from labctl.checks.lab_checks import validate
 from labctl.cli import console
-from labctl.description.load import load_lab
 from labctl.faults.registry import KINDS
 from labctl.lab.heal import repairs, unrepaired
+from labctl.labfile.load import load_lab
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
 from labctl.pacemaker.status import FailCount, FailedAction
 from labctl.probe.facts import ProbeFailure, Unit

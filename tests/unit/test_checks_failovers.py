@@ -6,11 +6,11 @@ from labctl.api.live_state import live_state
 from labctl.checks.failovers import failovers
 from labctl.checks.partitions import partitions
 from labctl.checks.roster import rosters_from
-from labctl.description.load import load_lab
 from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
+from labctl.labfile.load import load_lab
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.log_events import LogEvent
 from labctl.pacemaker.membership import Membership

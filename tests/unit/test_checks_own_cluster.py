@@ -14,11 +14,11 @@ from labctl.checks.lab_checks import validate
 from labctl.checks.roster import rosters
 from labctl.cluster import secrets
 from labctl.cluster.files import KNOWN_HOSTS, PCS_USERS, pcs_token_files
-from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do, Until
 from labctl.lab.status import status_document
+from labctl.labfile.load import load_lab
 from labctl.pacemaker.cib.policy import FenceDevice, parse_cib
 from labctl.pacemaker.membership import RemoteConnection
 from labctl.pacemaker.status import ClusterNode, FailedAction

@@ -10,9 +10,9 @@ import pytest
 from labctl.checks.disks import OF_LAB, OF_NODE
 from labctl.checks.lab_checks import validate
 from labctl.checks.result import CheckResult, Status
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
-from labctl.description.sections import Chap
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
+from labctl.labfile.sections import Chap
 from labctl.probe.facts import DataTestFacts, DiskFacts, Facts, NodeFacts, StorageFacts, TargetFacts
 from tests.fakes import recorded
 

@@ -14,9 +14,9 @@ from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import base_files, chrony_conf, cluster_files
 from labctl.cluster.state import Member, parse
-from labctl.description.load import load_lab
-from labctl.description.model import Lab, resized
 from labctl.engine.base import File
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab, resized
 from labctl.pacemaker.corosync_status import member_states
 from tests.rig.errors import raises_code
 

@@ -17,12 +17,12 @@ from labctl.cluster.cib import first_cib
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.files import base_files
 from labctl.cluster.state import Member
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.status import status_document
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.probe.facts import NodeFacts, Unit
 from labctl.probe.gather import request
 from tests.fakes import recorded
@@ -123,7 +123,7 @@ def test_mistakes(tmp_path: Path, services: str, code: str, key: str) -> None:
     with pytest.raises(BadFile) as found:
         load_lab("x", file=path, environment={})
     assert key in str(found.value.text)
-    from labctl.description.load import read_files
+    from labctl.labfile.load import read_files
 
     mistakes = read_files([path], {}).mistakes
     assert not code or code in {mistake.code for mistake in mistakes}

@@ -12,9 +12,9 @@ from labctl.base import errors
 from labctl.checks.lab_checks import validate
 from labctl.cli.main import run
 from labctl.course import catalog
-from labctl.description.load import load_lab
 from labctl.faults.registry import KINDS
 from labctl.host import doctor
+from labctl.labfile.load import load_lab
 from tests.fakes import recorded
 
 RECORDED = Path(__file__).parent / "recorded"

@@ -7,11 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl.cluster.corosync import corosync_conf
-from labctl.description.load import load_lab
+from labctl.labfile.load import load_lab
+from labctl.labfile.twin import corosync as twin
+from labctl.labfile.twin.report import Report
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, section
 from labctl.pacemaker.membership import Membership
-from labctl.twin import corosync as twin
-from labctl.twin.report import Report
 
 WORDS = st.text("ab0_", min_size=1, max_size=4)
 VALUES = st.dictionaries(WORDS, st.text("a1:#}./ ", max_size=6).map(str.strip), max_size=3)

@@ -24,8 +24,8 @@ from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
 from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
-from labctl.description.load import load_lab
 from labctl.engine.base import State
+from labctl.labfile.load import load_lab
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

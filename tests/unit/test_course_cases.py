@@ -13,7 +13,7 @@ from labctl.course import cases, catalog, next_exercise, progress
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.progress import CourseProgress
-from labctl.description.load import load_lab
+from labctl.labfile.load import load_lab
 
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)

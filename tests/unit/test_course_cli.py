@@ -18,9 +18,9 @@ from labctl.cli.main import how_to_go_on, run
 from labctl.course import catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
 from labctl.course.record import ExerciseRecord
-from labctl.description.load import load_lab
-from labctl.description.sections import Mode
 from labctl.host import capacity
+from labctl.labfile.load import load_lab
+from labctl.labfile.sections import Mode
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses

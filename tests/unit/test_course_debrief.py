@@ -13,8 +13,8 @@ from labctl.cli.main import run
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
 from labctl.course.progress import CourseProgress
-from labctl.description.load import load_lab
 from labctl.host import capacity
+from labctl.labfile.load import load_lab
 from tests.rig.errors import refuses
 
 COURSE = catalog.load(variables=variable_names())

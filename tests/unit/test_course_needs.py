@@ -13,9 +13,9 @@ from labctl.base.language import load
 from labctl.base.paths import lab_paths
 from labctl.base.text import translate
 from labctl.course import catalog, needs
-from labctl.image.family import families
 from labctl.lab import resolved
 from labctl.lab.options import LabOptions
+from labctl.labfile.family import families
 
 COURSE = catalog.load()
 APACHE, DRBD, LVM = (COURSE.find(name) for name in ("apache", "drbd", "ha-lvm"))

@@ -7,7 +7,7 @@ import pytest
 from labctl.api.course.environment import variable_names
 from labctl.course import catalog, next_exercise
 from labctl.course.progress import CourseProgress
-from labctl.description.load import load_lab
+from labctl.labfile.load import load_lab
 
 COURSE = catalog.load(variables=variable_names())
 CONTAINERS = load_lab("spike", environment={})

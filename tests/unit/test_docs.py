@@ -15,8 +15,8 @@ from ci import reference
 from labctl.base import errors
 from labctl.base.run import run
 from labctl.checks.lab_checks import validate
-from labctl.description.file.form import ComposeForm
-from labctl.description.load import load_lab
+from labctl.labfile.load import load_lab
+from labctl.labfile.parser.form import ComposeForm
 from tests.fakes import recorded
 
 ROOT = Path(__file__).parents[2]

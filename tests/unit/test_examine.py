@@ -8,11 +8,11 @@ import threading
 import pytest
 
 from labctl.base.run import Result
-from labctl.description.load import load_lab
 from labctl.lab import examine
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.load import load_lab
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 

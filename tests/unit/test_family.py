@@ -9,13 +9,13 @@ import pytest
 
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.run import run
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.image.base_image import packages_tag
-from labctl.image.contents import Contents, promised, question
-from labctl.image.family import PATH_VARIABLE, auto_families, families, load_family, sources
 from labctl.image.inputs import family_files, inputs_hash, stage
 from labctl.image.vm import image_id
+from labctl.labfile.family import PATH_VARIABLE, auto_families, families, load_family, sources
+from labctl.labfile.image_contents import Contents, promised, question
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from tests.rig.errors import raises_code
 
 
@@ -139,7 +139,7 @@ def test_a_lab_file_needs_a_known_family_but_a_stored_lab_does_not(define, tmp_p
 def test_no_module_knows_a_family_by_name():
     """Except as the course's user and password, as a distribution of the host, and as that of the slides."""
     other_meanings = {
-        "description/sections.py",
+        "labfile/sections.py",
         "cluster/passwords.py",
         "host/packages.py",
         "image/base_image.py",

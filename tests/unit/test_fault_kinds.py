@@ -14,7 +14,6 @@ from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
 from labctl.base.wait import wait_until
-from labctl.description.load import load_lab
 from labctl.engine.container import mac
 from labctl.faults import amount, client, nft
 from labctl.faults.base import DaemonAccess, LabConnection
@@ -23,6 +22,7 @@ from labctl.faults.network import flows
 from labctl.faults.record import ActiveFault, Fault, save
 from labctl.faults.registry import ALL
 from labctl.faults.server import FaultServer
+from labctl.labfile.load import load_lab
 from labctl.places import lab_places
 from labctl.storage import saveconfig
 from tests.fakes import fault_daemon

@@ -10,10 +10,10 @@ from labctl.checks.lab_checks import validate
 from labctl.cluster.cib import fence_devices, first_cib
 from labctl.cluster.files import hosts_with
 from labctl.cluster.state import member_of
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.cib.policy import ClusterPolicy, Location, parse_cib
 from labctl.probe.facts import NodeFacts, Unit
 from tests.fakes import recorded

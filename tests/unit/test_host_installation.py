@@ -18,8 +18,8 @@ from labctl.cli import console
 from labctl.cli.main import run
 from labctl.host import packages, vm_needs
 from labctl.image import base_image
-from labctl.image.family import load_family
 from labctl.image.store import ImageStore
+from labctl.labfile.family import load_family
 from tests.rig.errors import raises_code, refuses
 
 REACHED = "test.reached"

@@ -14,9 +14,9 @@ from labctl.host.cgroups import is_pure_v2
 from labctl.image.base_image import host_mirrors, pull_reason
 from labctl.image.build import image_from_inspect, node_tag
 from labctl.image.build_log import BuildLog
-from labctl.image.family import load_family, sources
 from labctl.image.inputs import input_files, inputs_hash, read_files, stage
 from labctl.image.store import ImageStore
+from labctl.labfile.family import load_family, sources
 from tests.rig.errors import raises_code
 
 

@@ -9,8 +9,8 @@ import pytest
 
 from labctl.base.errors import UsageError
 from labctl.base.run import run
-from labctl.image.family import Family, auto_families, families, load_family, sources
 from labctl.image.inputs import family_files, stage
+from labctl.labfile.family import Family, auto_families, families, load_family, sources
 
 IMAGES = sources() / "images"
 GROUPS = ["base", "cluster", "fencing", "arbitration", "storage", "services", "learner"]

@@ -28,7 +28,6 @@ from labctl.engine.domain import FILES_SERIAL
 from labctl.host import vm_needs
 from labctl.image import vm
 from labctl.image.build import BuiltImage
-from labctl.image.family import families, load_family, sources
 from labctl.image.inputs import family_files, inputs_hash
 from labctl.image.store import ImageStore
 from labctl.image.vm import (
@@ -42,6 +41,7 @@ from labctl.image.vm import (
 )
 from labctl.image.vm_kernel import startable
 from labctl.lab import machines
+from labctl.labfile.family import families, load_family, sources
 from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"

@@ -10,11 +10,11 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.description.load import load_lab
 from labctl.engine import domain, guest_files, pending
 from labctl.engine.base import Appliance, File
 from labctl.engine.container import mac
-from labctl.image.family import sources
+from labctl.labfile.family import sources
+from labctl.labfile.load import load_lab
 from labctl.storage import saveconfig
 
 LAB = load_lab("x").with_mode("vm")

@@ -17,7 +17,6 @@ import pytest
 from labctl.base.errors import USAGE, ActionFailed, HostLacks, NotPermitted, UsageError
 from labctl.base.paths import LabPaths
 from labctl.bubble import wires
-from labctl.description.load import load_lab
 from labctl.engine import (
     domain,
     hypervisor,
@@ -40,6 +39,7 @@ from labctl.host import acceleration
 from labctl.host.trial_guest import Bootable, Kind, Trial
 from labctl.image.vm import VmImage
 from labctl.lab import down
+from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 
 LAB = load_lab("x").with_mode("vm")

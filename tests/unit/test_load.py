@@ -11,8 +11,8 @@ import pytest
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.packaged import NAMES, data_file, find
 from labctl.base.yamlfile.validate import known_keys
-from labctl.description.file.form import ComposeForm, lab_schema
-from labctl.description.load import load_lab, read_files, scenarios
+from labctl.labfile.load import load_lab, read_files, scenarios
+from labctl.labfile.parser.form import ComposeForm, lab_schema
 from tests.rig.errors import raises_code
 
 DEFAULT = data_file("compose.yaml").read_text(encoding="utf-8")

@@ -9,13 +9,13 @@ import pytest
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.packaged import data_file
 from labctl.base.text import Text
-from labctl.description.file.complete import completed
-from labctl.description.file.dotenv import parse
-from labctl.description.file.form import ComposeForm
-from labctl.description.file.interpolation import interpolate
-from labctl.description.file.properties import KNOWN, replaced_values
-from labctl.description.load import load_lab, read_files
 from labctl.lab.options import LabOptions
+from labctl.labfile.load import load_lab, read_files
+from labctl.labfile.parser.complete import completed
+from labctl.labfile.parser.dotenv import parse
+from labctl.labfile.parser.form import ComposeForm
+from labctl.labfile.parser.interpolation import interpolate
+from labctl.labfile.parser.properties import KNOWN, replaced_values
 from tests.rig.errors import raises_code
 
 SHOP = """

@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile
 from labctl.base.packaged import data_file
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 
 TEXT = data_file("compose.yaml").read_text(encoding="utf-8")
 DEFAULT: dict[str, Any] = yaml.safe_load(TEXT)

@@ -8,7 +8,7 @@ import pytest
 
 from labctl.base.errors import BAD_FILE, BadFile
 from labctl.base.packaged import data_file
-from labctl.description.load import load_lab, read_files
+from labctl.labfile.load import load_lab, read_files
 
 DEFAULT = data_file("compose.yaml").read_text(encoding="utf-8")
 

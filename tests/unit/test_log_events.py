@@ -13,10 +13,10 @@ import pytest
 
 from labctl.base.run import run
 from labctl.course import journal
-from labctl.description.load import load_lab
 from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
+from labctl.labfile.load import load_lab
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
     PLACEMENT_MARKERS,

@@ -11,7 +11,6 @@ import pytest
 from labctl.base.errors import HostLacks, UsageError
 from labctl.base.paths import LabPaths
 from labctl.cluster.cib import LOAD_THRESHOLD, cluster_properties
-from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
 from labctl.engine.hypervisor import Hypervisor
 from labctl.engine.timeout_factor import REFERENCE_BOOT_SECONDS
@@ -21,6 +20,7 @@ from labctl.lab import machines, resolve
 from labctl.lab.options import UpOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
+from labctl.labfile.load import load_lab
 from labctl.storage.choose import choose_for_machines
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code

@@ -6,8 +6,8 @@ import pytest
 from pydantic import ValidationError
 
 from labctl.base.errors import UsageError
-from labctl.description.load import load_lab
-from labctl.description.model import Lab, resized
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab, resized
 from tests.rig.errors import raises_code
 
 

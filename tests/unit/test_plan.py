@@ -7,11 +7,11 @@ from dataclasses import replace
 import pytest
 
 from labctl.cluster.state import Member
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.engine.base import Machine, State
 from labctl.lab.observe import Observed, ObservedStorage
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.storage.base import NodeDisks
 
 NAMES = ("node1", "node2", "node3", "node4")

@@ -10,8 +10,8 @@ from labctl.base.context import Context
 from labctl.base.run import run
 from labctl.cli.wrapping import cell_len
 from labctl.course.bilingual import HANGUL
-from labctl.image.family import families
 from labctl.lab import prompt_advice
+from labctl.labfile.family import families
 
 STUBS = {"ssh": 127, "vi": 0, "ls": 2, "passwd": 6, "firewall-cmd": 252, "nmcli": 8, "systemctl": 3}
 

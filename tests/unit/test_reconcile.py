@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from labctl.description.load import load_lab
 from labctl.guest import command
 from labctl.guest.target import configuration, reconcile, tgtadm
 from labctl.guest.target import main as target
+from labctl.labfile.load import load_lab
 from labctl.storage import saveconfig
 from tests.fakes.tgtd import FakeTgtd
 

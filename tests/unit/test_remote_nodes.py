@@ -11,10 +11,10 @@ from labctl.checks.roster import Entry, Roster
 from labctl.cluster import remote, secrets
 from labctl.cluster.files import other_files
 from labctl.cluster.remote import Daemon
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.lab.plan import Do
 from labctl.lab.remotes import Remote, plan
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.membership import parse_connections
 from labctl.pacemaker.status import ClusterView, FailedAction

@@ -13,7 +13,6 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.cli.main import run
 from labctl.course import progress
-from labctl.description.load import load_lab
 from labctl.engine.domain import Hardware
 from labctl.engine.hypervisor_host import HostHypervisor
 from labctl.engine.hypervisors import hypervisor_of
@@ -24,6 +23,7 @@ from labctl.lab.plan import Until
 from labctl.lab.request import Request, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
+from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 
 RECORDED = Path(__file__).parent / "recorded" / "0.1.0" / "labs"

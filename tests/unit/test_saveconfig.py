@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import BadFile
-from labctl.description.load import load_lab
-from labctl.description.model import Lab, resized
-from labctl.description.sections import Chap, Disk
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab, resized
+from labctl.labfile.sections import Chap, Disk
 from labctl.storage import saveconfig
 
 BLOCKS = "iqn.2023-02.com.example:blocks"

@@ -21,8 +21,6 @@ from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble.guard import guard
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
 from labctl.lab import lock, resolved
 from labctl.lab.options import LabOptions, settled
@@ -32,6 +30,8 @@ from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from tests.rig.errors import raises_code
 
 NAME = "unit"

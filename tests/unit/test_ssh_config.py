@@ -15,10 +15,10 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import run as start
 from labctl.bubble.settings import Forward, Settings
 from labctl.cli.main import run
-from labctl.description.load import load_lab
 from labctl.host import callers
 from labctl.host.callers import caller
 from labctl.lab import bubble, lent_key
+from labctl.labfile.load import load_lab
 
 KEY = "a key\n"
 PORTS = {"node1": 20016, "node2": 20018}

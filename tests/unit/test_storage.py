@@ -13,8 +13,6 @@ from labctl.base.errors import ActionFailed, HostLacks, UsageError
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
 from labctl.bubble import loops
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
 from labctl.guest.initiator import protocol
 from labctl.lab import storage
 from labctl.lab.apply import Context, apply
@@ -22,6 +20,8 @@ from labctl.lab.observe import observe
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.probe.facts import DiskFacts, NodeFacts, StorageFacts
 from labctl.storage import cut, disks, lio_host, saveconfig
 from labctl.storage.base import CONFIG, DriverChoice, NodeDisks

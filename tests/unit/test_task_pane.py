@@ -15,7 +15,7 @@ from labctl.course import catalog
 from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import PointResult
-from labctl.description.load import load_lab
+from labctl.labfile.load import load_lab
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 

@@ -14,15 +14,15 @@ from hypothesis import strategies as st
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.cluster import own_cib, stubs
 from labctl.cluster.corosync import corosync_conf
-from labctl.description.load import load_lab
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
+from labctl.labfile.load import load_lab
+from labctl.labfile.twin import output, passwords
+from labctl.labfile.twin.convert import convert
+from labctl.labfile.twin.report import Report
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT
-from labctl.twin import output, passwords
-from labctl.twin.convert import convert
-from labctl.twin.report import Report
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.errors import raises_code
 

@@ -25,10 +25,10 @@ from labctl.image.cloud_file import (
     require_size,
 )
 from labctl.image.cloud_seed import OUT_SERIAL, payload, releases, seed, user_data, word
-from labctl.image.family import families, sources
 from labctl.image.first_boot import Console, Limits, command, plain
 from labctl.image.store import ImageStore
 from labctl.image.vm import CMDLINE
+from labctl.labfile.family import families, sources
 from tests.rig.errors import raises_code
 
 PREPARE = sources() / "images/vm/prepare/prepare"

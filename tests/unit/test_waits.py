@@ -14,10 +14,10 @@ from labctl.base.run import Result, run
 from labctl.base.wait import pauses
 from labctl.cluster.corosync import corosync_conf
 from labctl.cluster.state import Member, parse
-from labctl.description.load import load_lab
 from labctl.engine.base import Machine, State
 from labctl.lab.apply import Context
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
+from labctl.labfile.load import load_lab
 from labctl.pacemaker.idle import IDLE
 from labctl.probe.facts import TargetFacts
 from tests.fakes import recorded

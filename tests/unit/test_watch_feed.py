@@ -6,9 +6,9 @@ import json
 import threading
 from types import SimpleNamespace
 
-from labctl.description.load import load_lab
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
+from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
 
 

@@ -13,8 +13,8 @@ from labctl.checks.explain_node import of_node
 from labctl.checks.lab_checks import validate
 from labctl.checks.timeline import concerning, last_fencing, sentence
 from labctl.cli.status_text import print_events
-from labctl.description.load import load_lab
-from labctl.description.model import Lab
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab
 from labctl.pacemaker.log_events import history
 from labctl.pacemaker.scheduler.scores import parse_scores
 from labctl.probe.facts import Event, NodeFacts, ProbeFailure

@@ -14,7 +14,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
-from labctl.description.model import Lab
+from labctl.labfile.model import Lab
 
 # The slide's Korean heading, in parentheses at the end of an exercise's `slide`.
 KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")

@@ -10,12 +10,12 @@ from labctl.base.errors import BadFile
 from labctl.course import needs
 from labctl.course.environment import ExerciseEnv
 from labctl.course.variables import of_lab
-from labctl.description.model import Lab
 from labctl.engine.base import Engine
 from labctl.engine.timeout_factor import ClusterTimeouts
-from labctl.image.family import families, load_family
 from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap
+from labctl.labfile.family import families, load_family
+from labctl.labfile.model import Lab
 from labctl.storage import saveconfig
 
 
@@ -98,8 +98,8 @@ def refresh_advice(env: ExerciseEnv) -> None:
 
 def variable_names() -> frozenset[str]:
     """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
-    from labctl.description.load import load_lab
-    from labctl.description.sections import MAX_NODES
+    from labctl.labfile.load import load_lab
+    from labctl.labfile.sections import MAX_NODES
 
     labs = [load_lab("default", nodes=MAX_NODES)]
     labs += [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
@@ -110,7 +110,7 @@ def variable_names() -> frozenset[str]:
 
 def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
     """The values that the built-in lab, with this scenario, has for a family."""
-    from labctl.description.load import load_lab
+    from labctl.labfile.load import load_lab
 
     lab = load_lab("default", scenario=scenario)
     return of_lab(lab, _family_variables(family), _machine_variables(lab, ClusterTimeouts()))

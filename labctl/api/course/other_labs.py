@@ -16,8 +16,8 @@ from labctl.base.text import Joined, Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
-from labctl.description.model import Lab
 from labctl.lab import resolved
+from labctl.labfile.model import Lab
 
 
 def states(lab: LabHandle, *, mentioning: str = "") -> Iterator[tuple[LabHandle, CourseProgress]]:

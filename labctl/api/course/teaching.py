@@ -17,7 +17,7 @@ from labctl.course import catalog, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, NEED_VM
 from labctl.course.variables import fill
-from labctl.image.family import load_family
+from labctl.labfile.family import load_family
 
 
 class TimetableEntry(Result):

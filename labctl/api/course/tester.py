@@ -22,11 +22,11 @@ from labctl.base.text import Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import Fingerprint
-from labctl.description.load import load_lab
-from labctl.description.model import Lab as Description
 from labctl.host import vm_needs
 from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
+from labctl.labfile.load import load_lab
+from labctl.labfile.model import Lab as Description
 
 STUDENT: Final = "exercise-test"
 JOURNAL_LINES: Final = 5000  # of each node

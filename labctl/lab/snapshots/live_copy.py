@@ -15,10 +15,10 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
 from labctl.cluster.state import Member
-from labctl.description.model import Lab
 from labctl.engine.base import Engine, Machine, State
 from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
+from labctl.labfile.model import Lab
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2

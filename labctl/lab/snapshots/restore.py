@@ -18,7 +18,6 @@ from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.cluster import state
-from labctl.description.model import Lab
 from labctl.engine.domain import Hardware
 from labctl.image.store import ImageStore
 from labctl.lab import lock, machines, resolved
@@ -30,6 +29,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
+from labctl.labfile.model import Lab
 
 QUORUM_SECONDS = 90.0
 PODMAN_SECONDS = 60.0

@@ -31,7 +31,7 @@ from labctl.pacemaker.membership import Membership, parse_connections, parse_hos
 from labctl.pacemaker.status import parse_crm_mon
 
 if TYPE_CHECKING:
-    from labctl.description.model import NodeSpec
+    from labctl.labfile.model import NodeSpec
 
 log = logging.getLogger(__name__)
 

@@ -1,0 +1,228 @@
+"""Loads compose.yaml and its overrides into a Lab, or reports all errors in them."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from ipaddress import IPv4Address
+from pathlib import Path
+from typing import Final
+
+from pydantic import ValidationError
+
+from labctl.base.errors import UsageError, unknown
+from labctl.base.packaged import data_file
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Data, Item
+from labctl.base.yamlfile.validate import key_path, validated
+from labctl.labfile.model import Interface, Lab, Network, NodeSpec, PortForward, resized
+from labctl.labfile.parser.complete import completed
+from labctl.labfile.parser.crosscheck import crosscheck
+from labctl.labfile.parser.extras import Project
+from labctl.labfile.parser.form import REFUSED, ComposeForm, ComposePart
+from labctl.labfile.parser.interpolation import interpolate
+from labctl.labfile.parser.merge import merge, without_resets
+from labctl.labfile.parser.moved_subnets import without_outdated
+from labctl.labfile.parser.nodes import first_nodes
+from labctl.labfile.parser.notices import is_read, notices
+from labctl.labfile.parser.own_cib import with_cib
+from labctl.labfile.parser.ports import LOCAL
+from labctl.labfile.parser.variables import Variables, of_process
+from labctl.labfile.sections import MIN_NODES
+
+SCENARIOS: Final = Path(__file__).resolve().parent / "scenarios"
+
+_LAB_NAME: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
+
+
+def load_lab(
+    name: str,
+    *,
+    file: Path | None = None,
+    scenario: str | None = None,
+    overrides: Sequence[Path] = (),
+    nodes: int | None = None,
+    environment: Mapping[str, str] | None = None,
+    say: ProgressCallback = lambda _: None,
+) -> Lab:
+    """Read a lab's description.
+
+    name: the lab's own name (`--lab`).  file: its main file, the packaged one when None.
+    The scenario's file is merged into it, then the overrides in order; then the number of
+    nodes is fitted.  environment: for ${VARIABLES}, the process's own when None; see also project().
+    say: gets what is no error, and yet other than somebody may expect.
+    Raises UsageError for a wrong name, scenario or number, BadFile with every error found.
+    """
+    if _LAB_NAME.fullmatch(name) is None:
+        raise UsageError(
+            Text("{name!r} is not a valid lab name.", name=name),
+            details=Text(
+                "A lab name consists of 1 to 31 lowercase letters, digits and hyphens, and starts with a"
+                " letter."
+            ),
+            code="lab.invalid_name",
+        )
+    main = file if file is not None else data_file("compose.yaml")
+    files = [main, *([scenario_file(scenario)] if scenario else []), *overrides]
+    if environment is None:
+        environment = Variables(of_process(os.environ), project(file, overrides))
+    read = read_files(files, environment, nodes=nodes)
+    if read.form is None or read.mistakes:
+        raise bad_file(read.mistakes, _fix(read.mistakes))
+    for notice in notices(read.root, read.form, own=(data_file("compose.yaml"), SCENARIOS)):
+        say(notice)
+    lab = _lab(name, main, read.form, Project(project(file, overrides), environment, say))
+    return with_cib(lab if nodes is None else resized(lab, nodes), project(file, overrides))
+
+
+def project(file: Path | None, overrides: Sequence[Path]) -> Path:
+    """Compose's project directory, which has the .env file: that of the user's first file."""
+    return next(iter([*([file] if file else []), *overrides]), Path("compose.yaml")).absolute().parent
+
+
+def _fix(mistakes: Sequence[Mistake]) -> str:
+    if any(mistake.code == "unreadable" for mistake in mistakes):
+        return Text("specify a readable Compose file, or omit the option to use the built-in lab file")
+    if any((mistake.code, mistake.path) == ("missing", ("services",)) for mistake in mistakes):
+        return Text(
+            "define the nodes under services, or pass the file with --override if it only modifies the"
+            " built-in lab"
+        )
+    return Text("correct the lines above")
+
+
+@dataclass(frozen=True)
+class Reading:
+    """The result of reading and merging files. form: None only if a single value is invalid."""
+
+    root: Item
+    form: ComposeForm | None
+    mistakes: list[Mistake]
+
+
+def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: int | None = None) -> Reading:
+    """The files, the first being the base, merged and completed. nodes: only so many of them count."""
+    mistakes: list[Mistake] = []
+    trees = []
+    for path in files:
+        tree, wrong = read_tree(path, fill=lambda text: interpolate(text, environment))
+        mistakes += wrong
+        trees += [tree] if tree else []
+    if isinstance(environment, Variables):
+        mistakes += environment.mistakes
+    if len(trees) < len(files):
+        return Reading(Item(Where(str(files[0]), 1), {}), None, mistakes)
+    root = without_resets(trees[0])
+    for tree in trees[1:]:
+        root = merge(root, tree, mistakes)
+    root = without_outdated(root)
+    mistakes = [one for one in mistakes if one.code not in ("merge", "variable") or is_read(one.path)]
+    if nodes is not None and nodes >= MIN_NODES:
+        root, gone = first_nodes(root, nodes)
+        mistakes = [one for one in mistakes if one.path[:1] != ("services",) or one.path[1] not in gone]
+    form, wrong = validated(ComposeForm, root, refused=REFUSED)
+    part = completed(_readable_part(root.plain()))
+    mistakes += wrong + root.mistakes(crosscheck(part, root.plain(), wanted=nodes))
+    return Reading(root, form and completed(form), mistakes)
+
+
+def _readable_part(data: Data) -> ComposePart:
+    """Remove everything invalid from the data, in place, and return the remaining model."""
+    while True:
+        try:
+            return ComposePart.model_validate(data)
+        except ValidationError as error:
+            # All places first: taking one out must not make another lead elsewhere.
+            paths = {
+                _wrong_part(data, key_path(ComposePart, detail), missing=detail["type"] == "missing")
+                for detail in error.errors(include_url=False)
+            }
+            if () in paths:
+                return ComposePart.model_validate({})
+            for path in paths:
+                _remove(data, path)
+
+
+def _wrong_part(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
+    """The path to take out for an error: the value, what lacks a value, or the whole list around it."""
+    there: list[str] = []
+    for part in path[:-1] if missing else path:
+        if not isinstance(data, dict) or not isinstance(part, str) or part not in data:
+            break
+        there.append(part)
+        data = data[part]
+    return tuple(there)
+
+
+def _remove(data: Data, path: KeyPath) -> None:
+    for part in path[:-1]:
+        data = data.get(str(part)) if isinstance(data, dict) else None
+    if isinstance(data, dict):
+        data.pop(str(path[-1]), None)
+
+
+def scenarios() -> tuple[str, ...]:
+    """The names of the scenarios that come with labctl."""
+    return tuple(sorted(path.stem for path in SCENARIOS.glob("*.yaml")))
+
+
+def scenario_file(name: str) -> Path:
+    """A scenario's override file; UsageError names the nearest and lists all."""
+    known = scenarios()
+    if name not in known:
+        raise unknown(Text("scenario"), name, known, code="scenario.not_found")
+    return SCENARIOS / f"{name}.yaml"
+
+
+def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
+    """The model of a form without errors."""
+    part = form.x_lab
+    nodes = []
+    members_first = sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
+    for index, (node, service) in enumerate(members_first, start=1):
+        nics = [
+            Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
+            for network, nic in service.networks.items()
+        ]
+        ports = [
+            PortForward(
+                host_ip=IPv4Address(port.host_ip or LOCAL), host_ports=port.host_ports, port=port.target
+            )
+            for port in service.ports
+        ]
+        nodes.append(
+            NodeSpec(
+                name=node,
+                hostname=service.hostname,
+                index=index,
+                mode=service.x_lab.mode,
+                interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
+                aliases=service.x_lab.aliases,
+                ports=tuple(ports),
+                initiator=part.storage.initiator.replace("{node}", node.lower()),
+                bmc_port=part.fencing.first_port + index - 1,
+                memory_mib=service.x_lab.memory or part.vm.memory,
+                cpus=service.x_lab.cpus or part.vm.cpus,
+                extras=around.extras(node, service, part.packages),
+                role=service.x_lab.role,
+                cluster="" if service.x_lab.cluster == part.cluster.name else service.x_lab.cluster,
+                node_name=service.x_lab.node_name,
+                node_id=service.x_lab.node_id,
+                votes=service.x_lab.votes,
+            )
+        )
+    networks = [
+        Network(
+            name=network,
+            subnet=shape.ipam.config[0].subnet,
+            gateway=shape.ipam.config[0].gateway,
+            internal=shape.internal or part.isolated,
+        )
+        for network, shape in form.networks.items()
+    ]
+    sections = dict(part)
+    return Lab(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)

@@ -1,0 +1,50 @@
+"""The base class for mappings of the Compose Specification, of which labctl reads only some keys."""
+
+from __future__ import annotations
+
+from typing import ClassVar
+
+from pydantic import BaseModel, ConfigDict, GetJsonSchemaHandler, model_validator
+from pydantic.json_schema import JsonSchemaValue
+from pydantic_core import CoreSchema
+
+from labctl.labfile.sections import without_empty
+
+
+def words(text: str) -> frozenset[str]:
+    return frozenset(text.split())
+
+
+class ComposeSection(BaseModel):
+    """Drops x- extensions and the keys of the specification that labctl does not read.
+
+    unused: ignored keys that `up` reports. quiet: keys that are ignored without a notice.
+    """
+
+    model_config = ConfigDict(frozen=True, extra="forbid")
+    unused: ClassVar[frozenset[str]] = frozenset()
+    quiet: ClassVar[frozenset[str]] = frozenset()
+
+    @model_validator(mode="before")
+    @classmethod
+    def _drop_unused(cls, data: object) -> object:
+        data = without_empty(cls, data)
+        if not isinstance(data, dict):
+            return data
+        used = {field.alias or name for name, field in cls.model_fields.items()}
+        return {
+            key: value
+            for key, value in data.items()
+            if key in used or not (str(key).startswith("x-") or key in cls.unused | cls.quiet)
+        }
+
+    @classmethod
+    def __get_pydantic_json_schema__(
+        cls, core_schema: CoreSchema, handler: GetJsonSchemaHandler
+    ) -> JsonSchemaValue:
+        schema = handler(core_schema)
+        place = handler.resolve_ref_schema(schema)
+        if "properties" in place:
+            place["properties"] |= {key: {} for key in sorted(cls.unused | cls.quiet)}
+            place["patternProperties"] = {"^x-": {}}
+        return schema

@@ -1,0 +1,334 @@
+"""Consistency checks across the values of a lab file: duplicates, overlaps and undefined references.
+
+They run on as much of the file as could be read, so that one error does not hide another.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from ipaddress import IPv4Address, IPv4Network
+
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
+from labctl.base.yamlfile.tree import Data, keys_at
+from labctl.labfile.parser.form import ComposePart
+from labctl.labfile.parser.own_cib import identity_problems
+from labctl.labfile.parser.ports import PortForm
+from labctl.labfile.parser.properties import wrong_properties
+from labctl.labfile.sections import MAX_NODES, MIN_NODES
+from labctl.labfile.values import OPEN_ADDRESS
+
+MAX_NETWORKS = 16
+BRIDGE_LETTERS = 12
+
+
+def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:
+    """All inconsistencies in a file.
+
+    form: as much of it as could be read, completed.  data: all of it, for the names in it.
+    wanted: the number of nodes that the lab is to have, whatever the file has.
+    """
+    nodes = keys_at(data, "services")
+    networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
+    if "services" in keys_at(data):
+        others = [name for name, service in form.services.items() if service.x_lab.role != "member"]
+        members = [name for name in nodes if name not in others]
+        yield from _count(members if wanted is None or not nodes else None, len(others), networks)
+    yield from _clusters(form, nodes)
+    yield from _extensions(data, nodes)
+    yield from _names(form)
+    yield from identity_problems(form)
+    yield from _interfaces_of(form, networks)
+    yield from _bridges(networks)
+    yield from _subnets(form)
+    yield from _addresses(form)
+    yield from _references(form, networks, data)
+    yield from _time(form, nodes)
+    yield from _ports(form)
+    yield from _fencing(form, nodes)
+    yield from _disks(form)
+    yield from _chap(form)
+    yield from wrong_properties(form.x_lab.cluster.properties)
+
+
+def _count(nodes: Collection[str] | None, others: int, networks: Collection[str]) -> Iterator[Problem]:
+    """Check the numbers of networks and nodes. nodes: cluster members. others: the count of non-members."""
+    if len(networks) > MAX_NETWORKS:
+        found = Text(
+            "a lab can have at most {most} networks, but this one has {count}",
+            most=MAX_NETWORKS,
+            count=len(networks),
+        )
+        yield ("networks",), "network-count", found
+    if nodes is not None and not MIN_NODES <= len(nodes) <= MAX_NODES - others:
+        bounds = {"least": MIN_NODES, "most": MAX_NODES - others}
+        found = Text(
+            "a lab must have {least} to {most} nodes, but this one has {count}", count=len(nodes), **bounds
+        )
+        yield ("services",), "node-count", found
+
+
+def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+    """Check cluster membership; cluster sizes only if every service could be read."""
+    sizes: dict[str, list[str]] = {}
+    for name, service in form.services.items():
+        if service.x_lab.role == "member":
+            sizes.setdefault(service.x_lab.cluster or form.x_lab.cluster.name, []).append(name)
+        elif service.x_lab.cluster and service.x_lab.role != "remote":
+            found = Text(
+                "only a member or a remote node can belong to a cluster, but this node has role {role}",
+                role=service.x_lab.role,
+            )
+            yield ("services", name, "x-lab", "cluster"), "no-member", found
+    if len(form.services) < len(nodes):
+        return
+    for name, service in form.services.items():
+        cluster = service.x_lab.cluster or form.x_lab.cluster.name
+        if service.x_lab.role == "remote" and sizes and cluster not in sizes:
+            found = Text(
+                "this remote node belongs to cluster {name}, which has no members; the clusters are: {names}",
+                name=cluster,
+                names=", ".join(sizes),
+            )
+            key = "cluster" if service.x_lab.cluster else "role"
+            yield ("services", name, "x-lab", key), "unknown-cluster", found
+    for cluster, members in sizes.items():
+        if len(sizes) > 1 and len(members) < MIN_NODES:
+            found = Text("cluster {name} needs at least {least} nodes", name=cluster, least=MIN_NODES)
+            yield ("services", members[0], "x-lab", "cluster"), "cluster-size", found
+
+
+def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
+    """Compose allows any x- key here, so a misspelled x-lab would be ignored."""
+    paths: list[tuple[str, ...]] = [(), *(("services", node) for node in nodes)]
+    for place in paths:
+        for key in keys_at(data, *place):
+            if key != "x-lab" and key.startswith("x-") and sorted(key) == sorted("x-lab"):
+                near = did_you_mean(key, ["x-lab"])
+                yield (*place, key), "unknown-key", Text("unknown key{near}", near=near)
+
+
+def _names(form: ComposePart) -> Iterator[Problem]:
+    taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
+    for name, service in form.services.items():
+        path: KeyPath = ("services", name)
+        words = [(name, path), (service.hostname, (*path, "hostname"))]
+        if service.hostname.lower() == name.lower():
+            words.pop()
+        for word, place in [
+            *words,
+            *((alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases),
+        ]:
+            if other := taken.get(word.lower()):  # the resolver and Pacemaker ignore case
+                found = Text("the name {name} is already used by {other}", name=word, other=other)
+                yield place, "duplicate-name", found
+            taken.setdefault(word.lower(), f"services.{name}")
+
+
+def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:
+    for name, service in form.services.items():
+        taken: dict[str, str] = {}
+        for network, nic in service.networks.items():
+            path: KeyPath = ("services", name, "networks", network)
+            if network not in networks:
+                near = did_you_mean(network, networks)
+                yield path, "unknown-network", Text("this network is not defined{near}", near=near)
+            if nic.interface_name in taken:
+                found = Text("the interface name {interface} is already used for network {network}",
+                             interface=nic.interface_name, network=taken[nic.interface_name])  # fmt: skip
+                yield (*path, "interface_name"), "duplicate-interface", found
+            taken[nic.interface_name] = network
+
+
+def _bridges(networks: Collection[str]) -> Iterator[Problem]:
+    """Each network is a bridge br-NAME, and an interface's name is cut to 15 characters."""
+    taken: dict[str, str] = {}
+    for name in networks:
+        other = taken.setdefault(name[:BRIDGE_LETTERS], name)
+        if other != name:
+            found = Text("must differ from {other} in the first {count} characters",
+                         other=other, count=BRIDGE_LETTERS)  # fmt: skip
+            yield ("networks", name), "duplicate-bridge", found
+
+
+def _subnets(form: ComposePart) -> Iterator[Problem]:
+    seen: dict[str, IPv4Network] = {}
+    for name, network in list(form.networks.items())[:MAX_NETWORKS]:
+        subnet = network.ipam.config[0].subnet
+        for other, taken in seen.items():
+            if subnet.overlaps(taken):
+                path: KeyPath = ("networks", name, "ipam", "config", 0, "subnet")
+                found = Text(
+                    "subnet {subnet} overlaps subnet {taken} of network {other}",
+                    subnet=subnet,
+                    taken=taken,
+                    other=other,
+                )
+                yield path, "subnet-overlap", found
+        seen[name] = subnet
+
+
+def _claims(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:
+    """Every address that the file assigns: its key path, its network, itself."""
+    for name, network in form.networks.items():
+        gateway = network.ipam.config[0].gateway
+        if gateway is not None:
+            yield ("networks", name, "ipam", "config", 0, "gateway"), name, gateway
+    for name, service in form.services.items():
+        for network_name, nic in service.networks.items():
+            yield ("services", name, "networks", network_name, "ipv4_address"), network_name, nic.ipv4_address
+    lab = form.x_lab
+    for vip, address in lab.vips:
+        yield ("x-lab", "vips", vip), next(iter(lab.cluster.links), ""), address
+    yield ("x-lab", "storage", "address"), lab.storage.network, lab.storage.address
+
+
+def _addresses(form: ComposePart) -> Iterator[Problem]:
+    taken: dict[IPv4Address, str] = {}
+    for path, network, address in _claims(form):
+        if address == OPEN_ADDRESS:
+            if network in form.networks:
+                subnet = form.networks[network].ipam.config[0].subnet
+                full = Text(
+                    "subnet {subnet} of network {network} has no free address left",
+                    subnet=subnet,
+                    network=network,
+                )
+                yield path, "subnet-full", full
+            continue
+        if address in taken:
+            found = Text("{address} is already used by {other}", address=address, other=taken[address])
+            yield path, "duplicate-address", found
+        taken.setdefault(address, ".".join(str(part) for part in path[:-1]))
+        if network not in form.networks:
+            continue
+        config = form.networks[network].ipam.config[0]
+        values = {"address": address, "subnet": config.subnet, "network": network}
+        if address not in config.subnet:
+            yield (
+                path,
+                "outside-subnet",
+                Text("{address} is outside subnet {subnet} of network {network}", **values),
+            )
+        elif address == config.subnet.network_address:
+            yield path, "reserved-address", Text("{address} is the network address of {subnet}", **values)
+        elif address == config.subnet.broadcast_address:
+            yield path, "reserved-address", Text("{address} is the broadcast address of {subnet}", **values)
+        elif config.gateway is None and address == config.subnet[1]:
+            yield (
+                path,
+                "reserved-address",
+                Text("{address} is reserved for the bridge of network {network}", **values),
+            )
+
+
+def _references(form: ComposePart, networks: Collection[str], data: Data) -> Iterator[Problem]:
+    lab = form.x_lab
+    links = lab.cluster.links
+    wanted: list[tuple[KeyPath, str]] = [
+        (("x-lab", "cluster", "links", position), link) for position, link in enumerate(links)
+    ]
+    if len(set(links)) < len(links):
+        yield ("x-lab", "cluster", "links"), "duplicate-link", Text("a network is listed twice")
+    wanted.append((("x-lab", "storage", "network"), lab.storage.network))
+    wanted.append((("x-lab", "fencing", "network"), lab.fencing.network))
+    for path, network in wanted:
+        if not network:  # left open, and there are no nodes
+            continue
+        if network not in networks:
+            near = did_you_mean(network, networks)
+            yield (
+                path,
+                "unknown-network",
+                Text("network {name} is not defined{near}", name=network[:60], near=near),
+            )
+            continue
+        absent = [
+            name
+            for name, service in form.services.items()
+            if network not in {*service.networks, *keys_at(data, "services", name, "networks")}
+        ]
+        if absent:
+            found = Text(
+                "these nodes are not attached to network {network}: {nodes}",
+                network=network,
+                nodes=", ".join(absent),
+            )
+            yield path, "not-in-network", found
+
+
+def _time(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+    time = form.x_lab.time
+    if nodes and time.server not in nodes:
+        near = did_you_mean(time.server, nodes)
+        found = Text("node {name} is not defined{near}", name=time.server[:60], near=near)
+        yield ("x-lab", "time", "server"), "unknown-node", found
+
+
+def _ports(form: ComposePart) -> Iterator[Problem]:
+    wanted: list[tuple[KeyPath, PortForm]] = [
+        (("services", name, "ports", position), port)
+        for name, service in form.services.items()
+        for position, port in enumerate(service.ports)
+    ]
+    # Single ports first: a range then takes what is left, as it does when the lab starts.
+    used: set[int] = set()
+    for path, port in sorted(wanted, key=lambda claim: claim[1].host_ports[1] - claim[1].host_ports[0]):
+        first, last = port.host_ports
+        free = next((number for number in range(first, last + 1) if number not in used), None)
+        if free is None:
+            found = Text(
+                "all ports in {range} are already published elsewhere in this file", range=port.published
+            )
+            yield path, "duplicate-port", found
+        else:
+            used.add(free)
+
+
+def _fencing(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+    fencing = form.x_lab.fencing
+    last = fencing.first_port + max(len(nodes), 1) - 1
+    if last > 65535:
+        found = Text(
+            "the port is too high: the last of the {count} BMCs would need port {port}, and the maximum is"
+            " 65535",
+            count=len(nodes),
+            port=last,
+        )
+        yield ("x-lab", "fencing", "first_port"), "bmc-port", found
+
+
+def _disks(form: ComposePart) -> Iterator[Problem]:
+    storage = form.x_lab.storage
+    names = [disk.name for disk in storage.disks]
+    for position, name in enumerate(names):
+        if name in names[:position]:
+            path: KeyPath = ("x-lab", "storage", "disks", position, "name")
+            yield path, "duplicate-disk", Text("disk {name} is listed twice", name=name)
+    for node in form.services:
+        if len(storage.initiator.replace("{node}", node)) > 223:
+            found = Text("the initiator name of {node} would be longer than 223 bytes", node=node)
+            yield ("x-lab", "storage", "initiator"), "iqn", found
+
+
+def _chap(form: ComposePart) -> Iterator[Problem]:
+    chap = form.x_lab.storage.chap
+    if chap is None:
+        return
+    path: KeyPath = ("x-lab", "storage", "chap")
+    if (chap.mutual_userid is None) != (chap.mutual_password is None):
+        yield path, "chap", Text("mutual_userid and mutual_password must be set together")
+    elif chap.mutual_userid == chap.userid:
+        yield (
+            (*path, "mutual_userid"),
+            "chap",
+            Text("must differ from userid: mutual CHAP needs separate credentials for each direction"),
+        )
+    elif chap.mutual_password == chap.password:
+        # RFC 7143, section 9.2.1: with one secret for both, each answer to the target also answers for it.
+        yield (
+            (*path, "mutual_password"),
+            "chap",
+            Text("must differ from password: mutual CHAP needs separate credentials for each direction"),
+        )

@@ -1,0 +1,99 @@
+"""The .env file next to a Compose file: NAME=value lines, as Compose reads them.
+
+https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
+Escapes and comments follow compose-go, dotenv/parser.go.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import ChainMap
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Final
+
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import Mistake, Where, shown
+from labctl.base.yamlfile.read import read_text
+from labctl.labfile.parser.interpolation import interpolate
+
+MAX_BYTES: Final = 64 * 1024
+# A value in quotes may go over several lines; one without ends at a comment, which a space comes before.
+_LINE: Final = re.compile(
+    r"""[^\S\n]*(?:export[^\S\n]+)?(?P<name>[^\s=:\#\'"]+)[^\S\n]*
+        (?:[=:][^\S\n]*
+          (?:'(?P<literal>(?:[^'\\]|\\.)*|[^']*)'|"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<bare>[^'"\n][^\n]*|))
+          (?P<rest>[^\n]*))?(?:\n|$)""",
+    re.VERBOSE | re.DOTALL,
+)
+_NOTHING: Final = re.compile(r"[^\S\n]*(?:\#[^\n]*)?(?:\n|$)")
+_ESCAPE: Final = re.compile(r"\\(?:0(?P<octal>[0-3][0-7]{2})|(?P<character>.))", re.DOTALL)
+_ESCAPES: Final = {**dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)), "$": "$$"}
+
+
+def read_dotenv(
+    path: Path, environment: Mapping[str, str], *, raw: bool = False
+) -> tuple[dict[str, str], list[Mistake]]:
+    """The variables of a file, none when it is not there, and every error in it.
+
+    The error of a value has the variable's name as its path.
+    environment: for the variables in values, before those of the file itself.
+    raw: values are taken as they are, with their quotes and dollars.
+    """
+    if not path.is_file():
+        return {}, []
+    text, mistakes = read_text(path, most=MAX_BYTES)
+    if text is None:
+        return {}, mistakes
+    if raw:
+        pairs = (line.partition("=") for line in text.splitlines() if not _NOTHING.fullmatch(line))
+        return {name.strip(): value for name, _, value in pairs}, []
+    return parse(text, str(path), environment)
+
+
+def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[str, str], list[Mistake]]:
+    """Parse the text of a .env file; see read_dotenv()."""
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    values: dict[str, str] = {}
+    mistakes = []
+    at = 0
+    while at < len(text):
+        if empty := _NOTHING.match(text, at):
+            at = empty.end()
+            continue
+        line = text.count("\n", 0, at) + 1
+        found = _LINE.match(text, at)
+        if found is None or (found["rest"] or "").partition("#")[0].strip():
+            end = text.find("\n", at)
+            end = end if end >= 0 else len(text)
+            wrong = Text("must be NAME=value, not {line}", line=shown(text[at:end].strip()))
+            mistakes.append(Mistake(Where(file, line), (), "env", wrong))
+            at = end + 1
+            continue
+        at = found.end()
+        try:
+            value = _value(found, ChainMap(environment, values))  # type: ignore[arg-type] # only read
+        except ValueError as error:
+            mistakes.append(Mistake(Where(file, line), (found["name"],), "variable", error.args[0]))
+            continue
+        if value is not None:
+            values[found["name"]] = value
+    return values, mistakes
+
+
+def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:
+    """The value of a line. A name alone takes it from the environment, None where that has none."""
+    if found["literal"] is not None:
+        return found["literal"].replace("\\'", "'")
+    if found["quoted"] is not None:
+        return interpolate(_ESCAPE.sub(_unescaped, found["quoted"]), known)
+    if found["bare"] is None:
+        return known.get(found["name"])
+    return interpolate(found["bare"].partition(" #")[0].strip(), known)
+
+
+def _unescaped(escape: re.Match[str]) -> str:
+    """A backslash that starts no known escape sequence stays."""
+    if escape["octal"]:
+        return chr(int(escape["octal"], 8))
+    return _ESCAPES.get(escape["character"], escape[0])

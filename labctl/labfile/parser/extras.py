@@ -1,0 +1,114 @@
+"""A service's additions to the standard node: volumes, variables, sysctls, packages and image."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from labctl.base.errors import BadFile
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.yamlfile.mistake import bad_file
+from labctl.labfile.model import Extras, Volume
+from labctl.labfile.parser.dotenv import read_dotenv
+from labctl.labfile.parser.form import BuildForm, ServiceForm
+from labctl.labfile.parser.mounts import EnvFileForm, VolumeForm
+
+NODE_IMAGE: Final = "localhost/labctl/node"
+OF_LAB: Final = ("/dev", "/proc", "/run", "/sys")  # its own, whatever the host has there
+OURS: Final = "Containerfile.node"  # in labctl's own compose.yaml, for other Compose tools
+DOCKERFILES: Final = ("Containerfile", "Dockerfile")
+
+
+@dataclass(frozen=True)
+class Project:
+    """The context for resolving a service's paths and variables. folder: base of relative paths."""
+
+    folder: Path
+    environment: Mapping[str, str]
+    say: ProgressCallback
+
+    def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
+        """The extras of one node. packages: those that every node gets."""
+        # Without a value it is the caller's variable, or none: compose-spec, 05-services.md, environment.
+        known = {name: self.environment.get(name) if value is None else value
+                 for name, value in service.environment.items()}  # fmt: skip
+        built = self._built(node, service.build) if service.build else ""
+        named = service.image.partition(":")[0] == NODE_IMAGE or built
+        return Extras(
+            volumes=tuple(self._volume(node, volume) for volume in service.volumes),
+            environment={
+                **self._read(node, service.env_file),
+                **{name: value for name, value in known.items() if value is not None},
+            },
+            sysctls=service.sysctls,
+            packages=tuple(dict.fromkeys([*packages, *service.x_lab.packages])),
+            image="" if named else service.image,
+            build=built,
+            context=str(self._path(service.build.context)) if service.build and built else "",
+        )
+
+    def _path(self, word: str) -> Path:
+        if word == "~" or word.startswith("~/"):
+            word = self.environment.get("HOME", "/root") + word[1:]
+        return Path(self.folder, word).resolve()
+
+    def _read(self, node: str, files: Sequence[EnvFileForm]) -> dict[str, str]:
+        """The variables of all files; the last one counts. Raises BadFile."""
+        found: dict[str, str] = {}
+        for file in files:
+            path = self._path(file.path)
+            if file.required and not path.is_file():
+                raise BadFile(
+                    Text("services.{node}.env_file: the file {path} does not exist.", node=node, path=path),
+                    fix=Text("create the file, or set {words}", words="required: false"),
+                    code="lab_file.env_file_missing",
+                )
+            values, mistakes = read_dotenv(path, self.environment, raw=bool(file.format))
+            if mistakes:
+                raise bad_file(mistakes, Text("correct the lines above"))
+            found |= values
+        return found
+
+    def _volume(self, node: str, volume: VolumeForm) -> Volume:
+        source = volume.source
+        if volume.type == "bind":
+            path = self._path(source)
+            source = str(path)
+            values = {"node": node, "path": path}
+            if not path.exists():
+                self.say(
+                    Text(
+                        "services.{node}.volumes: {path} does not exist and will be created as an empty"
+                        " directory",
+                        **values,
+                    )
+                )
+            if any(path.is_relative_to(own) for own in OF_LAB):
+                raise BadFile(
+                    Text(
+                        "services.{node}.volumes: the host path {path} cannot be mounted into a node.",
+                        **values,
+                    ),
+                    fix=Text("use a path outside {folders}", folders=", ".join(OF_LAB)),
+                    code="lab_file.invalid_volume",
+                )
+        return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)
+
+    def _built(self, node: str, build: BuildForm) -> str:
+        """The file of a build that begins with labctl's node image; "" for one of something else."""
+        folder = self._path(build.context)
+        names = [*([build.dockerfile] if build.dockerfile else []), *DOCKERFILES]
+        path = next((folder / name for name in names if (folder / name).is_file()), None)
+        if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
+            return str(path)
+        if path and path.name != OURS:
+            values = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
+            self.say(
+                Text(
+                    "services.{node}.build is ignored because {path} does not contain the line {base}",
+                    **values,
+                )
+            )
+        return ""

@@ -1,0 +1,104 @@
+"""The volumes, environment, env_file and sysctls keys of a service."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Annotated, Final, Literal
+
+from pydantic import AfterValidator, BeforeValidator, Field, model_validator
+
+from labctl.base.text import Text
+from labctl.labfile.parser.compose_section import ComposeSection
+from labctl.labfile.parser.compose_section import words as keys
+from labctl.labfile.values import Flag, HostPath
+
+Kind = Literal["bind", "volume", "tmpfs"]
+# A path, with its options behind it; Windows' own paths make no sense here.
+_SHORT: Final = re.compile(r"(?:(?P<source>[^:]+):)?(?P<target>/[^:]*)(?::(?P<options>[A-Za-z,]+))?")
+OWN: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (a node's own)
+
+
+class VolumeForm(ComposeSection):
+    """A volume: a path of the host (bind), one of podman's by its name, or memory (tmpfs)."""
+
+    quiet = keys("bind consistency tmpfs volume")
+
+    type: Kind = "volume"
+    source: HostPath = ""
+    target: HostPath
+    read_only: Flag = False
+
+    @model_validator(mode="after")
+    def _check(self) -> VolumeForm:
+        if not self.target.startswith("/") or self.target.rstrip("/") in ("", *OWN):
+            own = ", ".join(OWN)
+            raise ValueError(
+                Text("the mount target must be an absolute path in the node, other than {own}", own=own)
+            )
+        if self.type == "bind" and not self.source:
+            raise ValueError(Text("a bind mount needs a source path on the host"))
+        return self
+
+
+def as_long(value: object) -> object:
+    """The long form of a volume. A source with a slash, a dot or ~ is a path, as for Compose."""
+    if not isinstance(value, str):
+        return value
+    found = _SHORT.fullmatch(value)
+    if found is None:
+        raise ValueError(Text("must be PATH:/PATH/IN/NODE or NAME:/PATH/IN/NODE, optionally followed by :ro"))
+    source = found["source"] or ""
+    kind = "bind" if source.startswith((".", "/", "~")) else "volume"
+    read_only = "ro" in (found["options"] or "").split(",")
+    return {"type": kind, "source": source, "target": found["target"], "read_only": read_only}
+
+
+def _pairs(value: object) -> object:
+    """`[A=1, B]` is short for `{A: 1, B: }`."""
+    if not isinstance(value, list) or not all(isinstance(each, str) for each in value):
+        return value
+    return {each.partition("=")[0]: each.partition("=")[2] if "=" in each else None for each in value}
+
+
+def _word(value: object) -> object:
+    """A value as Compose writes it into an environment."""
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    return str(value) if isinstance(value, int | float) else value
+
+
+class EnvFileForm(ComposeSection):
+    """A file of variables. format: raw takes each line as it is."""
+
+    path: HostPath
+    required: Flag = True
+    format: Literal["", "raw"] = ""
+
+
+def _env_files(value: object) -> object:
+    """`env_file: a.env` is short for a list of one, and a path for its long form."""
+    listed = value if isinstance(value, list) else [value]
+    return [{"path": each} if isinstance(each, str) else each for each in listed]
+
+
+def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:
+    for name in value:
+        if not re.fullmatch(r"net\.[\w./-]+|fs\.mqueue\.\w+|kernel\.(msg\w+|sem|shm\w+)", name):
+            values = {"name": name, "own": "net.*, fs.mqueue.*, kernel.shm*"}
+            raise ValueError(
+                Text("the sysctl {name} would affect the host; only {own} can be set per node", **values)
+            )
+    return value
+
+
+Volumes = tuple[Annotated[VolumeForm, BeforeValidator(as_long, json_schema_input_type=str | VolumeForm)], ...]
+Word = Annotated[str, BeforeValidator(_word, json_schema_input_type=str | int | float | bool)]
+Pairs = BeforeValidator(_pairs, json_schema_input_type=Mapping[str, Word | None] | list[str])
+VariableName = Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$", examples=["APP_ID"])]
+Environment = Annotated[Mapping[VariableName, Word | None], Pairs]
+EnvFiles = Annotated[
+    tuple[EnvFileForm, ...],
+    BeforeValidator(_env_files, json_schema_input_type=str | list[str | EnvFileForm]),
+]
+Sysctls = Annotated[Mapping[str, Word], AfterValidator(_sysctls), Pairs]

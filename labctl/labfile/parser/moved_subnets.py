@@ -1,0 +1,56 @@
+"""Drops inherited addresses that an override has invalidated by changing a subnet.
+
+labctl.labfile.parser.complete then assigns new ones.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import IPv4Address, IPv4Network
+
+from labctl.base.yamlfile.edit import at, keys, put
+from labctl.base.yamlfile.tree import Item
+
+
+def without_outdated(root: Item) -> Item:
+    """The merged tree without the addresses that a different file has put outside their subnet.
+
+    If one file defines both the address and the subnet, the address stays and is reported as an error.
+    """
+    subnets = {name: _subnet(root, name) for name in keys(root, "networks")}
+    for path, network, decided in list(_paths(root)):
+        address, subnet = at(root, *path), subnets.get(network)
+        if address is None or subnet is None or subnet.value is None:
+            continue
+        files = {subnet.where.file, *(item.where.file for item in decided)}
+        if files != {address.where.file} and _is_outside(address, subnet):
+            root = put(root, path, None)
+    return root
+
+
+def _paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
+    """For each address: its key path, its network, and the items that select that network."""
+    for service in keys(root, "services"):
+        for network in keys(root, "services", service, "networks"):
+            yield ("services", service, "networks", network, "ipv4_address"), network, []
+    links = at(root, "x-lab", "cluster", "links")
+    if links is not None and isinstance(links.value, tuple) and links.value:
+        for vip in keys(root, "x-lab", "vips"):
+            yield ("x-lab", "vips", vip), str(links.value[0].value), [links.value[0]]
+    storage = at(root, "x-lab", "storage", "network")
+    if storage is not None:
+        yield ("x-lab", "storage", "address"), str(storage.value), [storage]
+
+
+def _subnet(root: Item, network: str) -> Item | None:
+    config = at(root, "networks", network, "ipam", "config")
+    if config is None or not isinstance(config.value, tuple) or not config.value:
+        return None
+    return at(config.value[0], "subnet")
+
+
+def _is_outside(address: Item, subnet: Item) -> bool:
+    try:
+        return IPv4Address(str(address.value)) not in IPv4Network(str(subnet.value))
+    except ValueError:  # an error, which is reported later
+        return False

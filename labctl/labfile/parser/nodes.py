@@ -1,0 +1,49 @@
+"""Applies --nodes N to a lab file by dropping the members after the first N."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+from labctl.base.yamlfile.edit import at, keys, put
+from labctl.base.yamlfile.tree import Item
+
+
+def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
+    """The file with the first `count` members of its cluster, and the names of the other members.
+
+    The last that stays takes over their aliases and the time service, as in labctl.labfile.model.resized.
+    Machines that are no members stay.  Raises UsageError for a lab of several clusters.
+    """
+    names = tuple(name for name in keys(root, "services") if _word(root, name, "role") in ("", "member"))
+    if len({_word(root, name, "cluster") for name in names}) > 1:
+        raise UsageError(
+            Text("--nodes cannot be used with a lab that has several clusters."),
+            fix=Text("omit --nodes, or define the nodes in a file: labctl up --override FILE"),
+            code="lab.several_clusters",
+        )
+    kept, gone = names[:count], frozenset(names[count:])
+    inherited = [alias for name in names[count:] for alias in _aliases(root, name)]
+    for name in gone:
+        root = put(root, ("services", name), None)
+    last = at(root, "services", kept[-1]) if kept else None
+    if inherited and last is not None and isinstance(last.value, Mapping | None):
+        aliases = replace(last, value=(*_aliases(root, kept[-1]), *inherited))
+        root = put(root, ("services", kept[-1], "x-lab", "aliases"), aliases)
+    server = at(root, "x-lab", "time", "server")
+    if server is not None and server.value in gone:
+        root = put(root, ("x-lab", "time", "server"), replace(server, value=kept[-1]))
+    return root, gone
+
+
+def _word(root: Item, service: str, key: str) -> str:
+    """services.NAME.x-lab.KEY as far as it is a word, "" where there is none."""
+    found = at(root, "services", service, "x-lab", key)
+    return found.value.lower() if found is not None and isinstance(found.value, str) else ""
+
+
+def _aliases(root: Item, service: str) -> tuple[Item, ...]:
+    found = at(root, "services", service, "x-lab", "aliases")
+    return found.value if found is not None and isinstance(found.value, tuple) else ()

@@ -1,0 +1,59 @@
+"""The keys of a lab file that reproduce an existing cluster: node names and ids, and x-lab.cluster.cib."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import Problem
+from labctl.labfile.model import Lab
+from labctl.labfile.parser.form import ComposePart, ServiceForm
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.configuration import CibConfiguration
+
+
+def identity_problems(form: ComposePart) -> Iterator[Problem]:
+    """Duplicate node names and ids, and settings that do not fit x-lab.cluster.cib."""
+    cluster = form.x_lab.cluster
+    taken: dict[tuple[str, object], str] = {}
+    for position, (name, service) in enumerate(_members_first(form), start=1):
+        own = service.x_lab
+        claims: dict[str, object] = {"node_name": (own.node_name or service.hostname).lower()}
+        if own.role == "member":
+            claims["node_id"] = own.node_id or position
+        for key, value in claims.items():
+            other = taken.setdefault((own.cluster or cluster.name, value), name)
+            if other != name and (getattr(own, key) or getattr(form.services[other].x_lab, key)):
+                found = Text("{address} is already used by {other}", address=value, other=f"services.{other}")
+                yield ("services", name, "x-lab", key), "duplicate-name", found
+        if cluster.cib and own.cluster not in ("", cluster.name):
+            found = Text("a lab with x-lab.cluster.cib has only one cluster")
+            yield ("services", name, "x-lab", "cluster"), "several-clusters", found
+    if cluster.quorum_device and not (
+        cluster.cib and any(service.x_lab.role == "qnetd" for service in form.services.values())
+    ):
+        found = Text("requires x-lab.cluster.cib, and a node with role qnetd")
+        yield ("x-lab", "cluster", "quorum_device"), "quorum-device", found
+
+
+def _members_first(form: ComposePart) -> list[tuple[str, ServiceForm]]:
+    return sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
+
+
+def with_cib(lab: Lab, folder: Path) -> Lab:
+    """The lab with the content of its CIB file. folder: the base of a relative path. Raises BadFile."""
+    if not lab.cluster.cib:
+        return lab
+    path = folder / lab.cluster.cib
+    cib = cibfile.read(path)
+    members = {node.member_name.lower() for node in lab.members}
+    for name, node in CibConfiguration(cib.root).nodes().items():
+        if node.get("type") != "remote" and name.lower() not in members:
+            raise BadFile(
+                Text("{path} has a node {name!r}, but the lab does not.", path=path, name=name),
+                fix=Text("Add a service with this x-lab.node_name, or remove the node from the CIB."),
+                code="cib.unknown_node",
+            )
+    return lab.model_copy(update={"cib_text": cib.xml})

@@ -1,0 +1,104 @@
+"""Pacemaker's cluster properties, so that a misspelled one is no silent default.
+
+From Pacemaker's own table, cluster_options[] in lib/common/options.c (3.0), with the names that only 2.1 has
+(pacemaker-schedulerd(7), pacemaker-controld(7)). A node prints its own with
+`crm_attribute --list-options=cluster --all`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from difflib import get_close_matches
+from typing import Final
+
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
+from labctl.labfile.parser.compose_section import words
+
+PLACE: Final = ("x-lab", "cluster", "properties")
+# A name this near to a known one is a slip; another one may be of a newer Pacemaker, or a script's own.
+SLIP: Final = 0.8
+
+# As lib/common/strings.c reads them.
+_BOOLEANS: Final = ("true", "false", "on", "off", "yes", "no", "y", "n", "1", "0")
+_FENCING_ACTIONS: Final = ("reboot", "off", "poweroff")
+_REACTIONS: Final = ("stop", "panic")
+_CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
+    "no-quorum-policy": ("stop", "freeze", "ignore", "demote", "fence", "suicide"),
+    "stonith-action": _FENCING_ACTIONS,
+    "fencing-action": _FENCING_ACTIONS,
+    "fence-reaction": _REACTIONS,
+    "fencing-reaction": _REACTIONS,
+    "node-health-strategy": ("none", "migrate-on-red", "only-green", "progressive", "custom"),
+    "placement-strategy": ("default", "utilization", "minimal", "balanced"),
+    **dict.fromkeys(
+        words(
+            """cancel-removed-actions concurrent-fencing enable-acl enable-startup-probes
+            fence-remote-without-quorum fencing-enabled have-watchdog maintenance-mode
+            remove-after-stop shutdown-lock start-failure-is-fatal startup-fencing
+            stonith-enabled stop-all-resources stop-orphan-actions stop-orphan-resources
+            stop-removed-resources symmetric-cluster"""
+        ),
+        _BOOLEANS,
+    ),
+}
+# As lib/common/strings.c reads them (get_multiplier_divisor): a unit may go on as it likes, "5 minutes".
+_TIME: Final = re.compile(r"P.+|\s*[+-]?\d[\d.]*\s*((s|us|m|h).*)?", re.IGNORECASE | re.DOTALL)
+_NUMBER: Final = re.compile(r"\s*[+-]?(\d.*|INFINITY)", re.DOTALL)
+_FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
+    **dict.fromkeys(
+        words(
+            """cluster-delay cluster-recheck-interval dc-deadtime election-timeout fencing-timeout
+            join-finalization-timeout join-integration-timeout node-pending-timeout
+            priority-fencing-delay shutdown-escalation shutdown-lock-limit stonith-timeout
+            transition-delay"""
+        ),
+        (_TIME, Text("must be a duration with a unit, such as 500ms, 2s or 1min")),
+    ),
+    **dict.fromkeys(
+        words(
+            """batch-limit fencing-max-attempts migration-limit node-action-limit node-health-base
+            node-health-green node-health-red node-health-yellow pe-error-series-max
+            pe-input-series-max pe-warn-series-max stonith-max-attempts"""
+        ),
+        (_NUMBER, Text("must be an integer")),
+    ),
+    "load-threshold": (re.compile(r"\s*\d[\d.]*%.*"), Text("must be a percentage such as 80%")),
+}
+KNOWN: Final = frozenset({*_CHOICES, *_FORMS}) | words(
+    """cluster-infrastructure cluster-ipc-limit cluster-name dc-version fencing-watchdog-timeout
+    last-lrm-refresh stonith-watchdog-timeout"""
+)
+
+
+def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
+    """Misspelled property names, and values that are not among a property's choices."""
+    for name, value in properties.items():
+        path: KeyPath = (*PLACE, name)
+        if name not in KNOWN and (near := _meant(name)):
+            yield (
+                path,
+                "unknown-property",
+                Text("unknown Pacemaker cluster property (did you mean {near}?)", near=near),
+            )
+        choices = _CHOICES.get(name)
+        if choices and value.lower() not in choices:
+            named = ", ".join(choices[:2] if choices is _BOOLEANS else choices)
+            yield path, "value", Text("must be one of: {names}", names=named)
+
+
+def replaced_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """Properties whose value Pacemaker cannot read, and what it must be: the cluster keeps its default."""
+    for name, value in properties.items():
+        if name in _FORMS and not _FORMS[name][0].fullmatch(value):
+            yield name, _FORMS[name][1]
+
+
+def unknown_properties(properties: Iterable[str]) -> list[str]:
+    """Names that resemble no Pacemaker property. The cluster stores them, but may ignore them."""
+    return [name for name in properties if name not in KNOWN and not _meant(name)]
+
+
+def _meant(name: str) -> str:
+    return next(iter(get_close_matches(name.lower().replace("_", "-"), sorted(KNOWN), n=1, cutoff=SLIP)), "")

@@ -1,0 +1,63 @@
+"""Where the ${VARIABLES} of a lab file come from."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from pathlib import Path
+from typing import Final
+
+from labctl.base.yamlfile.mistake import Mistake
+from labctl.labfile.parser.dotenv import read_dotenv
+
+# How ./lab hands over what a file asks for, when sudo has dropped it.
+HANDED: Final = "LABCTL_FILE_"
+
+
+def of_process(environment: Mapping[str, str]) -> dict[str, str]:
+    """The user's environment, including the variables that ./lab has passed through sudo."""
+    handed = {name: value for name, value in environment.items() if name.startswith(HANDED)}
+    return {**environment, **{name.removeprefix(HANDED): value for name, value in handed.items()}}
+
+
+class Variables(Mapping[str, str]):
+    """Looks up a variable in the environment, then in .env as Compose does, then in remembered values.
+
+    used: the environment variables that a file has referred to, to be remembered for the next call.
+    """
+
+    def __init__(
+        self, environment: Mapping[str, str], folder: Path, remembered: Mapping[str, str] | None = None
+    ) -> None:
+        self._environment = environment
+        self._folder = folder
+        self._remembered = remembered or {}
+        self._failed: dict[str | int, Mistake] = {}
+        self.mistakes: list[Mistake] = []
+        self.used: dict[str, str] = {}
+
+    @cached_property
+    def _dotenv(self) -> dict[str, str]:
+        """Read lazily: another program's .env must not break a lab that uses no variables."""
+        values, mistakes = read_dotenv(self._folder / ".env", self._environment)
+        self.mistakes = [one for one in mistakes if not one.path]
+        self._failed = {one.path[0]: one for one in mistakes if one.path}
+        return values
+
+    def __getitem__(self, name: str) -> str:
+        if name in self._environment:
+            self.used[name] = self._environment[name]
+            return self._environment[name]
+        if name in self._dotenv:
+            return self._dotenv[name]
+        if name in self._failed:
+            self.mistakes.append(self._failed[name])
+            return ""
+        self.used[name] = self._remembered[name]
+        return self.used[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter({**self._remembered, **self._dotenv, **self._environment})
+
+    def __len__(self) -> int:
+        return len(list(iter(self)))

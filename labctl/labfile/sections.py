@@ -1,0 +1,235 @@
+"""The sections under x-lab in a lab file, for settings that Compose does not have.
+
+Each class is read from the file and kept in the model as it is.  Sizes are whole MiB.
+Every key has a default; what depends on the rest of the file is open until labctl.labfile.parser.complete.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, Any, Literal
+
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, model_validator
+
+from labctl.base.text import Text
+from labctl.labfile.family import AUTO, families
+from labctl.labfile.values import (
+    OPEN_ADDRESS,
+    Address,
+    AnyCase,
+    BmcPassword,
+    BmcUser,
+    ChapWord,
+    DiskName,
+    Duration,
+    Flag,
+    HostPath,
+    Iqn,
+    IqnTemplate,
+    MainClusterName,
+    PackageName,
+    Port,
+    Property,
+    PropertyName,
+    QuorumValue,
+    Secret,
+    Size,
+)
+
+MIN_NODES = 2
+MAX_NODES = 16
+
+MODES = ("container", "vm")
+
+Mode = Annotated[Literal["container", "vm"], AnyCase]
+Role = Annotated[Literal["member", "remote", "qnetd", "arbitrator", "client"], AnyCase]
+StorageDriver = Annotated[Literal["auto", "lio", "userspace", "none"], AnyCase]
+# The options of votequorum(5).
+QuorumOption = Literal[
+    "two_node", "wait_for_all", "last_man_standing", "last_man_standing_window", "auto_tie_breaker",
+    "auto_tie_breaker_node", "allow_downscale", "expected_votes", "expected_votes_tracking",
+]  # fmt: skip
+# The timers and limits of corosync.conf(5), except token and token_coefficient.
+TotemOption = Literal[
+    "consensus", "join", "send_join", "merge", "downcheck", "hold", "token_retransmit", "token_warning",
+    "token_retransmits_before_loss_const", "fail_recv_const", "seqno_unchanged_const", "miss_count_const",
+    "max_messages", "window_size", "max_network_delay", "heartbeat_failures_allowed",
+]  # fmt: skip
+
+
+def _known_family(name: str) -> str:
+    if name not in (known := [AUTO, *families()]):
+        raise ValueError(Text("must be one of: {names}", names=", ".join(known)))
+    return name
+
+
+def _list_families(schema: dict[str, Any]) -> None:
+    schema["enum"] = [AUTO, *families()]
+
+
+Family = Annotated[str, AfterValidator(_known_family), AnyCase, Field(json_schema_extra=_list_families)]
+
+
+class Frozen(BaseModel):
+    """An immutable model that rejects unknown fields."""
+
+    model_config = ConfigDict(frozen=True, extra="forbid")
+
+
+class Section(Frozen):
+    """A mapping whose keys have defaults, which also apply to keys with an empty value."""
+
+    @model_validator(mode="before")
+    @classmethod
+    def _without_empty(cls, data: object) -> object:
+        return without_empty(cls, data)
+
+
+def without_empty(model: type[BaseModel], data: object) -> object:
+    """The values of a mapping that a file holds, without those that are empty and have a default."""
+    if data is None:
+        return {}
+    if not isinstance(data, dict):
+        return data
+    own = {field.alias or name for name, field in model.model_fields.items() if not field.is_required()}
+    return {key: value for key, value in data.items() if value is not None or key not in own}
+
+
+def left_open(value: Any) -> Any:
+    """A default that the JSON Schema does not show, since the file's other parts decide."""
+    return Field(default_factory=lambda: value)
+
+
+class QuorumDevice(Frozen):
+    """The settings of corosync-qdevice(8) with the model net."""
+
+    algorithm: Literal["ffsplit", "lms"] = "ffsplit"
+    tie_breaker: QuorumValue = "lowest"
+
+
+class Cluster(Section):
+    """The cluster: links are network names, the first is corosync's link 0.
+
+    dc_deadtime: Pacemaker's own notation; token_ms, token_coefficient_ms: corosync's totem token and what
+    each node after the second adds to it, its defaults when None;
+    op_timeout: of operations that say none of their own, Pacemaker's default when None.
+    cib: a file with the cluster's configuration, in place of labctl's own.
+    """
+
+    name: MainClusterName = left_open("")
+    links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8)] = left_open(())
+    properties: Mapping[PropertyName, Property] = Field(default_factory=dict)
+    dc_deadtime: Duration = "2s"
+    token_ms: Annotated[int, Field(strict=True, ge=100, le=600_000)] | None = None
+    token_coefficient_ms: Annotated[int, Field(strict=True, ge=0, le=60_000)] | None = None
+    op_timeout: Duration | None = None
+    quorum: Mapping[QuorumOption, QuorumValue] = Field(default_factory=dict)
+    quorum_device: QuorumDevice | None = None
+    totem: Mapping[TotemOption, Annotated[int, Field(strict=True, ge=0, lt=2**32)]] = Field(
+        default_factory=dict
+    )
+    cib: HostPath = ""
+
+
+class Credentials(Section):
+    """Passwords of the nodes' accounts."""
+
+    root_password: Secret = "centos"  # noqa: S105 (the course's)
+    hacluster_password: Secret = "centos"  # noqa: S105
+
+
+class Fencing(Section):
+    """Node n's BMC listens at UDP first_port + n - 1 on the bridge of `network`.
+
+    monitor: the time between two looks at a fence device; MONITOR when None.
+    """
+
+    enabled: Flag = True
+    network: str = left_open("")
+    user: BmcUser = "centos"
+    password: BmcPassword = "centos"  # noqa: S105
+    first_port: Port = 7751
+    monitor: Duration | None = None
+
+
+class Vips(Section):
+    """The course's floating addresses, on the cluster's first link network."""
+
+    nfs: Address = left_open(OPEN_ADDRESS)
+    web: Address = left_open(OPEN_ADDRESS)
+    mariadb: Address = left_open(OPEN_ADDRESS)
+    web_exercise: Address = left_open(OPEN_ADDRESS)
+
+
+class Disk(Frozen):
+    """One file-backed disk of the target; size in MiB."""
+
+    name: DiskName
+    size: Size
+
+
+class Chap(Frozen):
+    """CHAP for the target's portal; with mutual_userid and mutual_password the target proves itself, too."""
+
+    userid: ChapWord
+    password: ChapWord
+    mutual_userid: ChapWord | None = None
+    mutual_password: ChapWord | None = None
+
+
+def _disks() -> tuple[Disk, ...]:
+    return tuple(Disk.model_validate({"name": name, "size": "2GiB"}) for name in ("sdb", "sdc", "sdd"))
+
+
+class Storage(Section):
+    """The iSCSI target; `initiator` is a template that holds {node}.
+
+    driver: who serves the disks and logs in (docs/adr/0010-storage-drivers.md).
+    """
+
+    driver: StorageDriver = "auto"
+    target: Iqn = "iqn.2023-02.com.example:blocks"
+    network: str = left_open("")
+    address: Address = left_open(OPEN_ADDRESS)
+    disks: Annotated[tuple[Disk, ...], Field(min_length=1)] = Field(default_factory=_disks)
+    initiator: IqnTemplate = "iqn.2023-02.com.example:{node}.init"
+    chap: Chap | None = None
+
+
+class Time(Section):
+    """The node that serves time to the others."""
+
+    server: str = left_open("")
+
+
+class Vm(Section):
+    """A node's virtual machine: memory in MiB."""
+
+    memory: Size = 4096
+    cpus: Annotated[int, Field(strict=True, ge=1, le=256)] = 2
+
+
+class Scale(Section):
+    """How `--nodes` goes beyond the described nodes."""
+
+    address_step: Annotated[int, Field(strict=True, ge=1, le=64)] = 5
+    max: Annotated[int, Field(strict=True, ge=MIN_NODES, le=MAX_NODES)] = MAX_NODES
+
+
+class LabSections(Section):
+    """All of x-lab. packages: that every node gets beyond those of the image.
+
+    isolated: no network leads out of the lab.
+    """
+
+    family: Family = "auto"
+    packages: tuple[PackageName, ...] = ()
+    isolated: Flag = False
+    cluster: Cluster = Field(default_factory=Cluster)
+    credentials: Credentials = Field(default_factory=Credentials)
+    fencing: Fencing = Field(default_factory=Fencing)
+    vips: Vips = Field(default_factory=Vips)
+    storage: Storage = Field(default_factory=Storage)
+    time: Time = Field(default_factory=Time)
+    vm: Vm = Field(default_factory=Vm)
+    scale: Scale = Field(default_factory=Scale)

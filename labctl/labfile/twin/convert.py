@@ -1,0 +1,110 @@
+"""The steps from a production CIB to its twin."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text, printable
+from labctl.labfile.twin import agents, corosync, fencing, nodes, passwords, properties, state
+from labctl.labfile.twin.lab_file import lab_file
+from labctl.labfile.twin.report import Report
+from labctl.labfile.values import COROSYNC_NAME
+from labctl.pacemaker.cib import schema
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, Agent
+from labctl.pacemaker.cib.policy import is_fencing_on
+
+FEATURE_SET = "3.1.0"  # of Pacemaker 2.0; `pcs -f` needs one, and a newer one than its own stops Pacemaker
+OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so they need no upgrade
+
+
+@dataclass(frozen=True)
+class Twin:
+    """agents: the twin's agent for each of the original's."""
+
+    cib: ET.Element
+    lab_file: str
+    machines: list[nodes.Machine]
+    agents: Mapping[Agent, Agent]
+    resources: int
+    report: Report
+
+    @property
+    def cib_text(self) -> str:
+        ET.indent(self.cib)
+        return ET.tostring(self.cib, encoding="unicode") + "\n"
+
+
+def checked(cib: ET.Element, pacemaker: schema.Runner, name: str, report: Report) -> ET.Element:
+    """The CIB in a schema that this Pacemaker reads. name: of its file. Raises BadFile."""
+    configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
+    nodes.refuse_unsupported(CibConfiguration(configuration))
+    accepted = schema.accepted(pacemaker, configuration, declared, name)
+    if schema.version(accepted) < OLDEST_KEPT_SCHEMA:
+        configuration, accepted = schema.upgraded(pacemaker, configuration, accepted, name)
+    if accepted != declared:
+        report.add("schema", "validate-with", declared or "none", accepted)
+    found = schema.document(configuration, accepted)
+    found[-1].extend(cib.iterfind("status/*"))
+    return found
+
+
+def convert(
+    cib: ET.Element,
+    report: Report,
+    *,
+    corosync_conf: str = "",
+    keep: Collection[str] = (),
+    family: str = "auto",
+) -> Twin:
+    """Pure, and linear in the size of the CIB, whose configuration it changes. Raises BadFile, UsageError."""
+    configuration = CibConfiguration(cib)
+    nodes.refuse_unsupported(configuration)
+    settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.CorosyncSettings()
+    machines = nodes.machines(configuration, settings, report)
+    if not corosync_conf:
+        report.warn(
+            "import.default_quorum",
+            Text(
+                "Without --corosync-conf, the twin has the quorum options and timers that pcs would choose."
+            ),
+        )
+    elif sum(machine.role == "member" for machine in machines) == 2:
+        settings.quorum.setdefault("two_node", "0")  # labctl's default is 1
+    settings.name = _cluster_name(settings.name or configuration.properties().get("cluster-name", ""), report)
+    new_agents = agents.replacements(configuration, keep)
+    watchdog = properties.adapt(configuration, report)
+    names = [machine.name for machine in machines if machine.role != "qnetd"]
+    fencing.connect(configuration, names, report, watchdog=watchdog)
+    agents.replace(configuration, new_agents, report)
+    agents.silence_alerts(configuration, report)
+    twin = schema.document(configuration.element, cib.get("validate-with", ""))
+    twin.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
+    twin[-1] = state.carry_over(configuration, next(cib.iterfind("status")), machines, report)
+    passwords.remove(configuration, report)
+    _warn_of_kept(new_agents, report)
+    enabled = is_fencing_on(configuration.properties())
+    text = lab_file(machines, settings, fencing=enabled, family=family)
+    return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)
+
+
+def _cluster_name(name: str, report: Report) -> str:
+    if not name or re.fullmatch(COROSYNC_NAME, name):
+        return name
+    new = re.sub(r"^[.-]|[^A-Za-z0-9_.-]", "_", name[:64])
+    report.add("corosync", "totem.cluster_name", name, new)
+    return new
+
+
+def _warn_of_kept(new_agents: Mapping[Agent, Agent], report: Report) -> None:
+    for old, new in new_agents.items():
+        if old == new and old != REMOTE_AGENT and old.provider != STUB_PROVIDER and old.standard != "stonith":
+            message = Text(
+                "{agent} runs with production's parameters. The nodes need the agent, and the addresses,"
+                " devices and programs that it uses.",
+                agent=printable(str(old)),
+            )
+            report.warn("import.agent_kept", message)

@@ -1,0 +1,88 @@
+"""The settings of a production corosync.conf that its twin keeps (corosync.conf(5), votequorum(5))."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field, replace
+from typing import get_args
+
+from labctl.base.errors import BadFile
+from labctl.base.text import Text
+from labctl.labfile.sections import QuorumOption, TotemOption
+from labctl.labfile.twin.report import Report
+from labctl.labfile.values import NODE_CHOICE
+from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, significant_lines, unsigned
+
+MAX_LINKS = 8
+MAX_LINES = 2000
+MAX_VOTES = 1000
+# Key in the lab file, and its range there.
+TOKEN = {"token": ("token_ms", 100, 600_000), "token_coefficient": ("token_coefficient_ms", 0, 60_000)}
+# The lab's own corosync.conf has these, too.
+SAME = {
+    ("totem.version", "2"), ("totem.transport", "knet"), ("totem.crypto_cipher", "aes256"),
+    ("totem.crypto_hash", "sha256"), ("quorum.provider", "corosync_votequorum"),
+    ("quorum.device.model", "net"),
+}  # fmt: skip
+
+
+@dataclass
+class CorosyncSettings:
+    """cluster: further keys of x-lab.cluster. quorum_device: None without one."""
+
+    name: str = ""
+    nodes: list[NodelistEntry] = field(default_factory=list)
+    cluster: dict[str, int] = field(default_factory=dict)
+    quorum: dict[str, str] = field(default_factory=dict)
+    totem: dict[str, int] = field(default_factory=dict)
+    quorum_device: dict[str, str] | None = None
+
+    @property
+    def links(self) -> int:
+        return min(max([1, *(len(node.addresses) for node in self.nodes)]), MAX_LINKS)
+
+
+def read(text: str, report: Report) -> CorosyncSettings:
+    """Raises BadFile."""
+    conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
+    if not (conf.is_complete and conf.has("totem")):
+        raise BadFile(
+            Text("The corosync.conf is incomplete, or it is another kind of file."),
+            details=Text(
+                "Expected: a totem section, matching braces, and at most {limit} lines.", limit=MAX_LINES
+            ),
+            fix=Text("Copy /etc/corosync/corosync.conf from a cluster node."),
+            code="import.invalid_corosync_conf",
+        )
+    nodes = [replace(node, votes=1) if node.votes > MAX_VOTES else node for node in conf.nodelist]
+    settings = CorosyncSettings(nodes=nodes)
+    if conf.value("quorum.device", "model") == "net":
+        settings.quorum_device = {}
+    for path, values in conf.sections:
+        if path == "nodelist.node":
+            continue
+        for key, value in values.items():
+            if not _keep(settings, path, key, value) and (f"{path}.{key}", value) not in SAME:
+                # The values stay out of the report: they include keys, and the commands of heuristics.
+                report.add("corosync", f"{path}.{key}")
+    return settings
+
+
+def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
+    number, device = unsigned(value), settings.quorum_device
+    if (path, key) == ("totem", "cluster_name"):
+        settings.name = value
+    elif path == "totem" and key in TOKEN and TOKEN[key][1] <= number <= TOKEN[key][2]:
+        settings.cluster[TOKEN[key][0]] = number
+    elif path == "totem" and key in get_args(TotemOption) and number >= 0:
+        settings.totem[key] = number
+    elif path == "quorum" and key in get_args(QuorumOption) and re.fullmatch(NODE_CHOICE, value):
+        settings.quorum[key] = value
+    elif path == "quorum.device.net" and device is not None:
+        allowed = {"algorithm": "ffsplit|lms", "tie_breaker": NODE_CHOICE}.get(key)
+        if allowed is None or not re.fullmatch(allowed, value):
+            return False
+        device[key] = value
+    else:
+        return False
+    return True

@@ -1,0 +1,209 @@
+"""The machines of a twin: one for each cluster node and each remote node of the CIB."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import count
+from typing import Literal
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import BadFile
+from labctl.base.text import Joined, Text, printable
+from labctl.labfile.sections import MAX_NODES, MIN_NODES
+from labctl.labfile.twin.corosync import CorosyncSettings
+from labctl.labfile.twin.report import Report
+from labctl.labfile.values import COROSYNC_NAME, MAX_NODE_ID
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT
+from labctl.pacemaker.corosync_conf import NodelistEntry
+
+LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
+MAX_HOSTNAME = 64  # HOST_NAME_MAX of Linux
+RESERVED = ("localhost", "target")  # the lab's iSCSI target is a machine, too
+SHOWN_NAMES = 20
+
+
+@dataclass(frozen=True)
+class Machine:
+    """name: in the cluster.  service, hostname: in the lab file.  old_id: in the original CIB."""
+
+    name: str
+    service: str
+    hostname: str
+    role: Literal["member", "remote", "qnetd"]
+    id: int = 0
+    old_id: str = ""
+    votes: int = 1
+
+
+def refuse_unsupported(configuration: CibConfiguration) -> None:
+    """Raises BadFile for bundles and guest nodes: their nodes are containers and VMs inside of nodes."""
+    bundles = [one.get("id", "") for one in configuration.section("resources").iter("bundle")]
+    guests = [
+        f"{value} ({primitive.get('id')})"
+        for primitive in configuration.primitives()
+        for kind in ("meta_attributes", "instance_attributes")
+        if (value := configuration.declared(primitive, kind).get("remote-node"))
+    ]
+    found = [
+        *([Text("Bundles: {names}", names=printable(", ".join(bundles)))] if bundles else []),
+        *([Text("Guest nodes: {names}", names=printable(", ".join(guests)))] if guests else []),
+    ]
+    if found:
+        raise BadFile(
+            Text("A twin cannot run bundles or guest nodes."),
+            details=Joined("\n", found),
+            fix=Text("Remove them from a copy of the CIB: pcs -f cib.xml resource delete NAME"),
+            code="import.bundle" if bundles else "import.guest_node",
+        )
+
+
+def machines(configuration: CibConfiguration, corosync: CorosyncSettings, report: Report) -> list[Machine]:
+    """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
+    remotes = [one for one in configuration.primitives() if configuration.agent(one) == REMOTE_AGENT]
+    remote_names = [one.get("id", "") for one in remotes]
+    others = len(remotes) + (corosync.quorum_device is not None)
+    listed = [
+        node
+        for node in configuration.section("nodes").iterfind("node")
+        if node.get("type") != "remote" and node.get("uname") not in remote_names[:MAX_NODES]
+    ]
+    members = _members(configuration, listed, corosync.nodes, report)
+    _require_fit([node.get("uname", "") for node in members], remote_names, others)
+    taken = set(RESERVED)
+    ids = _ids([node.get("id", "") for node in members])
+    found = []
+    for (node, entry), new_id in zip(members.items(), ids, strict=True):
+        name, old_id = node.get("uname", ""), node.get("id", "")
+        service, hostname = _names(name, taken)
+        found.append(Machine(name, service, hostname, "member", new_id, old_id, entry.votes if entry else 1))
+        node.set("id", str(new_id))
+        report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
+        if str(new_id) != old_id:
+            report.add("node-id", name, old_id, str(new_id))
+    for connection in remotes:
+        name = connection.get("id", "")
+        found.append(Machine(name, *_names(name, taken), "remote"))
+        _connect(configuration, connection, found[-1], report)
+    if corosync.quorum_device is not None:
+        found.append(Machine("qnetd", *_names("qnetd", taken), "qnetd"))
+        report.add("node", "quorum.device", "", f"services.{found[-1].service}")
+    _renumber(configuration, corosync, {one.old_id: str(one.id) for one in found if one.id}, report)
+    return found
+
+
+def _members(
+    configuration: CibConfiguration,
+    nodes: Sequence[ET.Element],
+    nodelist: Sequence[NodelistEntry],
+    report: Report,
+) -> dict[ET.Element, NodelistEntry | None]:
+    """corosync's nodelist decides who is a member: a CIB also remembers removed nodes, or has none yet."""
+    if not nodelist:
+        return dict.fromkeys(nodes)
+    by_id = {node.get("id"): node for node in nodes}
+    by_name = {node.get("uname", "").lower(): node for node in nodes}
+    found: dict[ET.Element, NodelistEntry | None] = {}
+    for entry in nodelist:
+        name = entry.name or "".join(entry.addresses[:1])
+        node = by_name.get(name.lower(), None if entry.name else by_id.get(str(entry.id)))
+        if node is None:
+            node = ET.SubElement(configuration.section("nodes"), "node", id=str(entry.id), uname=name)
+        found[node] = entry
+    if nodes and found.keys().isdisjoint(nodes):
+        raise BadFile(
+            Text("The corosync.conf and the CIB have no node in common."),
+            fix=Text("Copy /etc/corosync/corosync.conf from a cluster node."),
+            code="import.other_cluster",
+        )
+    removed = [node for node in nodes if node not in found]
+    for node in removed:
+        report.add("node", node.get("uname", ""))
+    configuration.remove(set(removed))
+    return found
+
+
+def _require_fit(members: Sequence[str], remotes: Sequence[str], others: int) -> None:
+    names = [*members, *remotes]
+    if len(members) < MIN_NODES or len(members) + others > MAX_NODES:
+        raise BadFile(
+            Text(
+                "A twin needs at least {least} cluster nodes and can have {most} machines; this cluster has"
+                " {members} cluster nodes and {others} other machines.",
+                least=MIN_NODES,
+                most=MAX_NODES,
+                members=len(members),
+                others=others,
+            ),
+            details=printable(", ".join(names[:SHOWN_NAMES])),
+            fix=Text("Add or remove <node> elements in a copy of the CIB, or pass --corosync-conf."),
+            code="import.node_count",
+        )
+    lowercase = [name.lower() for name in names]
+    for name in names:
+        if not re.fullmatch(COROSYNC_NAME, name) or lowercase.count(name.lower()) > 1:
+            raise BadFile(
+                Text("A twin cannot have a node named {name!r}.", name=name[:300]),
+                details=Text("Names must be unique, and consist of letters, digits, dots, - and _."),
+                fix=Text("Rename the node in a copy of the CIB."),
+                code="import.node_name",
+            )
+
+
+def _ids(old: Sequence[str]) -> list[int]:
+    """Each id that corosync 3 accepts stays. Heartbeat's UUIDs and ids derived from addresses do not."""
+    kept = [
+        int(one)
+        if re.fullmatch(r"[1-9][0-9]{0,4}", one) and int(one) <= MAX_NODE_ID and one not in old[:position]
+        else 0
+        for position, one in enumerate(old)
+    ]
+    free = (number for number in count(1) if number not in kept)
+    # In the order of the old numbers, which decides a tie between partitions.
+    order = sorted(range(len(old)), key=lambda position: (len(old[position]), old[position]))
+    new = {position: next(free) for position in order if not kept[position]}
+    return [new.get(position, number) for position, number in enumerate(kept)]
+
+
+def _names(name: str, taken: set[str]) -> tuple[str, str]:
+    """A service name and a host name that are as close to the node's name as the lab file allows."""
+    is_address = re.fullmatch(r"[0-9.]+", name) is not None
+    base = re.sub(r"[^A-Za-z0-9]+", "-", f"node-{name}" if is_address else name.partition(".")[0])
+    base = base[:50].strip("-") or "node"
+    service = next(one for one in _numbered(base) if one.lower() not in taken)
+    fits = re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) and len(name) <= MAX_HOSTNAME and not is_address
+    hostname = name if fits and name.lower() not in taken else service
+    taken.update((service.lower(), hostname.lower()))
+    return service, hostname
+
+
+def _numbered(base: str) -> Iterator[str]:
+    yield base
+    yield from (f"{base}-{number}" for number in count(2))
+
+
+def _connect(
+    configuration: CibConfiguration, connection: ET.Element, machine: Machine, report: Report
+) -> None:
+    """Point a remote node's connection at its machine."""
+    old = configuration.declared(connection, "instance_attributes")
+    kept = {name: value for name, value in old.items() if name == "reconnect_interval"}
+    configuration.replace_parameters({connection: {"server": machine.hostname, **kept}})
+    report.add("node", machine.name, old.get("server", ""), f"services.{machine.service}")
+    for name in sorted(old.keys() - {"server", *kept}):
+        report.add("parameter", f"{machine.name}: {name}")
+
+
+def _renumber(
+    configuration: CibConfiguration, corosync: CorosyncSettings, ids: dict[str, str], report: Report
+) -> None:
+    for expression in configuration.element.iterfind(".//expression[@attribute='#id']"):
+        old = expression.get("value", "")
+        if ids.get(old, old) != old:
+            expression.set("value", ids[old])
+            report.add("rule", expression.get("id", ""), old, ids[old])
+    for options in (corosync.quorum, corosync.quorum_device or {}):
+        for key in options.keys() & {"auto_tie_breaker_node", "tie_breaker"}:
+            options[key] = " ".join(ids.get(word, word) for word in options[key].split())

@@ -1,0 +1,56 @@
+"""Removes passwords. A CIB does not mark them, so they are recognised by their names."""
+
+from __future__ import annotations
+
+import re
+
+from labctl.labfile.twin.report import Report
+from labctl.pacemaker.cib.configuration import CibConfiguration
+
+REMOVED = "REMOVED"
+_WORDS = (
+    r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
+    r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
+)
+SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
+CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
+# Each pattern's first group precedes a password: in a URL, as NAME=VALUE, after an option, after curl's -u.
+_VALUE = r"""(?:"[^"]*"|'[^']*'|[^\s,;&]+)"""
+EMBEDDED = tuple(
+    re.compile(pattern, re.IGNORECASE)
+    for pattern in (
+        r"(://[^\s/:@]{0,200}:)[^\s/]{1,200}(?=@)",
+        rf"((?:{_WORDS})\w{{0,30}}[\"']?\s{{0,3}}[=:]\s{{0,3}}){_VALUE}",
+        rf"((?<!\S)--?[\w-]{{0,30}}(?:{_WORDS})\w{{0,30}} +)(?!-){_VALUE}",
+        r"((?<!\S)(?:-u|--user) ?[^\s:]{1,200}:)\S+",
+    )
+)
+MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
+
+
+def remove(configuration: CibConfiguration, report: Report) -> None:
+    compared = {one.get("attribute") for one in configuration.element.iter("expression")}
+    unwanted = set()
+    for owner in configuration.element.iter():
+        subject = owner.get("uname") or owner.get("id") or owner.tag
+        if (text := owner.get("description", "")) != (cleaned := without_passwords(text)):
+            owner.set("description", cleaned)
+            report.add("password", f"{subject}: description", "", REMOVED)
+        for pair in owner.iterfind("*/nvpair"):
+            target = configuration.resolved(pair)
+            name, value = pair.get("name") or target.get("name", ""), target.get("value", "")
+            # These attributes decide placement, and may be named after any resource.
+            places = owner.tag == "node" and (name in compared or name.startswith("master-"))
+            if value == CIBSECRET or (SECRET_NAME.search(name) and not places):
+                unwanted |= {pair, target}
+                report.add("password", f"{subject}: {name}")
+            elif value != (cleaned := without_passwords(value)) and not places:
+                target.set("value", cleaned)
+                report.add("password", f"{subject}: {name}", "", REMOVED)
+    configuration.remove(unwanted)
+
+
+def without_passwords(text: str) -> str:
+    for pattern in (*EMBEDDED, MYSQL_OPTION) if len(text) > 4 else ():
+        text = pattern.sub(rf"\g<1>{REMOVED}", text)
+    return text

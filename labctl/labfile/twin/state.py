@@ -1,0 +1,145 @@
+"""Carries a cluster's state over to its twin: where resources run, node attributes, and tickets.
+
+Failures, offline nodes and pending actions are left behind (Pacemaker Explained, "Status").
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text, printable
+from labctl.labfile.twin.nodes import Machine
+from labctl.labfile.twin.report import Report
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, is_true
+from labctl.pacemaker.cib.status import NodeRecord, granted_tickets, node_records
+
+FAILURE = re.compile(r"fail-count-")
+# Pacemaker's own bookkeeping.
+INTERNAL = re.compile(r"#(?!health)|(fail-count|last-failure)-|(shutdown|terminate|probe_complete)$")
+
+
+def carry_over(
+    configuration: CibConfiguration, status: ET.Element, machines: Sequence[Machine], report: Report
+) -> ET.Element:
+    """The twin's status section. Call it after the agents are replaced."""
+    new = ET.Element("status")
+    states = node_records(status)
+    resources = configuration.resources()
+    unique = _globally_unique(configuration)
+    offline = set()
+    for machine in machines:
+        if machine.role == "qnetd":
+            continue
+        state = _online(new, machine)
+        old = states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
+        if machine.role == "member" and states and not old.is_online:
+            report.add("status", machine.name, "offline", "online")
+            offline.add(machine.name)
+            continue
+        values = _transient(old, unique)
+        _attributes(configuration, values, state, machine, report)
+        history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
+        for resource in old.resources:
+            name = re.sub(r":[0-9]+$", "", resource.id)
+            if name in resources and (result := resource.last_result):
+                agent = configuration.agent(resources[name])
+                if agent.provider == STUB_PROVIDER or agent == REMOTE_AGENT:
+                    agent.assign(_probed(history, resource.id if name in unique else name, result))
+    _warn_of_missing_attributes(configuration, offline, report)
+    if granted := granted_tickets(status):
+        tickets = ET.SubElement(new, "tickets")
+        tickets.extend(ET.Element("ticket_state", id=ticket, granted="true") for ticket in granted)
+    return new
+
+
+def _globally_unique(configuration: CibConfiguration) -> set[str]:
+    """The primitives whose instances are told apart by a number."""
+    return {
+        member
+        for clone in configuration.section("resources")
+        if is_true(configuration.meta(clone).get("globally-unique"))
+        for member in configuration.members(clone)
+    }
+
+
+def _online(status: ET.Element, machine: Machine) -> ET.Element:
+    if machine.role == "remote":
+        return ET.SubElement(status, "node_state", id=machine.name, uname=machine.name, remote_node="true")
+    return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **ONLINE})
+
+
+def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
+    """Pacemaker 1.1 numbered the promotion scores of anonymous clones; the twin's numbers would differ."""
+    values = {}
+    for pair in record.attributes:
+        numbered = re.fullmatch(r"master-(.+):[0-9]+", pair.name)
+        values[f"master-{numbered[1]}" if numbered and numbered[1] not in unique else pair.name] = pair.value
+    return values
+
+
+def _attributes(
+    configuration: CibConfiguration,
+    values: dict[str, str],
+    state: ET.Element,
+    machine: Machine,
+    report: Report,
+) -> None:
+    """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
+
+    Promotion scores stay transient, or the role would return to a failed node as soon as it is back.
+    """
+    for name, value in values.items():
+        if FAILURE.match(name) and value != "0":
+            report.add("status", f"{machine.name}: {name}", value)
+    scores = {name: value for name, value in values.items() if name.startswith("master-")}
+    if scores:
+        transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
+        configuration.add_set(transient, "instance_attributes", f"status-{state.get('id')}", scores)
+    others = {name: value for name, value in values.items() if not (INTERNAL.match(name) or name in scores)}
+    if not others:
+        return
+    if (node := configuration.nodes().get(machine.name)) is None:
+        nodes = configuration.section("nodes")
+        node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
+    for block in node.iterfind("instance_attributes"):
+        block[:] = [pair for pair in block if pair.get("name") not in others]
+    configuration.add_set(node, "instance_attributes", f"nodes-{state.get('id')}", others)
+    for name in others:
+        report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
+
+
+def _warn_of_missing_attributes(configuration: CibConfiguration, offline: set[str], report: Report) -> None:
+    """Production's agents set them, but the CIB has no status, or none for a node that was offline."""
+    tested = {test.get("attribute", "") for test in configuration.section("constraints").iter("expression")}
+    for primitive in configuration.primitives():
+        if configuration.agent(primitive).type in ("ping", "pingd", "ethmonitor", "attribute"):
+            tested.discard(configuration.declared(primitive, PARAMETERS).get("name", "pingd"))
+    nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
+    for name in sorted(tested):
+        lacking = [node for node, values in nodes.items() if name not in values]
+        if len(lacking) < len(nodes):
+            lacking = [node for node in lacking if node in offline]
+        if lacking and not name.startswith(("#", "ethmonitor-", "opa-", "master-")):
+            message = Text(
+                "A rule tests the node attribute {name!r}, which is not set on {nodes}. If an agent sets it"
+                " in production, set it in the twin with `pcs node attribute`.",
+                name=name,
+                nodes=printable(", ".join(lacking)),
+            )
+            report.warn("import.missing_attribute", message)
+
+
+def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:
+    """The record of a probe that found the resource running; labctl.cluster.own_cib reads it."""
+    resource = ET.SubElement(history, "lrm_resource", id=instance)
+    key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
+    probe = {
+        "id": f"{instance}_last_0", "operation": "monitor", "operation_key": f"{instance}_monitor_0",
+        "crm-debug-origin": "labctl", "transition-key": key, "transition-magic": f"0:{result};{key}",
+        "call-id": "1", "rc-code": result, "op-status": "0", "interval": "0",
+    }  # fmt: skip
+    ET.SubElement(resource, "lrm_rsc_op", probe)
+    return resource

@@ -26,10 +26,10 @@ from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble.switch import switch
-from labctl.cluster import state
-from labctl.engine.base import Engine
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
+from labctl.nodes.cluster import state
+from labctl.nodes.engine.base import Engine
 
 LAB = "bench-failover"
 COMMAND_SECONDS = 900

@@ -15,9 +15,6 @@ from labctl.base.errors import LabError
 from labctl.base.paths import image_store, lab_paths
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
-from labctl.cluster import state
-from labctl.cluster.cib import fence_device, fence_options
-from labctl.engine.base import File, Node
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
 from labctl.lab import bubble as lab_bubble
@@ -25,6 +22,9 @@ from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.cib import fence_device, fence_options
+from labctl.nodes.engine.base import File, Node
 
 BOOT_SECONDS = 120
 PCS_SECONDS = 600

@@ -22,9 +22,9 @@ from labctl.base.paths import lab_paths  # noqa: E402
 from labctl.base.run import Result, run  # noqa: E402
 from labctl.base.wait import wait_until  # noqa: E402
 from labctl.bubble.apparmor import APPARMOR  # noqa: E402
-from labctl.engine.base import Engine  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
-from labctl.storage.lio_session import RECORD_ROOTS  # noqa: E402
+from labctl.nodes.engine.base import Engine  # noqa: E402
+from labctl.nodes.storage.lio_session import RECORD_ROOTS  # noqa: E402
 
 LAB = "lio"
 UP_SECONDS = 1800.0

@@ -43,7 +43,7 @@ from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
-from labctl.storage import lio_kernel
+from labctl.nodes.storage import lio_kernel
 
 TARGET = "iqn.2023-02.com.example:blocks"
 

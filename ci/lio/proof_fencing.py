@@ -17,7 +17,7 @@ from ground import (
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.storage import lio_kernel
+from labctl.nodes.storage import lio_kernel
 
 
 def fenced_by_cluster(victim: str, by: str) -> bool:

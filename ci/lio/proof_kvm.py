@@ -13,8 +13,8 @@ from proof_fencing import fenced_by_cluster
 from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.engine.timeout_factor import FACTOR_MAX
 from labctl.lab import resolved
+from labctl.nodes.engine.timeout_factor import FACTOR_MAX
 
 NODES = ("node1", "node2")
 NESTED_SECONDS = 3600.0

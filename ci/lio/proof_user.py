@@ -14,8 +14,8 @@ from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import apparmor
-from labctl.storage import lio_kernel
-from labctl.storage.lio_session import RECOVERY_SECONDS
+from labctl.nodes.storage import lio_kernel
+from labctl.nodes.storage.lio_session import RECOVERY_SECONDS
 
 HOST_TARGET = "iqn.2003-01.org.example.host:own"
 LEARNER_TARGET = "iqn.2023-02.com.example:learner"

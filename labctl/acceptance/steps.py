@@ -31,10 +31,10 @@ from labctl.lab.validate import validate_lab
 from labctl.lab.verdicts import Combination
 from labctl.labfile import image_contents as contents
 from labctl.labfile.family import load_family
-from labctl.probe.facts import NodeFacts
+from labctl.nodes.facts import NodeFacts
+from labctl.nodes.storage.base import NONE
+from labctl.nodes.storage.saveconfig import stable_path
 from labctl.probe.gather import gather
-from labctl.storage.base import NONE
-from labctl.storage.saveconfig import stable_path
 
 CONTENTS, UNITS = "image.contents", "node.units"
 # These describe the host at the moment, and no other image or driver would change them.

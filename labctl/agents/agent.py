@@ -16,8 +16,8 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed
 from labctl.base.run import Result
 from labctl.base.text import Text
-from labctl.engine.base import Engine, File
 from labctl.guest import scripts
+from labctl.nodes.engine.base import Engine, File
 
 DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
 RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"

@@ -17,7 +17,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import Result
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.cluster.removal import removal_command
+from labctl.nodes.cluster.removal import removal_command
 from labctl.pacemaker.commands import COROSYNC_TOOLS
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import FailedAction

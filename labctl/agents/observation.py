@@ -15,7 +15,7 @@ from xml.etree import ElementTree as ET
 from labctl.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
 from labctl.base.errors import LabError
-from labctl.engine.base import Engine
+from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.parsing import PROMOTED, parse
 from labctl.pacemaker.cib.status import OperationRecord, node_records

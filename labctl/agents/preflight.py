@@ -10,8 +10,8 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import for_lab, lab_flag
 from labctl.base.text import Text
 from labctl.checks.result import in_node
-from labctl.engine.base import Engine
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.status import ClusterView
 
 MIN_NODES = 2  # the test moves the resource

@@ -20,8 +20,8 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.checks.result import CheckResult, failed, passed, skipped
-from labctl.engine.base import Engine
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import Engine
 
 # Pacemaker runs agents that fail these, so the later steps can still pass.
 NOT_FATAL: Final = ("agent.ocf-tester", "agent.notify")

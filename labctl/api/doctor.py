@@ -23,7 +23,7 @@ from labctl.lab import trial_container
 from labctl.lab.options import LabOptions, Mode, Storage
 from labctl.labfile.family import auto_families, families, load_family
 from labctl.labfile.load import load_lab
-from labctl.storage import choose, lio_host
+from labctl.nodes.storage import choose, lio_host
 
 
 class HostFinding(Result):

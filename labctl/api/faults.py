@@ -15,12 +15,12 @@ from labctl.api.result import Message, Result, internal
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, UsageError
 from labctl.base.text import Text
-from labctl.engine.base import State
 from labctl.faults import amount, client, record
 from labctl.faults.base import LabConnection, Unsupported
 from labctl.faults.record import ActiveFault, Fault
 from labctl.faults.registry import ALL, KINDS
 from labctl.lab import lock
+from labctl.nodes.engine.base import State
 
 
 class Named(Protocol):

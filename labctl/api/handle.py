@@ -18,9 +18,9 @@ from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
-    from labctl.engine.base import Engine
     from labctl.lab.resolved import ResolvedLab
     from labctl.labfile.model import Lab as Description
+    from labctl.nodes.engine.base import Engine
 
 LAB_NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
 ROOT_REQUIRED = "host.root_required"

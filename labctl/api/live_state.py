@@ -10,16 +10,16 @@ from labctl.api import live_result as results
 from labctl.api.status import FailedAction
 from labctl.checks.partitions import Partition
 from labctl.checks.roster import Roster
-from labctl.engine.base import State
 from labctl.faults.record import ActiveFault
 from labctl.lab.status import LabState, machine_state, member_state
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import State
+from labctl.nodes.storage.base import NONE, PORT
+from labctl.nodes.storage.saveconfig import stable_path
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import Resource
-from labctl.storage.base import NONE, PORT
-from labctl.storage.saveconfig import stable_path
 
 MAX_FENCE_ACTIONS = 20
 

@@ -10,10 +10,10 @@ from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.engine.base import Engine
 from labctl.lab.transport import Transport
 from labctl.labfile.model import Lab as Description
-from labctl.storage.base import NONE, TARGET
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.storage.base import NONE, TARGET
 
 JOURNAL_SECONDS = 60.0
 LOG_BYTES = 64 * 1024 * 1024

@@ -13,8 +13,8 @@ from labctl.base.deadline import WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import Result
 from labctl.base.text import Text
-from labctl.engine.base import TIMEOUT_CODES, State
 from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
+from labctl.nodes.engine.base import TIMEOUT_CODES, State
 
 if TYPE_CHECKING:
     from labctl.api.power import PowerAction, PowerResult
@@ -107,7 +107,7 @@ class Node:
                 raise TimedOut(done.stderr)
             return done
         if stdin and self._spec.mode == "container":
-            from labctl.engine.podman_exec import draining_input
+            from labctl.nodes.engine.podman_exec import draining_input
 
             command = draining_input(command)
         client = transport.command(self._spec, command, stdin=stdin is not None)

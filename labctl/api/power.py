@@ -10,7 +10,7 @@ from labctl.api.result import Result
 from labctl.base.errors import ActionFailed, LabError, unknown
 from labctl.base.text import Text
 from labctl.bubble.switch import switch
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 
 PowerAction = Literal["off", "on", "cycle"]
 

@@ -103,6 +103,6 @@ class ForwardedPort(Result):
 
     @property
     def is_pcsd(self) -> bool:
-        from labctl.cluster.pcs import PCSD_PORT
+        from labctl.nodes.cluster.pcs import PCSD_PORT
 
         return self.port == PCSD_PORT

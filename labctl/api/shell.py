@@ -12,9 +12,9 @@ from labctl.base import run
 from labctl.base.context import Cancellation
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
-from labctl.engine.base import State
 from labctl.lab.channel import Channel, HostTerminal, open_channel
 from labctl.lab.transport import SSH_FAILED, marked
+from labctl.nodes.engine.base import State
 
 __all__ = ["Channel", "NodeShell", "open_module", "open_shell"]
 

@@ -11,10 +11,10 @@ from labctl.api.faults import FaultInfo, active_faults
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal, optional
 from labctl.bubble import start as bubble
-from labctl.engine.base import Machine, State
 from labctl.lab import storage
 from labctl.lab.examine import examine
 from labctl.lab.status import LabState, status_document
+from labctl.nodes.engine.base import Machine, State
 
 
 class NodeStatus(Result):

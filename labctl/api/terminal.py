@@ -15,7 +15,7 @@ from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.text import Text
 from labctl.host.callers import caller_account
 from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, Location, Transport, marked
-from labctl.storage.base import TARGET
+from labctl.nodes.storage.base import TARGET
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
 
@@ -211,7 +211,7 @@ def serial_console(lab: LabHandle, node: str) -> int:
 @operation
 def virsh(lab: LabHandle, arguments: Sequence[str]) -> int:
     """Run virsh against the lab's libvirt. Node names are replaced by their domain names."""
-    from labctl.engine.hypervisors import hypervisor_of
+    from labctl.nodes.engine.hypervisors import hypervisor_of
 
     lab.require_running()
     description = lab.description()

@@ -12,7 +12,6 @@ from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.base.context import Interrupted
 from labctl.base.errors import BadFile, LabError
 from labctl.base.text import Text
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.host import packages
 from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
@@ -22,6 +21,7 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.lab.up import bring_up
 from labctl.labfile.model import Lab as Description
+from labctl.nodes.engine.hypervisors import hypervisor_of
 
 # Front ends import only the API, so they get the models of the options here.
 __all__ = ["BasicLabOptions", "LabOptions", "UpOptions", "UpResult", "up"]

@@ -19,9 +19,9 @@ from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster, roster_of, rosters_from
-from labctl.cluster import state
-from labctl.engine.base import Engine, State
 from labctl.labfile.model import Lab as Description
+from labctl.nodes.cluster import state
+from labctl.nodes.engine.base import Engine, State
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
 

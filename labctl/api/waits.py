@@ -13,10 +13,10 @@ from labctl.base.errors import UsageError, did_you_mean, unknown
 from labctl.base.text import Text
 from labctl.checks.resource_state import find, short
 from labctl.checks.roster import Roster, find_machine, roster_of
-from labctl.cluster import state
-from labctl.cluster.pcs import await_pcsd
 from labctl.lab.observe import current_rosters
 from labctl.labfile.model import NodeSpec
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.pcs import await_pcsd
 from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.status import ClusterView, Resource
 

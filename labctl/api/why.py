@@ -14,13 +14,13 @@ from labctl.checks.resource_state import find
 from labctl.checks.result import in_node
 from labctl.checks.roster import Roster, find_machine, rosters
 from labctl.checks.timeline import concerning
-from labctl.engine.base import Engine, State
 from labctl.explain.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.parsing import parse
 from labctl.pacemaker.scheduler.simulation import live_cib
-from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 
 __all__ = ["Explanation", "why"]
 

@@ -101,7 +101,7 @@ class LabPaths:
     libvirt = _Child("libvirt")  # what libvirt keeps for the lab: it sees it where the host's own would be
     libvirt_socket = _Child("libvirt-sock")
     virtqemud_socket = _Child("virtqemud-sock")  # what virtqemud calls its own; libvirt_socket leads there
-    libvirt_uri_file = _Child("libvirt-uri")  # only with --libvirt-uri (labctl.engine.hypervisor)
+    libvirt_uri_file = _Child("libvirt-uri")  # only with --libvirt-uri (labctl.nodes.engine.hypervisor)
     wires = _Child("wires")  # the sockets that are the networks of machines there
     remote = _Child("remote")  # this end of the connection to another host: sockets of ssh, libvirtd, disks
 

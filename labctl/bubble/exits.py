@@ -12,8 +12,8 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.engine.base import Engine, State
 from labctl.host.containers_conf import LAB_TMP_DIR
+from labctl.nodes.engine.base import Engine, State
 
 EVENT_LOG = LAB_TMP_DIR / "events/events.log"  # newEventer() in libpod/events.go
 POLL_SECONDS = 0.2

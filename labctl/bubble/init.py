@@ -121,7 +121,7 @@ def enter_cgroup(name: Path) -> None:
 
 
 def load_configfs() -> None:
-    """Make configfs's mount point exist: containers can mask it only then (labctl.engine.container).
+    """Make configfs's mount point exist: containers can mask it only then (labctl.nodes.engine.container).
 
     Otherwise it would appear, unmasked, in running nodes when the host loads the module.
     """

@@ -29,14 +29,14 @@ from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Forward, Settings
-from labctl.engine.base import Engine
-from labctl.engine.podman import PodmanEngine
 from labctl.faults.base import DaemonAccess
 from labctl.faults.server import FaultServer
 from labctl.host.callers import PeerUidFilter
-from labctl.storage.base import LIO
-from labctl.storage.cut import cut, cut_by_machine
-from labctl.storage.lio_daemon import LioKeeper
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.podman import PodmanEngine
+from labctl.nodes.storage.base import LIO
+from labctl.nodes.storage.cut import cut, cut_by_machine
+from labctl.nodes.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.labd")
 
@@ -89,9 +89,9 @@ def _all_machines(settings: Settings, containers: PodmanEngine) -> Engine:
     """Add the lab's virtual machines to its container engine."""
     if not settings.machines:
         return containers
-    from labctl.engine.hypervisors import hypervisor_of
-    from labctl.engine.libvirt import LibvirtEngine
-    from labctl.engine.mixed import MixedEngine
+    from labctl.nodes.engine.hypervisors import hypervisor_of
+    from labctl.nodes.engine.libvirt import LibvirtEngine
+    from labctl.nodes.engine.mixed import MixedEngine
 
     machines = LibvirtEngine(
         hypervisor_of(LabPaths(settings.lab, Path(settings.root))), timeout_factor=settings.pace

@@ -12,10 +12,10 @@ from collections.abc import Callable, Sequence
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.bubble.settings import Settings
-from labctl.cluster.boot_gate import BootGate
-from labctl.engine.base import Engine
-from labctl.storage.cut import cut
-from labctl.storage.lio_daemon import LioKeeper
+from labctl.nodes.cluster.boot_gate import BootGate
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.storage.cut import cut
+from labctl.nodes.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.power")
 

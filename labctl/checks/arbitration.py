@@ -6,7 +6,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import QUORUM_DEVICE, of_machines, of_unit
 from labctl.checks.result import CheckResult, Fix, Problem, in_node, judged, skipped
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts
+from labctl.nodes.facts import Facts, NodeFacts
 
 PORT = 5403  # corosync-qnetd(8)
 

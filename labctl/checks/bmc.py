@@ -7,7 +7,7 @@ from labctl.checks.causes import of_link, of_machine
 from labctl.checks.fencing import WITHOUT
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 CHECK = "bmc.answers"
 RESTART = "labctl down --keep && labctl up"  # the daemon that serves the BMCs starts again

@@ -11,8 +11,8 @@ from labctl.checks.placement import out_of_standby
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster, rosters
 from labctl.labfile.model import Lab
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
-from labctl.probe.facts import Facts, NodeFacts
 
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
@@ -24,7 +24,7 @@ def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
 
 
 def reference_node(lab: Lab, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
-    """The node whose view counts (labctl.probe.facts.authoritative_node).
+    """The node whose view counts (labctl.nodes.facts.authoritative_node).
 
     seen: node → its view.  names: node → its name in the cluster, if that is known.
     """

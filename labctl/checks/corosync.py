@@ -9,8 +9,8 @@ from labctl.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machi
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
 from labctl.checks.roster import Entry, Roster
 from labctl.labfile.model import NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.corosync_status import Corosync
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
 
 PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 

@@ -8,7 +8,7 @@ from labctl.checks.nodes import ENABLED, QDEVICE
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, in_order, judged, skipped
 from labctl.checks.roster import Roster
 from labctl.labfile.model import NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, Unit
+from labctl.nodes.facts import Facts, NodeFacts, Unit
 
 CHECK = "daemons"
 REMOTE = "pacemaker_remote"

@@ -8,7 +8,7 @@ from labctl.base.text import Joined, Text
 from labctl.checks.causes import TARGET, of_machine, of_machines
 from labctl.checks.result import CheckResult, Problem, judged, skipped
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import DiskFacts, Facts, NodeFacts, StorageFacts
+from labctl.nodes.facts import DiskFacts, Facts, NodeFacts, StorageFacts
 
 OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
 OF_NODE = ("storage.session", "storage.disks")

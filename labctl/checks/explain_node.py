@@ -13,8 +13,8 @@ from labctl.checks.result import CheckResult
 from labctl.checks.roster import roster_of, rosters
 from labctl.checks.timeline import concerning, last_fencing
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
-from labctl.probe.facts import Facts, ProbeFailure
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
 BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})

@@ -22,9 +22,9 @@ from labctl.checks.result import (
     skipped,
 )
 from labctl.checks.roster import Entry, Roster
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.policy import FenceDevice, FenceSetup, is_fencing_on
 from labctl.pacemaker.status import ClusterView, Resource
-from labctl.probe.facts import Facts, NodeFacts
 
 WITHOUT = Text("Fencing is disabled in the lab file.")
 NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")
@@ -39,7 +39,7 @@ def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
 
 
 def is_labs(device: FenceDevice, machine: str) -> bool:
-    """Whether labctl.cluster.cib wrote this device for the machine; a user may choose the same id."""
+    """Whether labctl.nodes.cluster.cib wrote this device for the machine; a user may choose the same id."""
     return device.id == f"fence-{machine}" and device.options.get("power_wait") == "0"
 
 

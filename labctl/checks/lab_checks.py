@@ -27,7 +27,7 @@ from labctl.checks.daemons import daemons
 from labctl.checks.result import CheckResult, in_node, skipped
 from labctl.checks.roster import Roster, roster_of, rosters
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, StorageFacts
+from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
 OfNode = Callable[[NodeFacts], CheckResult]

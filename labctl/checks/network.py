@@ -8,7 +8,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import of_link, of_machine, of_machines
 from labctl.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged, passed, skipped
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts
+from labctl.nodes.facts import Facts, NodeFacts
 
 
 def address_problems(

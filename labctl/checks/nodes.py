@@ -8,7 +8,7 @@ from labctl.base.text import Text
 from labctl.checks.causes import of_machine, of_unit
 from labctl.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
 # These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is

@@ -7,7 +7,7 @@ from labctl.checks.causes import of_machine, of_machines, of_name, of_unit
 from labctl.checks.result import CheckResult, Problem, in_node, judged, skipped
 from labctl.checks.roster import Roster
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts
+from labctl.nodes.facts import Facts, NodeFacts
 
 
 def wanted_hosts(lab: Lab, roster: Roster | None, *, labs_own: bool) -> dict[str, NodeSpec]:

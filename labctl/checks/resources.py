@@ -13,9 +13,9 @@ from labctl.checks.placement import BUSY, Reason, first, summarise
 from labctl.checks.resource_state import is_held, names_of, short, stopped, unmanaged, unpromoted
 from labctl.checks.result import CheckResult, Fix, Part, Problem, in_node, in_order, judged, skipped
 from labctl.checks.roster import Roster
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterView, Resource
-from labctl.probe.facts import Facts, NodeFacts
 
 OF_LAB = ("resources.failed", "resources.running", "resources.moved", "resources.boot")
 NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)

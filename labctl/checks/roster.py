@@ -12,10 +12,10 @@ from ipaddress import ip_address
 from typing import Literal
 
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView, authoritative_node
-from labctl.probe.facts import Facts, NodeFacts
 
 Kind = Literal["member", "remote", "guest"]
 

@@ -10,8 +10,8 @@ from labctl.checks.result import CheckResult, in_node, judged, skipped
 from labctl.checks.roster import Roster
 from labctl.labfile.model import Lab, NodeSpec
 from labctl.labfile.parser.properties import replaced_values, wrong_properties
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import significant_lines
-from labctl.probe.facts import Facts, NodeFacts
 
 
 def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:

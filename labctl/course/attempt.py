@@ -11,7 +11,6 @@ from labctl.base.errors import BadFile, Busy, LabError, UsageError, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.cluster.pcs import await_pcsd
 from labctl.course import journal, progress, record, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -21,6 +20,7 @@ from labctl.course.observe import gather_facts
 from labctl.course.progress import CourseProgress
 from labctl.course.proofs import await_boot
 from labctl.course.steps import run_steps
+from labctl.nodes.cluster.pcs import await_pcsd
 
 BACKUP = "before-course"
 

@@ -11,8 +11,8 @@ from typing import Protocol
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
 from labctl.course.variables import fill
-from labctl.engine.base import Engine, Node
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import Engine, Node
 
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 

@@ -17,8 +17,8 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.scheduler.simulation import live_cib
-from labctl.probe.facts import NodeFacts
 
 SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal

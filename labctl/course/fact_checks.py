@@ -24,9 +24,9 @@ from labctl.course.check_types import (
     TimeSourceCheck,
     UnitCheck,
 )
-from labctl.engine.base import State
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure
+from labctl.nodes.engine.base import State
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 MAX_PROBLEMS = 4
 
@@ -186,7 +186,7 @@ def _time(observed: ExerciseFacts, check: TimeSourceCheck, facts: NodeFacts) -> 
     if daemon is None or daemon.active != "active" or facts.stratum is None:
         yield Text("chronyd is not responding")
         return
-    # A time server answers in the cluster's network only (labctl.cluster.files.chrony_conf).
+    # A time server answers in the cluster's network only (labctl.nodes.cluster.files.chrony_conf).
     address = str(server.address(observed.lab.cluster.links[0]))
     source = next((source for source in facts.sources if source.address == address), None)
     others = ", ".join(other.address for other in facts.sources) or Text("nothing")

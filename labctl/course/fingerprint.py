@@ -7,8 +7,8 @@ import json
 from typing import Any
 
 from labctl.base.text import Text
-from labctl.cluster.state import LATE
-from labctl.probe.facts import Facts, NodeFacts, Unit
+from labctl.nodes.cluster.state import LATE
+from labctl.nodes.facts import Facts, NodeFacts, Unit
 
 Fingerprint = dict[str, dict[str, Any]]
 

@@ -12,7 +12,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.checks.resource_state import short
 from labctl.course.environment import ExerciseEnv
 from labctl.course.resource_names import resource_of
-from labctl.engine.base import Node
+from labctl.nodes.engine.base import Node
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
 from labctl.pacemaker.scheduler.simulation import live_cib, simulate

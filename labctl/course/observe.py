@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
-from labctl.probe.facts import Facts
+from labctl.nodes.facts import Facts
 from labctl.probe.gather import gather
 
 PROBE_SECONDS = 15.0

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from labctl.base.errors import LabError
 from labctl.base.text import Text, recognised
-from labctl.engine.base import TIMEOUT_CODES, Node
 from labctl.guest import scripts
+from labctl.nodes.engine.base import TIMEOUT_CODES, Node
 
 SECONDS = 15.0
 SLOW = Text("no answer within {seconds:.0f} s", seconds=SECONDS)

@@ -19,7 +19,7 @@ from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, pause
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
-from labctl.probe.facts import NodeFacts
+from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
 MAX_SHOWN_COMMAND = 80

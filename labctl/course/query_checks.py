@@ -30,8 +30,8 @@ from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
-from labctl.engine.base import TIMEOUT_CODES, Node
 from labctl.guest import scripts
+from labctl.nodes.engine.base import TIMEOUT_CODES, Node
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines

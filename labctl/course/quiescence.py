@@ -16,8 +16,8 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.observe import observe, pause
+from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.pacemaker.idle import is_busy_state
-from labctl.probe.facts import TIMED_OUT, NodeFacts
 
 # How long each may keep changing after it starts, at timeout factor 1.
 CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0

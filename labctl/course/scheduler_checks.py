@@ -16,7 +16,7 @@ from labctl.base.text import Joined, Text
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
-from labctl.engine.base import Node
+from labctl.nodes.engine.base import Node
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.constraints import named_nodes

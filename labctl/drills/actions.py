@@ -20,8 +20,8 @@ from labctl.faults import client
 from labctl.faults.base import LabConnection
 from labctl.faults.record import Fault
 from labctl.faults.registry import KINDS
+from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.storage.base import NONE
 
 REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
 MAX_SECONDS = 300.0  # the longest duration of a fault

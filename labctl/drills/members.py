@@ -16,10 +16,10 @@ from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster
-from labctl.cluster import state
-from labctl.engine.base import Engine, State
 from labctl.lab.observe import current_rosters
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.engine.base import Engine, State
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.status import ClusterView, parse_crm_mon
 

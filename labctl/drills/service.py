@@ -16,17 +16,17 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.cluster.removal import removal_command
 from labctl.drills.ledger import Run
 from labctl.drills.members import STOP_SECONDS, Members
-from labctl.engine.base import UNITS, WANTS, File, at_boot
-from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.guest import scripts
+from labctl.nodes.cluster.removal import removal_command
+from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
+from labctl.nodes.engine.timeout_factor import ClusterTimeouts
+from labctl.nodes.storage import saveconfig
+from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.building import option_set, primitive, rule_location
 from labctl.pacemaker.cib.elements import Agent
 from labctl.pacemaker.commands import CRM_MON
-from labctl.storage import saveconfig
-from labctl.storage.base import NONE
 
 GROUP: Final = "labctl-drill"
 ADDRESS, LOG = f"{GROUP}-address", f"{GROUP}-log"

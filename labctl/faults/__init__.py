@@ -24,8 +24,8 @@ from labctl.faults.record import Fault, names_of
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.engine.base import Engine
     from labctl.labfile.model import Lab
+    from labctl.nodes.engine.base import Engine
 
 __all__ = ["Active", "Fault", "Place", "active", "heal", "inject", "names_of", "turn"]
 

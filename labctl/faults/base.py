@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
-from labctl.engine.base import Engine, State
 from labctl.faults.record import ActiveFault, Fault
+from labctl.nodes.engine.base import Engine, State
 
 if TYPE_CHECKING:
     from labctl.labfile.model import Lab, NodeSpec

@@ -9,10 +9,10 @@ from typing import Any
 from labctl.base.errors import UsageError
 from labctl.base.run import Result
 from labctl.base.text import Text
-from labctl.engine.base import Node
 from labctl.faults.base import DaemonAccess, Kind, LabConnection
 from labctl.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
+from labctl.nodes.engine.base import Node
 
 SECONDS = 15.0
 START_SECONDS = 90.0

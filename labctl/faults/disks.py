@@ -10,14 +10,14 @@ from typing import Any
 from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
-from labctl.engine.base import File
-from labctl.engine.container import mac
 from labctl.faults import nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection
 from labctl.faults.network import Cut
 from labctl.faults.nft import Flow
 from labctl.faults.record import ActiveFault, Fault
-from labctl.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
+from labctl.nodes.engine.base import File
+from labctl.nodes.engine.container import mac
+from labctl.nodes.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
 
 REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0
@@ -88,7 +88,7 @@ class TargetGone(Cut):
 
 
 def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
-    """Return a copy of a target configuration (labctl.storage.saveconfig) without one disk."""
+    """Return a copy of a target configuration (labctl.nodes.storage.saveconfig) without one disk."""
     changed: dict[str, Any] = json.loads(json.dumps(document))
     for portals in (tpg for target in changed["targets"] for tpg in target["tpgs"]):
         gone = {lun["index"] for lun in portals["luns"] if lun["storage_object"].endswith(f"/{disk}")}

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from labctl.base.text import Text
-from labctl.engine.base import State
 from labctl.faults import nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection
 from labctl.faults.record import ActiveFault, Fault
+from labctl.nodes.engine.base import State
 
 
 class PowerOff(Kind):

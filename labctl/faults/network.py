@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.engine.container import mac
 from labctl.faults import amount, nft
 from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
 from labctl.faults.nft import Flow
 from labctl.faults.record import ActiveFault, Fault
+from labctl.nodes.engine.container import mac
 
 if TYPE_CHECKING:
     from labctl.labfile.model import Interface, NodeSpec

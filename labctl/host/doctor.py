@@ -145,7 +145,7 @@ def _python() -> Finding:
 def _programs() -> Iterator[Finding]:
     name = packages.manager()
     for need in packages.table():
-        # labctl.host.vm_needs and labctl.storage.choose report vm and iscsi. No user needs release.
+        # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. No user needs release.
         if need.group in ("vm", "iscsi", "release"):
             continue
         required = need.group == "up"

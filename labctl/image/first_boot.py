@@ -40,7 +40,7 @@ LIMITS: Mapping[Kind, Limits] = {
     # Twenty times as slow, but no mirror is.
     "tcg": Limits(first=300.0, begin=1800.0, end=4 * 3600.0),
 }
-PROCESSORS: Mapping[Kind, str] = {"kvm": "host", "tcg": "Nehalem"}  # as labctl.engine.domain has them
+PROCESSORS: Mapping[Kind, str] = {"kvm": "host", "tcg": "Nehalem"}  # as labctl.nodes.engine.domain has them
 
 
 class Console:

@@ -7,12 +7,6 @@ from typing import Final
 
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import daemon
-from labctl.cluster.cib import cluster_properties, fence_monitor
-from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.files import chrony_conf
-from labctl.cluster.passwords import set_passwords
-from labctl.cluster.stubs import agent_files
-from labctl.engine.base import File, Node
 from labctl.lab import own_cib
 from labctl.lab.apply import Context, together
 from labctl.lab.bubble import prepare
@@ -21,6 +15,12 @@ from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Action, Do, Until
 from labctl.labfile.family import load_family
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster.cib import cluster_properties, fence_monitor
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.files import chrony_conf
+from labctl.nodes.cluster.passwords import set_passwords
+from labctl.nodes.cluster.stubs import agent_files
+from labctl.nodes.engine.base import File, Node
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
 SECONDS: Final = 60.0

@@ -18,13 +18,6 @@ from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
 from labctl.checks.roster import rosters_from
-from labctl.cluster.boot_gate import BootGate
-from labctl.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
-from labctl.cluster.secrets import Secrets
-from labctl.cluster.state import Member
-from labctl.engine.base import Engine, File
-from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.timeout_factor import EMULATED
 from labctl.image.build import BuiltImage
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
@@ -32,8 +25,15 @@ from labctl.lab.plan import Action, ClusterSetup, Do, Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.family import load_family
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.storage import disks
-from labctl.storage.driver import Driver
+from labctl.nodes.cluster.boot_gate import BootGate
+from labctl.nodes.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
+from labctl.nodes.cluster.secrets import Secrets
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, File
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.timeout_factor import EMULATED
+from labctl.nodes.storage import disks
+from labctl.nodes.storage.driver import Driver
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0

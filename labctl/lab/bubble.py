@@ -13,9 +13,6 @@ from labctl.base.paths import LabPaths
 from labctl.bmc.spec import BmcSpec
 from labctl.bubble import outside
 from labctl.bubble.settings import Bridge, Forward, Settings
-from labctl.engine.container import bridge_name, mac, network_name, of_network
-from labctl.engine.domain import Hardware
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.host.callers import callers
 from labctl.host.containers_conf import (
     LAB_TMP_DIR,
@@ -27,6 +24,9 @@ from labctl.host.containers_conf import (
 )
 from labctl.lab import machines
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
+from labctl.nodes.engine.domain import Hardware
+from labctl.nodes.engine.hypervisors import hypervisor_of
 
 SSH_PORT = 22
 # Below those that the kernel gives to connections (ip(7), ip_local_port_range).

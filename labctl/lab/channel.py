@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from labctl.base import run
-from labctl.engine.podman_exec import ContainerExec
 from labctl.lab.transport import Transport
+from labctl.nodes.engine.podman_exec import ContainerExec
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Container
 from typing import Any
 
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.clones import Clone, primitive_of
 from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
 from labctl.pacemaker.status import ClusterView
-from labctl.probe.facts import Facts, NodeFacts
 
 
 def clone_documents(view: ClusterView | None, facts: Facts, dead: Container[str]) -> list[dict[str, Any]]:

@@ -11,13 +11,13 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import loops
 from labctl.bubble import start as bubble
 from labctl.bubble.settings import made_for_libvirt
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.host import processes
 from labctl.image.custom import remove_unused
 from labctl.image.store import ImageStore
 from labctl.lab import lent_key, lock
 from labctl.lab.snapshots.copying import force_remove
-from labctl.storage.lio_host import CLAIMS
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.storage.lio_host import CLAIMS
 
 
 def labs() -> list[str]:
@@ -67,7 +67,7 @@ def end_processes(paths: LabPaths) -> bool:
     that has its machines does not answer.
     """
     if CLAIMS.exists():  # a lab of this host has the kernel's own target
-        from labctl.storage import lio
+        from labctl.nodes.storage import lio
 
         with contextlib.suppress(LabError):  # cleanup() below ends what hangs on
             lio.cut_all(paths.lab, paths)

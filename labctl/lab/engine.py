@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths
-from labctl.engine.base import Engine
-from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.podman import PodmanEngine
 from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
 from labctl.lab.resolved import ResolvedLab
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.podman import PodmanEngine
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
@@ -30,8 +30,8 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     )
     if known is None or known.machines is None:
         return containers
-    from labctl.engine.libvirt import LibvirtEngine
-    from labctl.engine.mixed import MixedEngine
+    from labctl.nodes.engine.libvirt import LibvirtEngine
+    from labctl.nodes.engine.mixed import MixedEngine
 
     virtual = LibvirtEngine(hypervisor_of(paths), known.machines)
     if not known.lab.has_containers:

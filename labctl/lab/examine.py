@@ -13,15 +13,15 @@ from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
-from labctl.engine.base import Engine, Machine
 from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import Engine, Machine
+from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
+from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.log_events import LogEvent, history
-from labctl.probe.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
 from labctl.probe.gather import gather, why_no_outside
-from labctl.storage.base import NONE
 
 PROBE_SECONDS = 10.0
 DNS_ANSWER_SECONDS = 0.05  # enough for most name servers

@@ -19,15 +19,15 @@ from labctl.checks import fencing, pcs
 from labctl.checks.lab_checks import OF_MACHINE
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import Roster
-from labctl.cluster import state
-from labctl.cluster.cib import fence_devices
-from labctl.cluster.files import PCS_FILES, hosts_with, pcs_token_files
-from labctl.engine.base import Node
 from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Action, Do, Until
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.cib import fence_devices
+from labctl.nodes.cluster.files import PCS_FILES, hosts_with, pcs_token_files
+from labctl.nodes.engine.base import Node
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.idle import is_idle
 

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from labctl.base.paths import LabPaths
-from labctl.cluster.secrets import ssh_key_file
+from labctl.nodes.cluster.secrets import ssh_key_file
 
 
 def lend(paths: LabPaths, user: int) -> Path:

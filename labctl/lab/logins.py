@@ -17,13 +17,13 @@ from labctl.base.threads import ThreadPool
 from labctl.bubble.start import Bubble
 from labctl.checks.causes import of_machine
 from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
-from labctl.cluster import secrets
-from labctl.engine.base import Engine
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
 from labctl.lab.transport import root_at, ssh_options
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.probe.facts import Facts, NodeFacts
+from labctl.nodes.cluster import secrets
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.facts import Facts, NodeFacts
 
 KEY, PASSWORD, PCSD = "login.key", "login.password", "login.pcsd"
 LOGINS = {

@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import ProgressCallback, Text
-from labctl.engine.base import Engine, State
-from labctl.engine.domain import Hardware
-from labctl.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
 from labctl.labfile.family import load_family
 from labctl.labfile.model import Lab, NodeSpec
-from labctl.storage.base import NONE, TARGET
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.engine.domain import Hardware
+from labctl.nodes.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
+from labctl.nodes.storage.base import NONE, TARGET
 
 if TYPE_CHECKING:
-    from labctl.engine.hypervisor import Hypervisor
     from labctl.host.capacity import Guest
     from labctl.image.build import BuiltImage
     from labctl.image.store import ImageStore
     from labctl.image.vm import VmImage
+    from labctl.nodes.engine.hypervisor import Hypervisor
 
 FENCE_MONITOR_SECONDS = 60
 MONITOR_SECONDS = 20  # Pacemaker's own default of operations that say no timeout

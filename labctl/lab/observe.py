@@ -11,15 +11,15 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.checks.roster import Roster, rosters_from
-from labctl.cluster import state
-from labctl.cluster.state import Member
-from labctl.engine.base import Engine, Machine, State
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, Machine, State
+from labctl.nodes.facts import Facts, NodeFacts
+from labctl.nodes.storage import disks
+from labctl.nodes.storage.base import TARGET, NodeDisks
+from labctl.nodes.storage.driver import Driver
 from labctl.pacemaker.membership import Membership
-from labctl.probe.facts import Facts, NodeFacts
-from labctl.storage import disks
-from labctl.storage.base import TARGET, NodeDisks
-from labctl.storage.driver import Driver
 
 
 @dataclass(frozen=True)

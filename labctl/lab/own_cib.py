@@ -7,14 +7,14 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import TimedOut
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.cluster import own_cib
-from labctl.cluster.cib import AWAITING
-from labctl.cluster.pcs import await_pcsd
-from labctl.cluster.stubs import agent_files
-from labctl.engine.base import Node
 from labctl.lab.apply import Context, together
 from labctl.lab.heal import member
 from labctl.labfile.model import NodeSpec
+from labctl.nodes.cluster import own_cib
+from labctl.nodes.cluster.cib import AWAITING
+from labctl.nodes.cluster.pcs import await_pcsd
+from labctl.nodes.cluster.stubs import agent_files
+from labctl.nodes.engine.base import Node
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml

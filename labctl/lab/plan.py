@@ -9,14 +9,14 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from labctl.base.text import Text
-from labctl.engine.base import State
-from labctl.storage.base import TARGET
+from labctl.nodes.engine.base import State
+from labctl.nodes.storage.base import TARGET
 
 if TYPE_CHECKING:
     from labctl.checks.roster import Roster
-    from labctl.cluster.state import Member
     from labctl.lab.observe import Observed, ObservedStorage
     from labctl.labfile.model import Lab, NodeSpec
+    from labctl.nodes.cluster.state import Member
 
 
 class Until(StrEnum):

@@ -16,9 +16,9 @@ from labctl.base.context import current
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.engine.base import File, Node
 from labctl.guest import scripts
 from labctl.labfile.family import Family, load_family
+from labctl.nodes.engine.base import File, Node
 
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"

@@ -13,17 +13,17 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Roster, roster_of
-from labctl.cluster import remote, state
-from labctl.cluster.cib import fence_device
-from labctl.cluster.files import pacemaker_key_files
-from labctl.cluster.remote import Daemon
-from labctl.engine.base import Engine
-from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until
 from labctl.lab.progress import Progress
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.cluster import remote, state
+from labctl.nodes.cluster.cib import fence_device
+from labctl.nodes.cluster.files import pacemaker_key_files
+from labctl.nodes.cluster.remote import Daemon
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.pacemaker.idle import dc_is_busy
 from labctl.pacemaker.status import ClusterView
 

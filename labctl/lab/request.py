@@ -9,9 +9,6 @@ from dataclasses import dataclass
 from labctl.base.errors import UsageError
 from labctl.base.paths import lab_flag
 from labctl.base.text import ProgressCallback, Text
-from labctl.engine.hypervisor import Hypervisor
-from labctl.engine.libvirt_uri import absolute, require_usable
-from labctl.engine.timeout_factor import configured_timeout_factor
 from labctl.lab import defaults, machines
 from labctl.lab.changes import Changes, compare
 from labctl.lab.options import LabOptions, UpOptions, settled
@@ -19,6 +16,9 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import Progress
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import Lab, resized
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.libvirt_uri import absolute, require_usable
+from labctl.nodes.engine.timeout_factor import configured_timeout_factor
 
 MIXED = "mixed"
 

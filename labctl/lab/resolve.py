@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING
 import labctl
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.engine.hypervisor import Hypervisor
-from labctl.engine.hypervisors import hypervisor_of, new_hypervisor
 from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.custom import Wanted, custom_image
 from labctl.image.registry import pull_matching
@@ -19,6 +17,8 @@ from labctl.lab.options import settled
 from labctl.lab.request import Request
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.hypervisors import hypervisor_of, new_hypervisor
 
 if TYPE_CHECKING:
     from labctl.lab.progress import Progress

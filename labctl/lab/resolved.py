@@ -16,13 +16,13 @@ from labctl.base import files
 from labctl.base.errors import BadFile, Busy
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.engine.domain import Hardware
 from labctl.lab import lock, migrate_v1
 from labctl.lab.changes import Changes, merged
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
 from labctl.labfile.model import Lab
 from labctl.labfile.sections import Frozen
+from labctl.nodes.engine.domain import Hardware
 
 FORMAT = 2
 
@@ -56,7 +56,7 @@ class ResolvedLab(Frozen):
 
     @property
     def timeout_factor(self) -> float:
-        """The factor by which its timeouts are longer (labctl.engine.timeout_factor)."""
+        """The factor by which its timeouts are longer (labctl.nodes.engine.timeout_factor)."""
         return self.machines.pace if self.machines else self.container_pace
 
 

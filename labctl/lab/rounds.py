@@ -10,8 +10,6 @@ from labctl.base.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.checks.roster import Roster
-from labctl.cluster.pcs import START_SECONDS, await_pcsd
-from labctl.engine.timeout_factor import EMULATED
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, current_rosters, observe
@@ -19,8 +17,10 @@ from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.progress import Progress
 from labctl.lab.snapshots import memory
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
+from labctl.nodes.engine.timeout_factor import EMULATED
+from labctl.nodes.facts import Facts
 from labctl.pacemaker.status import Fencing
-from labctl.probe.facts import Facts
 
 ROUNDS = 4  # a round can reveal more to do
 
@@ -130,7 +130,9 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
         waits.await_cluster(context, is_new=any(action.setup is ClusterSetup.FIRST for action in actions))
         if context.lab.others:
             waits.await_boot(context, context.lab.others)
-        if context.timeout_factor > EMULATED:  # slow nodes boot without pcsd (labctl.engine.guest_files)
+        if (
+            context.timeout_factor > EMULATED
+        ):  # slow nodes boot without pcsd (labctl.nodes.engine.guest_files)
             apply.apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
         own_cib.settle(context)
     if until.with_storage and context.driver:

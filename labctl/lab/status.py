@@ -6,11 +6,11 @@ from collections.abc import Container, Mapping, Sequence
 from typing import Any, Literal
 
 from labctl.checks.roster import Roster, roster_of, rosters
-from labctl.engine.base import Machine, State
 from labctl.lab.clones import clone_documents
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, Resource
-from labctl.probe.facts import Facts, NodeFacts
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
 GONE = frozenset({State.OFF, State.MISSING})  # nothing runs on such a machine

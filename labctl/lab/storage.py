@@ -8,17 +8,17 @@ from typing import Any
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
-from labctl.engine.base import Engine, State
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
 from labctl.labfile.model import Lab
-from labctl.probe.facts import Facts, NodeFacts, StorageFacts
-from labctl.storage import disks, lio_host
-from labctl.storage.base import ASKED_FOR, LIO, NONE, PORT, TARGET, USERSPACE, DriverChoice
-from labctl.storage.choose import choose, choose_for_machines, userspace_lacks
-from labctl.storage.driver import Driver
-from labctl.storage.saveconfig import stable_path
-from labctl.storage.trial import trial
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
+from labctl.nodes.storage import disks, lio_host
+from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, PORT, TARGET, USERSPACE, DriverChoice
+from labctl.nodes.storage.choose import choose, choose_for_machines, userspace_lacks
+from labctl.nodes.storage.driver import Driver
+from labctl.nodes.storage.saveconfig import stable_path
+from labctl.nodes.storage.trial import trial
 
 
 def choice(lab: Lab) -> DriverChoice:
@@ -48,15 +48,15 @@ def driver(lab: Lab, until: Until = Until.ALL) -> Driver | None:
     if lab.storage.driver == NONE or not until.with_storage:
         return None
     if lab.has_machines:
-        from labctl.storage.machines import VmLio
-        from labctl.storage.mixed import Mixed
+        from labctl.nodes.storage.machines import VmLio
+        from labctl.nodes.storage.mixed import Mixed
 
         return Mixed() if lab.has_containers else VmLio()
     if lab.storage.driver == USERSPACE:
-        from labctl.storage.userspace import Userspace
+        from labctl.nodes.storage.userspace import Userspace
 
         return Userspace()
-    from labctl.storage.lio import Lio
+    from labctl.nodes.storage.lio import Lio
 
     return Lio()
 

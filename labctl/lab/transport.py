@@ -47,7 +47,7 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
 
     shared: over one connection for a minute's commands, kept by a process of the bubble.
     """
-    from labctl.cluster.secrets import ssh_key_file
+    from labctl.nodes.cluster.secrets import ssh_key_file
 
     options = [
         # The user's own may share connections by address, and all labs have the same addresses.

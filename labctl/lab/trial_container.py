@@ -20,14 +20,14 @@ from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.run import run
 from labctl.base.text import Joined, Text
 from labctl.bubble import start as bubble
-from labctl.engine import container
-from labctl.engine.podman_api import Api, reason_of
 from labctl.host import packages
 from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import Finding, parse_version
 from labctl.lab.bubble import prepare
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine import container
+from labctl.nodes.engine.podman_api import Api, reason_of
 
 ID = "container"
 NAME = "labctl_trial"  # no node's: a host name has no underscore
@@ -202,7 +202,7 @@ def _host_root(folder: Path) -> list[dict[str, Any]]:
 
 
 def _of_host(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
-    """A node's document (labctl.engine.container) with the host's programs for an image."""
+    """A node's document (labctl.nodes.engine.container) with the host's programs for an image."""
     document = {key: value for key, value in node.items() if key not in ("image", "labels", "hostname")}
     mounts = [*node["mounts"], *_host_root(root)]
     return {**document, "name": NAME, "rootfs": str(root), "mounts": mounts, "command": [PROGRAM]}

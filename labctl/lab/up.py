@@ -12,9 +12,6 @@ from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
-from labctl.cluster import secrets
-from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.timeout_factor import EMULATED
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore
@@ -34,7 +31,10 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
 from labctl.lab.snapshots import capture, swap
 from labctl.labfile.model import Lab
-from labctl.storage.base import NONE
+from labctl.nodes.cluster import secrets
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.timeout_factor import EMULATED
+from labctl.nodes.storage.base import NONE
 
 
 def bring_up(request: Request, progress: Progress) -> Outcome:

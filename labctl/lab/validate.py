@@ -9,14 +9,14 @@ from labctl.base.paths import LabPaths
 from labctl.bubble.start import Bubble
 from labctl.checks.causes import linked
 from labctl.checks.result import CheckResult
-from labctl.cluster.pcs import await_pcsd
-from labctl.cluster.state import member_of
-from labctl.engine.base import Engine
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import examine
 from labctl.lab.logins import Logins
-from labctl.probe.facts import Facts, NodeFacts
+from labctl.nodes.cluster.pcs import await_pcsd
+from labctl.nodes.cluster.state import member_of
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.facts import Facts, NodeFacts
 
 
 def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:

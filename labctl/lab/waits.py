@@ -14,16 +14,16 @@ from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
-from labctl.cluster import state
-from labctl.cluster.state import Member
-from labctl.engine.base import Engine, State
-from labctl.engine.domain import SWITCHED_ON
 from labctl.lab.apply import Context, together
 from labctl.labfile.model import NodeSpec
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.engine.domain import SWITCHED_ON
+from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
-from labctl.storage.base import TARGET
 
 # Generous: what a small machine takes for many nodes, not what a good one does.
 BOOT_SECONDS = 60.0
@@ -33,7 +33,7 @@ STORAGE_SECONDS = 60.0
 OFF_SECONDS = 30.0
 # Pacemaker's default stonith-timeout. An action that is pending for longer is a stale entry of the history.
 FENCING_SECONDS = 60.0
-LOOK_SECONDS = 0.1  # between looks that each wait in the node (labctl.cluster.state)
+LOOK_SECONDS = 0.1  # between looks that each wait in the node (labctl.nodes.cluster.state)
 # Where a boot stays until somebody comes: a kernel's panic, a shell of the initramfs (Debian's, dracut's),
 # systemd's emergency mode.  The last lines of a machine's console tell it minutes before the deadline does.
 STUCK = re.compile(

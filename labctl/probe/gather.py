@@ -11,13 +11,13 @@ from typing import Any
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
-from labctl.engine.base import TIMEOUT_CODES, Engine, Machine, State
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import TIMEOUT_CODES, Engine, Machine, State
+from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.pacemaker.log_events import EVENT_MARKERS
-from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = (

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.engine.base import Engine
+from labctl.nodes.engine.base import Engine
 from tests.fakes.engine import FakeEngine
 
 

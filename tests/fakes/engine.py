@@ -9,8 +9,8 @@ from pathlib import Path
 
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.run import Result
-from labctl.engine.base import Appliance, File, Machine, State
 from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import Appliance, File, Machine, State
 
 Answer = Result | Callable[[tuple[str, ...], str | None], Result]
 
@@ -25,7 +25,7 @@ class Call:
 
 
 class FakeEngine:
-    """labctl.engine.base.Engine in memory.
+    """labctl.nodes.engine.base.Engine in memory.
 
     calls: all calls that ask or change something, in order.
     failures: method name → exception that the method raises instead of working.
@@ -154,7 +154,7 @@ class FakeEngine:
 
 
 class FakeNode:
-    """labctl.engine.base.Node of a FakeEngine."""
+    """labctl.nodes.engine.base.Node of a FakeEngine."""
 
     def __init__(self, engine: FakeEngine, name: str) -> None:
         self._engine = engine

@@ -1,9 +1,9 @@
-"""A cluster node's answers to the questions of labctl.cluster.boot_gate."""
+"""A cluster node's answers to the questions of labctl.nodes.cluster.boot_gate."""
 
 from __future__ import annotations
 
 from labctl.base.run import Result
-from labctl.cluster.state import MEMBERSHIP
+from labctl.nodes.cluster.state import MEMBERSHIP
 from labctl.pacemaker.idle import DC_STATE
 from tests.fakes.engine import FakeEngine
 

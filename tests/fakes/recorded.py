@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast
 
-from labctl.probe.facts import NodeFacts, ProbeFailure, parse_node
+from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 
 Table = dict[str, NodeFacts | ProbeFailure]
 Edit = Callable[[NodeFacts], NodeFacts]

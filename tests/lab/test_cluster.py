@@ -14,7 +14,7 @@ from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.bubble.outside import outbound_command
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, LABCTL, ROOT, Driver
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.base.wait import wait_until
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos
 
 SITES = (ALL[:2], ALL[2:])

@@ -11,9 +11,9 @@ import pytest
 from labctl.base.errors import TimedOut
 from labctl.base.run import Result
 from labctl.base.wait import wait_until
-from labctl.engine.base import File
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import File
 from tests.fakes.engine import FakeEngine
 from tests.rig.driver import TIMEOUT, Driver
 from tests.rig.engine_contract import *  # noqa: F403  the tests themselves

@@ -9,7 +9,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.engine.container import mac
+from labctl.nodes.engine.container import mac
 from tests.rig.driver import ALL, FQDN, TIMEOUT
 
 pytestmark = pytest.mark.usefixtures("image")

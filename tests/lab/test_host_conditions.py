@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.base.wait import wait_until
-from labctl.engine.guest_files import peer_files
+from labctl.nodes.engine.guest_files import peer_files
 from tests.rig.driver import ALL, Driver
 from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this module's lab)
     fault,

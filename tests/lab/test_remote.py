@@ -24,12 +24,12 @@ from labctl.base.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.base.paths import LabPaths
 from labctl.base.run import kill_group, run, spawn
 from labctl.base.wait import wait_until
-from labctl.engine import exports
-from labctl.engine.base import State
-from labctl.engine.hypervisor_remote import RemoteHypervisor
-from labctl.engine.libvirt import LibvirtEngine
-from labctl.engine.ssh import FOLDER, SshConnection, temporary_connection
 from labctl.host.packages import find_program
+from labctl.nodes.engine import exports
+from labctl.nodes.engine.base import State
+from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
+from labctl.nodes.engine.libvirt import LibvirtEngine
+from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
 from tests.rig.errors import raises_code
 from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, host_ssh
 
@@ -192,7 +192,7 @@ def test_a_connection_for_a_while_goes_with_a_labctl_that_is_killed(
     way: HostSsh, home: Path, tmp_path: Path
 ) -> None:
     script = (
-        "import sys, time\nfrom labctl.engine.ssh import temporary_connection\n"
+        "import sys, time\nfrom labctl.nodes.engine.ssh import temporary_connection\n"
         f"with temporary_connection({way.uri('system', home / 'libvirt-sock')!r}) as remote:\n"
         "    print(remote.folder, flush=True)\n    time.sleep(60)\n"
     )

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from labctl.base.wait import wait_until
-from labctl.cluster.remote import KEY, UNIT
+from labctl.nodes.cluster.remote import KEY, UNIT
 from tests.rig.driver import TIMEOUT, Driver, dos, labctl
 
 REMOTE, NAME = "remote1", "remote1.example.com"

@@ -16,7 +16,7 @@ from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import freeze
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
 NAME = "t-snap"

@@ -7,8 +7,8 @@ import pytest
 from labctl import Lab
 from labctl.api.node import transport_of
 from labctl.base.run import run
-from labctl.engine.podman_exec import Frames, communicate
 from labctl.lab.channel import open_channel
+from labctl.nodes.engine.podman_exec import Frames, communicate
 from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Driver
 from tests.rig.engine_contract import TROUBLE, checksum, large_text
 

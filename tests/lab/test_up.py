@@ -9,7 +9,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.labs import MakeLab
 

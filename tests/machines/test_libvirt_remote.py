@@ -17,8 +17,8 @@ import pytest
 
 from labctl.base.errors import HOST_LACKS
 from labctl.base.wait import wait_until
-from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.ssh import FOLDER
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.ssh import FOLDER
 from tests.machines.test_libvirt_uri import BOTH, FQDN
 from tests.machines.test_vm import BOOT_ID, UP_SECONDS, status
 from tests.rig.driver import FAMILY, Driver, labctl, refused

@@ -17,7 +17,7 @@ import pytest
 
 from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.wait import wait_until
-from labctl.engine.base import State
+from labctl.nodes.engine.base import State
 from tests.machines.test_vm import BOOT_ID, UP_SECONDS, status
 from tests.rig.driver import FAMILY, Driver, labctl, refused
 from tests.rig.host_libvirt import ACCOUNT, HostLibvirt, host_libvirt

@@ -17,10 +17,10 @@ import pytest
 
 from labctl.base.errors import BAD_FILE, HOST_LACKS
 from labctl.base.wait import wait_until
-from labctl.engine.base import File, State
-from labctl.engine.timeout_factor import EMULATED
 from labctl.host.tsc import counter_khz
 from labctl.lab import resolved
+from labctl.nodes.engine.base import File, State
+from labctl.nodes.engine.timeout_factor import EMULATED
 from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.host_snapshot import (
     MARK,

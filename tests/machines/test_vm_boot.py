@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.base.errors import FAILED
-from labctl.engine.domain import SWITCHED_ON
+from labctl.nodes.engine.domain import SWITCHED_ON
 from tests.machines.test_vm import BOOT_ID, UP_SECONDS
 from tests.rig.driver import FAMILY, Driver, refused
 from tests.rig.host_snapshot import MARK, assert_as_before, down_leaves_nothing, namespaces_in, snapshot

@@ -16,8 +16,8 @@ from import_corpus import placement, simulate
 from labctl import Context, Lab
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.wait import wait_until
-from labctl.engine.base import State
 from labctl.labfile.family import auto_families
+from labctl.nodes.engine.base import State
 from labctl.pacemaker import cibfile
 from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
 from tests.rig.host_snapshot import (

@@ -14,9 +14,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from labctl.base.paths import lab_paths, state_root, students_root
 from labctl.base.wait import wait_until
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
+from labctl.nodes.engine.hypervisors import hypervisor_of
 from tests.rig.web import Client
 
 EXERCISE, SECOND_EXERCISE = "own/file", "own/second"

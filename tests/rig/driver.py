@@ -20,11 +20,11 @@ from labctl.base.run import Result, run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.bubble.start import Bubble
-from labctl.cluster import state
-from labctl.cluster.state import Member
-from labctl.engine.base import Engine, State
-from labctl.engine.podman import PodmanEngine
 from labctl.lab.engine import engine_of
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.engine.podman import PodmanEngine
 from labctl.pacemaker.status import ClusterView
 from tests.rig.errors import error_codes
 from tests.rig.sharing import PREFIX, Share

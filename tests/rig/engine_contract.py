@@ -1,4 +1,4 @@
-"""What every engine promises (labctl.engine.base).
+"""What every engine promises (labctl.nodes.engine.base).
 
 tests/lab/test_engine.py takes these tests for the fake and for podman, tests/machines/test_engine.py for
 libvirt: each brings the fixture `lasting`, a Bench.
@@ -15,8 +15,8 @@ import pytest
 
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.wait import wait_until
-from labctl.engine.base import Appliance, Engine, File, Node, State
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import Appliance, Engine, File, Node, State
 from tests.rig.driver import TIMEOUT
 
 NAME = "t-engine"

@@ -18,8 +18,8 @@ import pytest
 from labctl.base.errors import HOST_LACKS, OK
 from labctl.base.run import Result
 from labctl.base.wait import wait_until
-from labctl.engine.base import State
 from labctl.faults import active
+from labctl.nodes.engine.base import State
 from tests.rig.driver import FQDN, Driver, labctl, refused
 
 BEHIND = ("systemd-run", "--quiet", "--collect", "sh", "-c")  # what follows runs on by itself

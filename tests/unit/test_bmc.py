@@ -19,7 +19,7 @@ from labctl.base.wait import wait_until
 from labctl.bmc import board
 from labctl.bmc.server import serve
 from labctl.bmc.spec import BmcSpec
-from labctl.engine.base import Engine
+from labctl.nodes.engine.base import Engine
 from tests.fakes.engine import FakeEngine
 
 SWITCHES = ("power_off", "power_on")

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.base.errors import ActionFailed
-from labctl.cluster.boot_gate import BootGate
+from labctl.nodes.cluster.boot_gate import BootGate
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 

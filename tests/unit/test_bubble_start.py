@@ -19,7 +19,7 @@ from labctl.base.run import kill_group, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import network, start
 from labctl.bubble.settings import Bridge
-from labctl.engine.container import bridge_name, mac
+from labctl.nodes.engine.container import bridge_name, mac
 
 
 @pytest.fixture

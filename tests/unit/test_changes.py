@@ -11,16 +11,16 @@ import pytest
 from labctl.base.run import Result
 from labctl.bubble.listeners import fitting
 from labctl.bubble.settings import Forward
-from labctl.cluster import secrets
-from labctl.cluster.corosync import corosync_conf
-from labctl.engine.base import File
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab import amend
 from labctl.lab.changes import Component, compare, differences
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Do, Until
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
+from labctl.nodes.cluster import secrets
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.engine.base import File
+from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from tests.fakes.engine import FakeEngine
 

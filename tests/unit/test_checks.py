@@ -11,9 +11,9 @@ from labctl.checks.lab_checks import validate
 from labctl.checks.result import CheckResult, Status
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
 from labctl.pacemaker.status import FailedAction, Resource
-from labctl.probe.facts import NodeFacts, ProbeFailure, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, Table, edited, part, view
 

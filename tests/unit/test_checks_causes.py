@@ -13,9 +13,9 @@ from labctl.cli import console
 from labctl.faults.registry import KINDS
 from labctl.lab.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
+from labctl.nodes.facts import ProbeFailure, Unit
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
 from labctl.pacemaker.status import FailCount, FailedAction
-from labctl.probe.facts import ProbeFailure, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, view
 from tests.unit.test_checks import BROKEN, N3, added, bmcs_say, member, primitive, resource, with_unit

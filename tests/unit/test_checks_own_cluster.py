@@ -12,17 +12,17 @@ from labctl.checks.explain_node import of_node
 from labctl.checks.fencing import to_write
 from labctl.checks.lab_checks import validate
 from labctl.checks.roster import rosters
-from labctl.cluster import secrets
-from labctl.cluster.files import KNOWN_HOSTS, PCS_USERS, pcs_token_files
-from labctl.engine.base import Machine, State
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do, Until
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
+from labctl.nodes.cluster import secrets
+from labctl.nodes.cluster.files import KNOWN_HOSTS, PCS_USERS, pcs_token_files
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.facts import Unit, parse_node
 from labctl.pacemaker.cib.policy import FenceDevice, parse_cib
 from labctl.pacemaker.membership import RemoteConnection
 from labctl.pacemaker.status import ClusterNode, FailedAction
-from labctl.probe.facts import Unit, parse_node
 from tests.fakes import recorded
 from tests.fakes.recorded import view
 from tests.unit.test_checks import added, cib, corosync, failing, primitive, resource, with_unit

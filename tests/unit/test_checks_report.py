@@ -15,11 +15,11 @@ from labctl.checks.lab_checks import validate
 from labctl.checks.report import write_junit
 from labctl.checks.result import failed, passed, skipped
 from labctl.cli.status_text import headline, node_table, resource_table
-from labctl.engine.base import Machine, State
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
-from labctl.probe.facts import Facts, NodeFacts, ProbeFailure, parse_node
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure, parse_node
 from tests.fakes import recorded
 
 

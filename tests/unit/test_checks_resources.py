@@ -10,9 +10,9 @@ import pytest
 from labctl.checks.placement import anywhere, first, on_node, why_stopped
 from labctl.checks.resource_state import find, stopped, unpromoted
 from labctl.checks.resources import moved, units_of
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location, parse_configuration
 from labctl.pacemaker.status import ClusterView, authoritative_node, parse_crm_mon
-from labctl.probe.facts import NodeFacts
 
 FOLDER = Path(__file__).parent / "recorded"
 N1, N2, N3 = (f"node{number}.example.com" for number in (1, 2, 3))

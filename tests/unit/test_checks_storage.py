@@ -13,7 +13,7 @@ from labctl.checks.result import CheckResult, Status
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.labfile.sections import Chap
-from labctl.probe.facts import DataTestFacts, DiskFacts, Facts, NodeFacts, StorageFacts, TargetFacts
+from labctl.nodes.facts import DataTestFacts, DiskFacts, Facts, NodeFacts, StorageFacts, TargetFacts
 from tests.fakes import recorded
 
 GIB2 = 2 * 1024**3

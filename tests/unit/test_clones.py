@@ -10,9 +10,9 @@ import pytest
 from labctl.api.status import CloneStatus, ResourceStatus
 from labctl.cli.status_text import clone_line, resource_table
 from labctl.lab.clones import clone_documents
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.clones import Clone, parse_clones
 from labctl.pacemaker.status import parse_crm_mon
-from labctl.probe.facts import NodeFacts
 
 RECORDED = Path(__file__).with_name("recorded")
 DB = '<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/>'

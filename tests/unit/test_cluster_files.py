@@ -9,14 +9,14 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.base.errors import BadFile
-from labctl.cluster import secrets
-from labctl.cluster.cib import first_cib
-from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.files import base_files, chrony_conf, cluster_files
-from labctl.cluster.state import Member, parse
-from labctl.engine.base import File
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab, resized
+from labctl.nodes.cluster import secrets
+from labctl.nodes.cluster.cib import first_cib
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.files import base_files, chrony_conf, cluster_files
+from labctl.nodes.cluster.state import Member, parse
+from labctl.nodes.engine.base import File
 from labctl.pacemaker.corosync_status import member_states
 from tests.rig.errors import raises_code
 

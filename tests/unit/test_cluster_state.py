@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from labctl.base.run import run
-from labctl.cluster.state import parse, until_booted, until_formed
+from labctl.nodes.cluster.state import parse, until_booted, until_formed
 from labctl.pacemaker.status import parse_crm_mon
 
 XML = """\

@@ -12,18 +12,18 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.checks.arbitration import qnetd
 from labctl.checks.lab_checks import validate
 from labctl.cli.status_text import cluster_lines, headline, node_table
-from labctl.cluster import secrets
-from labctl.cluster.cib import first_cib
-from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.files import base_files
-from labctl.cluster.state import Member
-from labctl.engine.base import Machine, State
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
-from labctl.probe.facts import NodeFacts, Unit
+from labctl.nodes.cluster import secrets
+from labctl.nodes.cluster.cib import first_cib
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.files import base_files
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.facts import NodeFacts, Unit
 from labctl.probe.gather import request
 from tests.fakes import recorded
 from tests.fakes.recorded import Table

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from labctl.engine import container
-from labctl.engine.base import Appliance
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine import container
+from labctl.nodes.engine.base import Appliance
 
 LAB = load_lab("x")
 TARGET = Appliance("target", "target.example.com", ("/bin/serve",), "storage", "192.168.100.100")

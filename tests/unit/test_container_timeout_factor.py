@@ -6,10 +6,10 @@ import pytest
 
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab.engine import engine_of
 from labctl.lab.request import Request, asked_for
 from labctl.lab.resolved import ResolvedLab
+from labctl.nodes.engine.hypervisors import hypervisor_of
 
 
 @pytest.fixture

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from labctl.cluster.corosync import corosync_conf
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import corosync as twin
 from labctl.labfile.twin.report import Report
+from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, section
 from labctl.pacemaker.membership import Membership
 

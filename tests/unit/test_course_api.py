@@ -15,10 +15,10 @@ from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, Busy
 from labctl.base.run import Result
 from labctl.cli.main import run
-from labctl.cluster import pcs
 from labctl.course import attempt, catalog, progress
 from labctl.course.record import ExerciseRecord
 from labctl.lab import resolved
+from labctl.nodes.cluster import pcs
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.rig.errors import raises_code, refuses

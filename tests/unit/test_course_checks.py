@@ -22,11 +22,11 @@ from labctl.course.fingerprint import differences, fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
-from labctl.engine.base import State
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import State
+from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.pacemaker.status import Fencing
-from labctl.probe.facts import NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.probe.gather import NOT_ON
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost

@@ -11,8 +11,8 @@ from labctl.api.result import Check
 from labctl.base.run import Result
 from labctl.course.environment import ExerciseEnv
 from labctl.course.query_checks import ask
-from labctl.engine.base import State
-from labctl.probe.facts import ProbeFailure
+from labctl.nodes.engine.base import State
+from labctl.nodes.facts import ProbeFailure
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

@@ -11,8 +11,8 @@ import pytest
 from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import TimedOut
 from labctl.base.wait import wait_until
-from labctl.engine.libvirt import LibvirtNode
-from labctl.engine.podman import PodmanNode
+from labctl.nodes.engine.libvirt import LibvirtNode
+from labctl.nodes.engine.podman import PodmanNode
 
 SLOW_LAB = SimpleNamespace(timeout_factor=20.0)
 

@@ -215,7 +215,9 @@ def test_files_and_modules_that_are_named_are_there() -> None:
     files = (*PAGES, *ROOT.glob("ci/*.py"), *ROOT.glob("labctl/**/*.py"))
     found = {path: list(gone(path.read_text(encoding="utf-8"))) for path in files}
     assert {path: names for path, names in found.items() if names} == {}
-    assert len(list(gone("labctl.engine.nowhere, engine/nowhere.py, labctl/engine/podman.py"))) == 2
+    assert (
+        len(list(gone("labctl.nodes.engine.nowhere, engine/nowhere.py, labctl/nodes/engine/podman.py"))) == 2
+    )
 
 
 def test_pages_that_the_source_names_are_there() -> None:

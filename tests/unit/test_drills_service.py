@@ -14,9 +14,9 @@ from labctl.base.run import Result
 from labctl.drills import cleanup, service, testbed, trace_reader
 from labctl.drills.cleanup import CleanupRecord, Undo
 from labctl.drills.members import Members
-from labctl.engine.base import File
 from labctl.guest import scripts
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine.base import File
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

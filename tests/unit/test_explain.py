@@ -18,10 +18,10 @@ from labctl.explain.resource import Story, of_live
 from labctl.explain.search import MOST_PARTS, Goal, Search
 from labctl.explain.suspect import without
 from labctl.explain.suspects import Suspects
+from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.scheduler.placement import Placement, after
 from labctl.pacemaker.status import ClusterNode, ClusterView, Fencing, Resource
-from labctl.probe.facts import NodeFacts, ProbeFailure
 from tests.rig.cib_states import (
     NEVER,
     cib,

@@ -140,7 +140,7 @@ def test_no_module_knows_a_family_by_name():
     """Except as the course's user and password, as a distribution of the host, and as that of the slides."""
     other_meanings = {
         "labfile/sections.py",
-        "cluster/passwords.py",
+        "nodes/cluster/passwords.py",
         "host/packages.py",
         "image/base_image.py",
         "lab/prompt_advice.py",

@@ -14,7 +14,6 @@ from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
 from labctl.base.wait import wait_until
-from labctl.engine.container import mac
 from labctl.faults import amount, client, nft
 from labctl.faults.base import DaemonAccess, LabConnection
 from labctl.faults.disks import without
@@ -23,8 +22,9 @@ from labctl.faults.record import ActiveFault, Fault, save
 from labctl.faults.registry import ALL
 from labctl.faults.server import FaultServer
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine.container import mac
+from labctl.nodes.storage import saveconfig
 from labctl.places import lab_places
-from labctl.storage import saveconfig
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import TimedOut
-from labctl.engine import agent
-from labctl.engine.agent import CHUNK_BYTES, INPUT_CHUNK_BYTES
+from labctl.nodes.engine import agent
+from labctl.nodes.engine.agent import CHUNK_BYTES, INPUT_CHUNK_BYTES
 from tests.rig.errors import raises_code
 
 REMOTE_STRING_MAX = 4 * 1024 * 1024

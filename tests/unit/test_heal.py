@@ -7,15 +7,15 @@ from dataclasses import replace
 import pytest
 
 from labctl.checks.lab_checks import validate
-from labctl.cluster.cib import fence_devices, first_cib
-from labctl.cluster.files import hosts_with
-from labctl.cluster.state import member_of
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster.cib import fence_devices, first_cib
+from labctl.nodes.cluster.files import hosts_with
+from labctl.nodes.cluster.state import member_of
+from labctl.nodes.facts import NodeFacts, Unit
 from labctl.pacemaker.cib.policy import ClusterPolicy, Location, parse_cib
-from labctl.probe.facts import NodeFacts, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, edited, part, view
 

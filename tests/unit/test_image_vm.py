@@ -24,7 +24,6 @@ from labctl.base.run import Result, run
 from labctl.base.text import Measured
 from labctl.base.wait import wait_until
 from labctl.cli import main
-from labctl.engine.domain import FILES_SERIAL
 from labctl.host import vm_needs
 from labctl.image import vm
 from labctl.image.build import BuiltImage
@@ -42,6 +41,7 @@ from labctl.image.vm import (
 from labctl.image.vm_kernel import startable
 from labctl.lab import machines
 from labctl.labfile.family import families, load_family, sources
+from labctl.nodes.engine.domain import FILES_SERIAL
 from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"

@@ -10,12 +10,12 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.engine import domain, guest_files, pending
-from labctl.engine.base import Appliance, File
-from labctl.engine.container import mac
 from labctl.labfile.family import sources
 from labctl.labfile.load import load_lab
-from labctl.storage import saveconfig
+from labctl.nodes.engine import domain, guest_files, pending
+from labctl.nodes.engine.base import Appliance, File
+from labctl.nodes.engine.container import mac
+from labctl.nodes.storage import saveconfig
 
 LAB = load_lab("x").with_mode("vm")
 NODE1 = LAB.node("node1")

@@ -17,7 +17,12 @@ import pytest
 from labctl.base.errors import USAGE, ActionFailed, HostLacks, NotPermitted, UsageError
 from labctl.base.paths import LabPaths
 from labctl.bubble import wires
-from labctl.engine import (
+from labctl.host import acceleration
+from labctl.host.trial_guest import Bootable, Kind, Trial
+from labctl.image.vm import VmImage
+from labctl.lab import down
+from labctl.labfile.load import load_lab
+from labctl.nodes.engine import (
     domain,
     hypervisor,
     hypervisor_host,
@@ -27,19 +32,14 @@ from labctl.engine import (
     pending,
     trial_domain,
 )
-from labctl.engine.base import File
-from labctl.engine.hypervisor_host import HostHypervisor
-from labctl.engine.hypervisor_remote import RemoteHypervisor
-from labctl.engine.hypervisors import hypervisor_of
-from labctl.engine.libvirt import LibvirtEngine
-from labctl.engine.libvirt_host import Account, account_of
-from labctl.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
-from labctl.engine.ssh import FOLDER
-from labctl.host import acceleration
-from labctl.host.trial_guest import Bootable, Kind, Trial
-from labctl.image.vm import VmImage
-from labctl.lab import down
-from labctl.labfile.load import load_lab
+from labctl.nodes.engine.base import File
+from labctl.nodes.engine.hypervisor_host import HostHypervisor
+from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.libvirt import LibvirtEngine
+from labctl.nodes.engine.libvirt_host import Account, account_of
+from labctl.nodes.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
+from labctl.nodes.engine.ssh import FOLDER
 from tests.rig.errors import raises_code
 
 LAB = load_lab("x").with_mode("vm")
@@ -454,7 +454,7 @@ def test_libvirts_own_log_of_a_machine_goes_with_the_lab(
 
 
 class Connected:
-    """labctl.engine.ssh.SshConnection: a connection that stands or does not, and what was asked of it."""
+    """labctl.nodes.engine.ssh.SshConnection: a connection that stands or does not, and what was asked of it."""
 
     def __init__(self, *, alive: bool) -> None:
         self.alive = alive

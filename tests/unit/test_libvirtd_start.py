@@ -13,8 +13,8 @@ from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.bubble.settings import Settings
-from labctl.engine import hypervisor
 from labctl.host.namespaces import PRIVATE, unshare
+from labctl.nodes.engine import hypervisor
 from tests.rig.errors import raises_code
 
 # Mounts hugetlbfs as a host with systemd does, then sets up the bubble's mounts and prints them.

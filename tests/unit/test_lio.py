@@ -15,17 +15,17 @@ import pytest
 from labctl.base import run
 from labctl.base.errors import ActionFailed
 from labctl.base.run import Result
-from labctl.engine.base import Engine
 from labctl.guest.scripts import lio_target
 from labctl.lab.options import LabOptions, settled
-from labctl.storage import lio_host, lio_kernel, lio_node
-from labctl.storage.lio import Lio
-from labctl.storage.lio_access import AccessPlan, DiskAccess
-from labctl.storage.lio_daemon import LioKeeper, session_of
-from labctl.storage.lio_host import MODULES, Claim, HostFacts
-from labctl.storage.lio_kernel import BlockDevice, IscsiSession, Lun
-from labctl.storage.lio_session import Account, Initiator, changed, iface_name
-from labctl.storage.userspace import Userspace
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.storage import lio_host, lio_kernel, lio_node
+from labctl.nodes.storage.lio import Lio
+from labctl.nodes.storage.lio_access import AccessPlan, DiskAccess
+from labctl.nodes.storage.lio_daemon import LioKeeper, session_of
+from labctl.nodes.storage.lio_host import MODULES, Claim, HostFacts
+from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, Lun
+from labctl.nodes.storage.lio_session import Account, Initiator, changed, iface_name
+from labctl.nodes.storage.userspace import Userspace
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

@@ -10,10 +10,6 @@ import pytest
 
 from labctl.base.errors import HostLacks, UsageError
 from labctl.base.paths import LabPaths
-from labctl.cluster.cib import LOAD_THRESHOLD, cluster_properties
-from labctl.engine.domain import Hardware
-from labctl.engine.hypervisor import Hypervisor
-from labctl.engine.timeout_factor import REFERENCE_BOOT_SECONDS
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
 from labctl.lab import machines, resolve
@@ -21,7 +17,11 @@ from labctl.lab.options import UpOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request, asked_for
 from labctl.labfile.load import load_lab
-from labctl.storage.choose import choose_for_machines
+from labctl.nodes.cluster.cib import LOAD_THRESHOLD, cluster_properties
+from labctl.nodes.engine.domain import Hardware
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS
+from labctl.nodes.storage.choose import choose_for_machines
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

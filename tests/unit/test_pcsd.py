@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from labctl.base.run import run
-from labctl.cluster import pcs
-from labctl.engine.base import RELEASE_PCSD, WANTS
+from labctl.nodes.cluster import pcs
+from labctl.nodes.engine.base import RELEASE_PCSD, WANTS
 
 SYSTEMCTL = """#!/bin/sh
 case $1 in

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.cluster.state import Member
-from labctl.engine.base import Machine, State
 from labctl.lab.observe import Observed, ObservedStorage
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
-from labctl.storage.base import NodeDisks
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.storage.base import NodeDisks
 
 NAMES = ("node1", "node2", "node3", "node4")
 

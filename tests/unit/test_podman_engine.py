@@ -13,9 +13,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from labctl.base.errors import HostLacks
-from labctl.engine.base import Appliance, File
-from labctl.engine.podman import PodmanEngine
-from labctl.engine.podman_api import Api
+from labctl.nodes.engine.base import Appliance, File
+from labctl.nodes.engine.podman import PodmanEngine
+from labctl.nodes.engine.podman_api import Api
 from tests.rig.errors import raises_code
 
 

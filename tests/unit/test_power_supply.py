@@ -13,8 +13,8 @@ from labctl.base.wait import wait_until
 from labctl.bubble import power
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Settings
-from labctl.cluster import boot_gate
 from labctl.labfile.load import load_lab
+from labctl.nodes.cluster import boot_gate
 from labctl.pacemaker.idle import DC_STATE
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from labctl.nodes.facts import parse_node
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import parse_crm_mon
-from labctl.probe.facts import parse_node
 from tests.fakes import recorded
 
 

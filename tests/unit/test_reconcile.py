@@ -13,7 +13,7 @@ from labctl.guest import command
 from labctl.guest.target import configuration, reconcile, tgtadm
 from labctl.guest.target import main as target
 from labctl.labfile.load import load_lab
-from labctl.storage import saveconfig
+from labctl.nodes.storage import saveconfig
 from tests.fakes.tgtd import FakeTgtd
 
 BLOCKS = "iqn.2023-02.com.example:blocks"

@@ -8,13 +8,13 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.checks.roster import Entry, Roster
-from labctl.cluster import remote, secrets
-from labctl.cluster.files import other_files
-from labctl.cluster.remote import Daemon
 from labctl.lab.plan import Do
 from labctl.lab.remotes import Remote, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import remote, secrets
+from labctl.nodes.cluster.files import other_files
+from labctl.nodes.cluster.remote import Daemon
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.membership import parse_connections
 from labctl.pacemaker.status import ClusterView, FailedAction

@@ -13,9 +13,6 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.cli.main import run
 from labctl.course import progress
-from labctl.engine.domain import Hardware
-from labctl.engine.hypervisor_host import HostHypervisor
-from labctl.engine.hypervisors import hypervisor_of
 from labctl.lab import lock, machines, migrate_v1, resolved
 from labctl.lab.changes import differences
 from labctl.lab.options import LabOptions, UpOptions, settled
@@ -24,6 +21,9 @@ from labctl.lab.request import Request, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine.domain import Hardware
+from labctl.nodes.engine.hypervisor_host import HostHypervisor
+from labctl.nodes.engine.hypervisors import hypervisor_of
 from tests.rig.errors import raises_code
 
 RECORDED = Path(__file__).parent / "recorded" / "0.1.0" / "labs"

@@ -7,8 +7,8 @@ import random
 import pytest
 
 from labctl.checks.roster import find_machine, roster_of, rosters, rosters_from
-from labctl.cluster import state
 from labctl.labfile.load import load_lab
+from labctl.nodes.cluster import state
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
 from labctl.pacemaker.status import ClusterNode, ClusterView

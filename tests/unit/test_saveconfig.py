@@ -11,7 +11,7 @@ from labctl.base.errors import BadFile
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab, resized
 from labctl.labfile.sections import Chap, Disk
-from labctl.storage import saveconfig
+from labctl.nodes.storage import saveconfig
 
 BLOCKS = "iqn.2023-02.com.example:blocks"
 

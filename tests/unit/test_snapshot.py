@@ -21,7 +21,6 @@ from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble.guard import guard
-from labctl.engine.domain import Hardware
 from labctl.lab import lock, resolved
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Until
@@ -32,6 +31,7 @@ from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, sw
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.engine.domain import Hardware
 from tests.rig.errors import raises_code
 
 NAME = "unit"

@@ -22,13 +22,13 @@ from labctl.lab.plan import Action, Do
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
-from labctl.probe.facts import DiskFacts, NodeFacts, StorageFacts
-from labctl.storage import cut, disks, lio_host, saveconfig
-from labctl.storage.base import CONFIG, DriverChoice, NodeDisks
-from labctl.storage.choose import choose, choose_for_machines, userspace_lacks
-from labctl.storage.machines import VmLio
-from labctl.storage.mixed import Mixed
-from labctl.storage.userspace import Userspace
+from labctl.nodes.facts import DiskFacts, NodeFacts, StorageFacts
+from labctl.nodes.storage import cut, disks, lio_host, saveconfig
+from labctl.nodes.storage.base import CONFIG, DriverChoice, NodeDisks
+from labctl.nodes.storage.choose import choose, choose_for_machines, userspace_lacks
+from labctl.nodes.storage.machines import VmLio
+from labctl.nodes.storage.mixed import Mixed
+from labctl.nodes.storage.userspace import Userspace
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

@@ -123,7 +123,7 @@ def test_where_ssh_does_not_get_in_exec_is_named(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     played = programs(monkeypatch, ssh=True)
-    monkeypatch.setattr("labctl.cluster.secrets.ssh_key_file", lambda _: tmp_path / "key")
+    monkeypatch.setattr("labctl.nodes.cluster.secrets.ssh_key_file", lambda _: tmp_path / "key")
     assert run(["ssh", "node1"]) == 7
     assert "exec" not in capsys.readouterr().err
     played.ends = 255
@@ -167,7 +167,7 @@ def test_files_of_a_container_are_copied_by_podman(monkeypatch: pytest.MonkeyPat
 @pytest.mark.usefixtures("lab")
 def test_files_of_a_machine_are_copied_by_scp(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     played = programs(monkeypatch, ssh=True)
-    monkeypatch.setattr("labctl.cluster.secrets.ssh_key_file", lambda _: tmp_path / "key")
+    monkeypatch.setattr("labctl.nodes.cluster.secrets.ssh_key_file", lambda _: tmp_path / "key")
     assert run(["cp", "node1:/etc/hosts", "node2:/tmp/x"]) == 7
     assert played.attached[0][-2:] == ("root@192.168.90.110:/etc/hosts", "root@192.168.90.120:/tmp/x")
 

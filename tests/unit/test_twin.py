@@ -12,14 +12,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile, HostLacks, UsageError
-from labctl.cluster import own_cib, stubs
-from labctl.cluster.corosync import corosync_conf
 from labctl.lab.options import UpOptions
 from labctl.lab.request import Request, asked_for
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import output, passwords
 from labctl.labfile.twin.convert import convert
 from labctl.labfile.twin.report import Report
+from labctl.nodes.cluster import own_cib, stubs
+from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT

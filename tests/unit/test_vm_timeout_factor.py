@@ -1,4 +1,4 @@
-"""labctl.engine.timeout_factor: one factor, and every time-out that follows from it."""
+"""labctl.nodes.engine.timeout_factor: one factor, and every time-out that follows from it."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from labctl.engine import timeout_factor
-from labctl.engine.timeout_factor import (
+from labctl.host.acceleration import Acceleration
+from labctl.nodes.engine import timeout_factor
+from labctl.nodes.engine.timeout_factor import (
     FACTOR_MAX,
     REFERENCE_BOOT_SECONDS,
     ClusterTimeouts,
     measured_timeouts,
 )
-from labctl.host.acceleration import Acceleration
 
 FACTORS = st.floats(min_value=1.0, max_value=FACTOR_MAX)
 

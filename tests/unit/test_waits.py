@@ -12,14 +12,14 @@ import tenacity
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import Result, run
 from labctl.base.wait import pauses
-from labctl.cluster.corosync import corosync_conf
-from labctl.cluster.state import Member, parse
-from labctl.engine.base import Machine, State
 from labctl.lab.apply import Context
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.labfile.load import load_lab
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.state import Member, parse
+from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.facts import TargetFacts
 from labctl.pacemaker.idle import IDLE
-from labctl.probe.facts import TargetFacts
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
 
@@ -123,7 +123,7 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
         engine.power_off("node1")
         return Member(silent="no answer")
 
-    monkeypatch.setattr("labctl.cluster.state.ask", ask)
+    monkeypatch.setattr("labctl.nodes.cluster.state.ask", ask)
     lab = load_lab("x", environment={})
     here = SimpleNamespace(
         engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 4 * OFF_SECONDS, say=print

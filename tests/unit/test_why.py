@@ -15,9 +15,9 @@ from labctl.checks.timeline import concerning, last_fencing, sentence
 from labctl.cli.status_text import print_events
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
+from labctl.nodes.facts import Event, NodeFacts, ProbeFailure
 from labctl.pacemaker.log_events import history
 from labctl.pacemaker.scheduler.scores import parse_scores
-from labctl.probe.facts import Event, NodeFacts, ProbeFailure
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, part, view
 

@@ -10,13 +10,13 @@ from labctl.base.errors import BadFile
 from labctl.course import needs
 from labctl.course.environment import ExerciseEnv
 from labctl.course.variables import of_lab
-from labctl.engine.base import Engine
-from labctl.engine.timeout_factor import ClusterTimeouts
 from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap
 from labctl.labfile.family import families, load_family
 from labctl.labfile.model import Lab
-from labctl.storage import saveconfig
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.timeout_factor import ClusterTimeouts
+from labctl.nodes.storage import saveconfig
 
 
 class LocalLab:

@@ -17,7 +17,7 @@ from labctl.guest.files import locked, write_atomic
 RUN = Path("/run/labctl-iscsi")
 KEPT = Path("/var/lib/labctl-iscsi")  # survives a reboot: names of disks, notices that were shown
 
-LIO = "lio"  # instead of a number: the lab's disks, written by labctl.storage.lio_node
+LIO = "lio"  # instead of a number: the lab's disks, written by labctl.nodes.storage.lio_node
 
 Document = dict[str, Any]
 

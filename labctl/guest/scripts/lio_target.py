@@ -258,7 +258,7 @@ def make_disks(document: dict[str, Any]) -> None:
         path = Path(entry["dev"])
         path.parent.mkdir(parents=True, exist_ok=True)
         if not path.exists():
-            aside = path.with_name(f".{path.name}.new")  # atomic, as in labctl.storage.disks
+            aside = path.with_name(f".{path.name}.new")  # atomic, as in labctl.nodes.storage.disks
             with aside.open("wb") as image:
                 image.truncate(entry["size"])
             aside.replace(path)

@@ -1,7 +1,7 @@
 """The probe: collects everything in a node that the checks need.
 
 labctl.probe.gather passes this file to the node's `python3 -I -S -c`, so its version is always that of
-labctl. It changes nothing; labctl.probe.facts parses its output.
+labctl. It changes nothing; labctl.nodes.facts parses its output.
 
 Argument: a JSON document, see labctl.probe.gather.request. Output: a JSON document.
 """

@@ -13,12 +13,12 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.cluster import state
-from labctl.cluster.state import Member
-from labctl.engine.base import Engine, Machine, State
 from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, Machine, State
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2

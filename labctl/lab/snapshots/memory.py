@@ -18,10 +18,10 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.engine.base import Engine, State
-from labctl.engine.libvirt import LibvirtEngine
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
+from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.engine.libvirt import LibvirtEngine
 
 MEMORY = "memory"  # directory in a snapshot, with one file per running VM
 CLOCK_SECONDS = 20.0

@@ -17,8 +17,6 @@ from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.cluster import state
-from labctl.engine.domain import Hardware
 from labctl.image.store import ImageStore
 from labctl.lab import lock, machines, resolved
 from labctl.lab.engine import engine_of
@@ -30,6 +28,8 @@ from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
 from labctl.labfile.model import Lab
+from labctl.nodes.cluster import state
+from labctl.nodes.engine.domain import Hardware
 
 QUORUM_SECONDS = 90.0
 PODMAN_SECONDS = 60.0

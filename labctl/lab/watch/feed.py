@@ -19,11 +19,11 @@ from labctl.base.context import Cancellation, Interrupted, current
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import LabError
 from labctl.base.threads import ThreadPool
-from labctl.engine.base import Engine
-from labctl.engine.podman_exec import Frames
 from labctl.guest import scripts
 from labctl.lab.channel import Channel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.podman_exec import Frames
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.log_events import EVENT_MARKERS, TRANSITION_MARKERS

@@ -14,7 +14,6 @@ from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.checks.partitions import Partition, partitions
 from labctl.checks.roster import Roster, rosters_from
-from labctl.engine.base import Engine, Machine, State
 from labctl.faults import record
 from labctl.faults.registry import KINDS
 from labctl.host import processes
@@ -25,8 +24,9 @@ from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed, NodeReport
 from labctl.lab.watch.journal import ReportedJournals
+from labctl.nodes.engine.base import Engine, Machine, State
+from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.log_events import LogEvent
-from labctl.storage.base import TARGET
 
 MAX_EVENTS = 200
 # Listing the machines costs as much CPU time as ten idle seconds, so it is done when there is a reason.

@@ -133,7 +133,7 @@ def _warn_of_missing_attributes(configuration: CibConfiguration, offline: set[st
 
 
 def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:
-    """The record of a probe that found the resource running; labctl.cluster.own_cib reads it."""
+    """The record of a probe that found the resource running; labctl.nodes.cluster.own_cib reads it."""
     resource = ET.SubElement(history, "lrm_resource", id=instance)
     key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
     probe = {

@@ -1,0 +1,107 @@
+"""When a node that was lost may start again. `up` and the lab's power supply share this rule (ADR 8)."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Collection, Iterable, Sequence
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.nodes.cluster import state
+from labctl.nodes.engine.base import Engine, Node, State
+from labctl.pacemaker.corosync_status import member_states
+from labctl.pacemaker.idle import dc_is_busy
+
+log = logging.getLogger(__name__)
+
+# Multiplied by the lab's timeout factor. Afterwards the node starts, whatever the cluster says.
+FENCING_SECONDS = 60.0
+RECOVERY_SECONDS = 15.0
+MEMBERSHIP_POLL_SECONDS = 0.3
+POLL_SECONDS = 1.0
+
+
+class BootGate:
+    """Delays one start of a node, as the firmware of a real server does, until its cluster has
+
+    - dropped it from the membership: otherwise it learns of its own fencing and leaves the cluster for good;
+    - recovered its resources, because a node that joins interrupts the transition;
+    - finished fencing, because a fence agent fails if the node is on before the agent has seen it off.
+    """
+
+    def __init__(
+        self,
+        engine: Engine,
+        name: str,
+        addresses: Iterable[str],
+        *,
+        timeout_factor: float,
+        is_vm: bool,
+        peers: Collection[str] | None = None,
+    ) -> None:
+        """is_vm: its boot takes longer than a recovery.  peers: the only nodes to ask (default: all)."""
+        self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
+        self._peers, self._timeout_factor = peers, timeout_factor
+        self._deadline = Deadline(FENCING_SECONDS, timeout_factor)
+        self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
+        self._recovery_deadline: Deadline | None = None
+        self._last_error = ""
+
+    def delay(self) -> float:
+        """The seconds to wait before asking again, or 0 if the node may start.
+
+        An error of the engine keeps the gate closed until the deadline.
+        """
+        is_overdue = self._deadline.expired
+        try:
+            peer, is_member = _witness(self._running_peers(), self._addresses)
+        except LabError as error:
+            if str(error) != self._last_error:
+                log.warning("%s: cannot list the other nodes before starting it: %s", self._name, error)
+            self._last_error = str(error)
+            return 0 if is_overdue else POLL_SECONDS
+        if peer is None:
+            return 0
+        if is_member and not is_overdue:
+            return MEMBERSHIP_POLL_SECONDS
+        if self._recovery_deadline is None:
+            self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
+        if not self._recovery_deadline.expired and dc_is_busy(peer):
+            return POLL_SECONDS
+        return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
+
+    def _running_peers(self) -> list[Node]:
+        return [
+            self._engine.node(name)
+            for name, machine in self._engine.observe().items()
+            if name != self._name and machine.state is State.ON
+            if self._peers is None or name in self._peers
+        ]
+
+
+def _witness(peers: Sequence[Node], addresses: frozenset[str]) -> tuple[Node | None, bool]:
+    """The peer that speaks for the node's cluster, and whether it counts the node as a corosync member.
+
+    That is the first peer that has ever known the addresses; nodes of other clusters have not. No peer knows
+    a Pacemaker Remote node, so the fallback is the first one that runs corosync.
+    """
+    fallback = None
+    for peer in peers:
+        try:
+            result = peer.run(["corosync-cmapctl", "runtime.members."], timeout=5, check=False)
+        except LabError:  # it is booting, or has lost power
+            continue
+        known = member_states(result.stdout) if result.ok else {}
+        if addresses & known.keys():
+            return peer, any(known.get(address, False) for address in addresses)
+        if result.ok and fallback is None:
+            fallback = peer
+    return fallback, False
+
+
+def _is_fencing(peer: Node) -> bool:
+    try:
+        view = state.membership(peer).view
+    except LabError:  # it has just answered; the next poll asks it again, or another peer
+        return True
+    return bool(view and view.being_fenced)

@@ -1,0 +1,221 @@
+"""The files that make a machine a node of the lab, and a node a member of the cluster.
+
+Placed before the node boots (or before its daemons start), they do in one step what
+`pcs host auth` and `pcs cluster setup` do in many: afterwards pcs finds what it would have made.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.cluster import passwords, pcs, remote
+from labctl.nodes.cluster.cib import first_cib
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.secrets import Secrets
+from labctl.nodes.cluster.stubs import agent_files
+from labctl.nodes.engine.base import File, at_boot
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
+
+# Both families' images give hacluster:haclient these ids (RHEL's own, images/*/family.sh).
+HACLUSTER = 189
+HACLIENT = 189
+CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
+KNOWN_HOSTS, PCS_USERS = PCS_FILES = ("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf")
+SHARED = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # by all members
+QNETD = "corosync-qnetd.service"
+# Debian 12's Booth asks the kernel for its IPv6 addresses first. Since Linux 6.9 the end of the list comes in
+# the same message as the addresses, and Booth waits for it forever (ClusterLabs/booth, commit 7d93365).
+# Without any address it works. tmpfiles.d(5): "w" writes only if the file exists.
+NO_IPV6 = "w /proc/sys/net/ipv6/conf/all/disable_ipv6 - - - - 1\n"
+
+
+def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
+    """The files of every node: hostnames, time service, SSH key, and pcsd's certificate.
+
+    paths: the family's places; chrony_conf and chrony_dropins are used.
+    """
+    return [
+        _text("/etc/hosts", lab.hosts_table()),
+        _text("/etc/hostname", node.hostname + "\n"),
+        _text(paths["chrony_conf"], chrony_conf(lab, node)),
+        File("/root/.ssh", b"", mode=0o700, directory=True),
+        _text("/root/.ssh/authorized_keys", secrets.ssh_public, mode=0o600),
+        _text("/var/lib/pcsd/pcsd.crt", secrets.pcsd_certificate, mode=0o600),
+        _text("/var/lib/pcsd/pcsd.key", secrets.pcsd_key, mode=0o600),
+        _text("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={node.initiator}\n", mode=0o600),
+        *passwords.first_boot_files(lab),
+        *pcs.unit_files(),
+        *_settings(node),
+        *agent_files(lab),
+        *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if _has_arbitrator(lab) else []),
+    ]
+
+
+def _has_arbitrator(lab: Lab) -> bool:
+    """Whether Booth may run in the lab: then any node may, and its commands may be called anywhere."""
+    return any(node.role == "arbitrator" for node in lab.others)
+
+
+def _settings(node: NodeSpec) -> list[File]:
+    """The variables and kernel settings that the lab file gives a node.
+
+    Services, and with them resource agents, get variables from systemd alone (systemd-system.conf(5)).
+    """
+    files = []
+    if variables := node.extras.environment:
+        escapes = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n", "%": "%%"})
+        own = " ".join(f'"{name}={value.translate(escapes)}"' for name, value in variables.items())
+        files.append(_text("/etc/systemd/system.conf.d/lab.conf", f"[Manager]\nDefaultEnvironment={own}\n"))
+        lines = [f"{name}={value}\n" for name, value in variables.items() if "\n" not in value]
+        files.append(_text("/etc/environment", "".join(lines)))  # for those who log in: pam_env(8)
+    if node.extras.sysctls and node.mode == "vm":
+        lines = [f"{name} = {value}\n" for name, value in node.extras.sysctls.items()]
+        files.append(_text("/etc/sysctl.d/90-lab.conf", "".join(lines)))
+    return files
+
+
+def hosts_with(lab: Lab, present: str) -> File:
+    """/etc/hosts with the lab's names as they should be, and with the names that somebody has added."""
+    own = set(lab.hosts_table().lower().split())
+    added = []
+    for line in filter(str.strip, present.splitlines()):
+        address, *names = line.partition("#")[0].split() or [""]
+        if own.isdisjoint(map(str.lower, names)):
+            added.append(line)
+        elif theirs := [name for name in names if name.lower() not in own]:  # a cluster may depend on them
+            added.append(" ".join([address, *theirs]))
+    return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
+
+
+def chrony_conf(lab: Lab, node: NodeSpec) -> str:
+    """The time server serves its own clock; the others follow it over the first cluster link.
+
+    chrony.conf(5). The clock itself belongs to the kernel, so chronyd runs with -x.
+    """
+    network = lab.network(lab.cluster.links[0])
+    if node.name == lab.time.server:
+        role = f"# This node serves time to the lab.\nlocal stratum 8\nallow {network.subnet}\n"
+    else:
+        server = lab.node(lab.time.server)
+        role = f"server {server.hostname} iburst minpoll 2 maxpoll 6\n"
+    return f"{role}driftfile /var/lib/chrony/drift\nmakestep 1.0 3\n"
+
+
+def pcs_token_files(
+    lab: Lab, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
+) -> list[File]:
+    """What `pcs host auth` writes: the token for each host, and the token that this node accepts.
+
+    names: more names for machines of the lab.  present: the node's PCS_FILES, whose other entries are kept.
+    """
+    before = _json(present.get(KNOWN_HOSTS), dict)
+    hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
+    known_as = {name: node for node in lab.nodes for name in lab.host_names(node) if name in hosts}
+    described = {name: node for node in lab.nodes for name in (node.hostname, node.member_name)}
+    for name, node in {**described, **known_as, **names}.items():
+        hosts[name] = {
+            "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
+            "token": secrets.pcs_token,
+        }
+    known = {"format_version": 1, "data_version": before.get("data_version", 1), "known_hosts": hosts}
+    created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
+    users = [one for one in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(one)]
+    users.append({"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"})
+    return [
+        _text(KNOWN_HOSTS, json.dumps(known, indent=2), mode=0o600),
+        _text(PCS_USERS, json.dumps(users, indent=2), mode=0o600),
+    ]
+
+
+def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[File]:
+    """The tokens, and pcsd's list of clusters and permissions.
+
+    cluster: the lab as the node's cluster sees it; None for a machine that belongs to none.
+    """
+    settings = {
+        "format_version": 2,
+        "data_version": 1,
+        "clusters": [{"name": cluster.cluster.name, "nodes": [node.member_name for node in cluster.nodes]}]
+        if cluster
+        else [],
+        "permissions": {
+            "local_cluster": [{"type": "group", "name": "haclient", "allow": ["grant", "read", "write"]}]
+        },
+    }
+    return [
+        *pcs_token_files(lab, secrets),
+        _text("/var/lib/pcsd/pcs_settings.conf", json.dumps(settings, indent=2), mode=0o644),
+    ]
+
+
+def other_files(lab: Lab, node: NodeSpec, secrets: Secrets) -> list[File]:
+    """The files of a node that is not a cluster member.
+
+    corosync-qnetd wants its certificates, which Debian's package makes: the plan starts it where it has none.
+    New ones get the owner of their directory (corosync-qnetd-certutil), which is root in Debian: what
+    `pcs qdevice setup` makes could not be read.
+    """
+    files = pcs_files(lab, secrets)
+    if node.is_remote:
+        files += [*pacemaker_key_files(secrets.of_cluster(node.cluster).pacemaker_key), at_boot(remote.UNIT)]
+    if node.role == "qnetd":
+        files.append(at_boot(QNETD))
+        own = "z /etc/corosync/qnetd 0770 coroqnetd coroqnetd\n"  # tmpfiles.d(5)
+        files.append(_text("/etc/tmpfiles.d/qnetd.conf", own))
+    return files
+
+
+def pacemaker_key_files(key: bytes) -> list[File]:
+    """The key that a cluster's members share with its remote nodes."""
+    return [
+        File("/etc/pacemaker", b"", mode=0o750, uid=HACLUSTER, gid=HACLIENT, directory=True),
+        File(remote.KEY, key, mode=0o400, uid=HACLUSTER, gid=HACLIENT),
+    ]
+
+
+def cluster_files(
+    lab: Lab,
+    secrets: Secrets,
+    *,
+    empty_cib: str,
+    corosync_log: str,
+    first: bool,
+    living: Mapping[str, bytes] = {},
+    whole: Lab | None = None,
+) -> list[File]:
+    """The files that make a node a cluster member and start the cluster at boot.
+
+    lab: as its cluster sees it.  whole: all of the lab, whose machines pcs is to know.
+    first: this is a new cluster, so the node gets the first CIB; one that joins a running cluster
+    gets the CIB from the others.  living: path → content of the SHARED files of the cluster that it joins.
+    """
+    conf = corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)
+    files = [
+        _text(COROSYNC_CONF, conf),
+        File("/etc/corosync/authkey", secrets.corosync_key, mode=0o400),
+        *pacemaker_key_files(secrets.pacemaker_key),
+        *map(at_boot, CLUSTER_UNITS),
+        *pcs_files(whole or lab, secrets, lab),
+    ]
+    if first:
+        cib = first_cib(lab, empty_cib).encode()
+        files.append(File("/var/lib/pacemaker/cib/cib.xml", cib, mode=0o600, uid=HACLUSTER, gid=HACLIENT))
+    return [replace(file, content=living.get(file.path, file.content)) for file in files]
+
+
+def _json(content: bytes | None, kind: type[Any]) -> Any:
+    """A JSON document of this type; an empty one for anything else."""
+    try:
+        found = json.loads(content or b"")
+    except ValueError:
+        return kind()
+    return found if isinstance(found, kind) else kind()
+
+
+def _text(path: str, text: str, *, mode: int = 0o644) -> File:
+    return File(path, text.encode(), mode=mode)

@@ -1,0 +1,95 @@
+"""What `up` makes of a lab's own CIB (x-lab.cluster.cib): its configuration and its initial state. Pure."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.labfile.model import Lab
+from labctl.nodes.cluster.cib import AWAITING, cluster_properties
+from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
+from labctl.pacemaker.cib.status import RUNNING_PROMOTED, node_records
+
+# Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
+OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")
+MAX_DELAY_SECONDS = 30.0
+
+
+def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Element:
+    """Change a configuration to fit the lab's cluster. live: that cluster's current properties.
+
+    The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
+    """
+    configuration = CibConfiguration(element)
+    forced = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live} | dict(lab.cluster.properties)
+    section = configuration.section("crm_config")
+    configuration.remove(set(configuration.property_pairs(*forced)))
+    present = configuration.declared(section, PROPERTIES)
+    missing = {name: value for name, value in cluster_properties(lab).items() if name not in present} | forced
+    # pcs reads and writes only this set.
+    bootstrap = section.find("cluster_property_set[@id='cib-bootstrap-options']")
+    if bootstrap is None:
+        bootstrap = configuration.add(section, "cluster_property_set", "cib-bootstrap-options")
+    for name, value in missing.items():
+        configuration.add(bootstrap, "nvpair", f"cib-bootstrap-options-{name}", name=name, value=value)
+    if lab.cluster.op_timeout:
+        timeout = {"timeout": lab.cluster.op_timeout}
+        configuration.add_set(configuration.section("op_defaults"), "meta_attributes", "op-defaults", timeout)
+    nodes = configuration.section("nodes")
+    listed = {name.lower(): node for name, node in configuration.nodes().items()}
+    for member in lab.members:
+        node = listed.get(member.member_name.lower())
+        node = ET.SubElement(nodes, "node") if node is None else node
+        node.attrib.update(id=str(member.corosync_id), uname=member.member_name)
+    return element
+
+
+def unmanaged(element: ET.Element) -> ET.Element:
+    """A copy in which Pacemaker only probes the resources, so that it moves none on partial knowledge.
+
+    Unlike maintenance-mode, it lets remote nodes connect and be probed, too.
+    """
+    configuration = CibConfiguration(copy.deepcopy(element))
+    for primitive in configuration.primitives():
+        agent = configuration.agent(primitive)
+        if agent != REMOTE_AGENT and agent.standard != "stonith":
+            name = f"{primitive.get('id')}-{AWAITING}"
+            block = configuration.add_set(primitive, "meta_attributes", name, {"is-managed": "false"})
+            block.set("score", "INFINITY")
+    configuration.add(configuration.section("crm_config"), "cluster_property_set", AWAITING)
+    return configuration.element
+
+
+@dataclass(frozen=True)
+class NodeState:
+    """roles: "started" or "promoted" by resource instance. attributes: transient node attributes."""
+
+    roles: dict[str, str]
+    attributes: dict[str, str]
+
+
+def initial_state(cib: ET.Element) -> dict[str, NodeState]:
+    """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes into the status."""
+    return {
+        name: NodeState(
+            roles={
+                resource.id: "promoted" if probe.code == RUNNING_PROMOTED else "started"
+                for resource in node.resources
+                for probe in resource.operations
+                if resource.element.get("provider") == STUB_PROVIDER
+                and probe.element.get("crm-debug-origin") == "labctl"
+            },
+            attributes={pair.name: pair.value for pair in node.attributes if pair.name.startswith("master-")},
+        )
+        for name, node in node_records(cib).items()
+    }
+
+
+def transition_delay(cib: ET.Element) -> float:
+    """The seconds for which the controller waits before a transition, up to MAX_DELAY_SECONDS."""
+    properties = CibConfiguration(cib).properties()
+    value = properties.get("transition-delay", properties.get("crmd-transition-delay", ""))
+    return min((milliseconds(value) or 0) / 1000, MAX_DELAY_SECONDS)

@@ -1,0 +1,44 @@
+"""The passwords of root and hacluster in a node, where the lab file changes those of the image."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import UNITS, File, Node, at_boot
+
+IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/reference/lab-file.md)
+PENDING = "/etc/labctl-passwords"
+UNIT = "labctl-passwords.service"
+FIRST_BOOT = f"""\
+[Unit]
+Description=Set the lab's passwords
+ConditionPathExists={PENDING}
+Before=ssh.service sshd.service pcsd.service pcsd-ruby.service
+
+[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'chpasswd <{PENDING} && rm {PENDING}'
+"""
+
+
+def first_boot_files(lab: Lab) -> list[File]:
+    """Let the node set its passwords before it accepts logins, so that an interrupted `up` cannot skip it."""
+    wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
+    if set(wanted.values()) <= {IMAGE_PASSWORD, ""}:
+        return []
+    return [
+        File(PENDING, _chpasswd_input(wanted).encode(), mode=0o600),
+        File(f"{UNITS}/{UNIT}", FIRST_BOOT.encode()),
+        at_boot(UNIT, UNITS),
+    ]
+
+
+def set_passwords(node: Node, wanted: Mapping[str, str]) -> None:
+    """Set the passwords of a running node, by account. An empty one leaves the account unchanged."""
+    if lines := _chpasswd_input(wanted):
+        node.run(["chpasswd"], stdin=lines, timeout=30)
+
+
+def _chpasswd_input(wanted: Mapping[str, str]) -> str:
+    return "".join(f"{user}:{password}\n" for user, password in wanted.items() if password)

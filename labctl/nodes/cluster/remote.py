@@ -1,0 +1,88 @@
+"""A Pacemaker Remote node: its files, its daemon's state, and its connection resource.
+
+Together they are what `pcs cluster node add-remote` sets up. Options: Pacemaker Explained, "Pacemaker Remote
+nodes".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from xml.etree import ElementTree as ET
+
+from labctl.base.deadline import scaled
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.cluster.cib import remote_fence_device
+from labctl.nodes.engine.base import Node
+from labctl.pacemaker.cib.building import primitive, rule_location
+from labctl.pacemaker.cib.elements import REMOTE_AGENT
+from labctl.pacemaker.cib.parsing import read_configuration
+from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
+
+UNIT = "pacemaker_remote.service"
+KEY = "/etc/pacemaker/authkey"
+ASK_SECONDS = 20.0
+# Without a reconnect interval, a node that boots later than the start timeout needs a manual cleanup.
+RECONNECT_SECONDS = 15
+MONITOR_SECONDS, TIMEOUT_SECONDS = 10, 20
+
+# On a remote node, cibadmin works only through the cluster's connection.
+ASK = f"""
+echo "key $(sha256sum 2>/dev/null <{KEY})"
+command -v pacemaker-remoted >/dev/null && echo installed
+systemctl -q is-enabled {UNIT} && echo enabled
+systemctl -q is-active {UNIT} || exit 0
+echo running
+timeout "$1" cibadmin --query --scope=crm_config >/dev/null 2>&1 && echo connected
+exit 0
+"""
+
+
+@dataclass(frozen=True)
+class Daemon:
+    """The state of pacemaker-remoted on a machine. key: the digest of the machine's key, "" without one."""
+
+    key: str = ""
+    installed: bool = False
+    enabled: bool = False
+    running: bool = False
+    connected: bool = False
+
+
+def ask(node: Node, timeout_factor: float) -> Daemon:
+    """Raises LabError if the machine does not respond."""
+    seconds = f"{scaled(5, timeout_factor):.0f}"
+    lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
+    key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
+    return Daemon(key, *(word in lines for word in ("installed", "enabled", "running", "connected")))
+
+
+def has_resource(configuration: str, name: str) -> bool:
+    """Whether this id is taken, so that no resource can have it."""
+    cib = read_configuration(configuration)
+    return cib is not None and cib.has_id(name)
+
+
+def additions(lab: Lab, node: NodeSpec, configuration: str, lengthen: Callable[[float], int]) -> ET.Element:
+    """The part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
+
+    configuration: the cluster's. The node gets a fence device unless one names it already.
+    lengthen: adjusts a number of seconds for the lab's timeout factor.
+    """
+    name, added = node.member_name, ET.Element("configuration")
+    resources, constraints = ET.SubElement(added, "resources"), ET.SubElement(added, "constraints")
+    fencing, settings = parse_cib(configuration), parse_configuration(configuration)
+    covered = {host.lower() for device in (fencing.devices if fencing else ()) for host in device.hosts}
+    if lab.fencing.enabled and name.lower() not in covered:
+        remote_fence_device(lab, node, added)
+    options = {"server": node.hostname, "reconnect_interval": f"{lengthen(RECONNECT_SECONDS)}s"}
+    timeout = f"{lengthen(TIMEOUT_SECONDS)}s"
+    operations = [
+        {"id": f"{name}-{action}", "name": action, "interval": f"{interval}s", "timeout": timeout}
+        for action, interval in (("start", 0), ("monitor", lengthen(MONITOR_SECONDS)))
+    ]
+    resources.append(primitive(name, REMOTE_AGENT, options, operations))
+    for resource in resources if settings and settings.is_opt_in else ():
+        own = resource.get("id", "")
+        constraints.append(rule_location(f"location-{own}-members", own, "#kind eq cluster"))
+    return added

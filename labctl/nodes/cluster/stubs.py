@@ -1,0 +1,53 @@
+"""The agents of a lab with its own CIB, as files: the ocf:stub agents that it names, and fence_labctl."""
+
+from __future__ import annotations
+
+import functools
+import re
+
+from labctl.guest import scripts
+from labctl.labfile.model import Lab
+from labctl.nodes.engine.base import File
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
+
+PROVIDER = f"/usr/lib/ocf/resource.d/{STUB_PROVIDER}"
+BODY = "/usr/lib/labctl/stub-agent.sh"
+# Such names need no quoting in a path, a shell or XML. Pacemaker reports another agent as not installed.
+PLAIN = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,199}")
+
+
+def agent_files(lab: Lab) -> list[File]:
+    """lab: the whole lab. Empty unless it has its own CIB."""
+    if not lab.cib_text:
+        return []
+    bmcs = "".join(f"{node.member_name} {lab.bmc_address} {node.bmc_port}\n" for node in lab.nodes)
+    login = f"username={lab.fencing.user}\npassword={lab.fencing.password}\nlanplus=1\npower_wait=0\n"
+    return [
+        File(f"/usr/sbin/{FENCE_AGENT.type}", scripts.source("fence_labctl.sh").encode(), mode=0o755),
+        File("/etc/labctl-bmcs", bmcs.encode()),
+        File("/etc/labctl-bmc-login", login.encode(), mode=0o600),
+        File("/usr/sbin/labctl-stub", scripts.source("stub_control.sh").encode(), mode=0o755),
+        File(BODY, scripts.source("stub_agent.sh").encode()),
+        *_stubs(lab.cib_text),
+    ]
+
+
+@functools.lru_cache(maxsize=1)  # every node gets the same
+def _stubs(cib_text: str) -> tuple[File, ...]:
+    """Each stub declares the parameters that the CIB gives it, because pcs refuses undeclared ones."""
+    configuration = CibConfiguration(parse_xml(cib_text))
+    parameters: dict[str, set[str]] = {}
+    for primitive in configuration.primitives():
+        agent = configuration.agent(primitive)
+        if agent.provider == STUB_PROVIDER and PLAIN.fullmatch(agent.type):
+            names = filter(PLAIN.fullmatch, configuration.declared(primitive, "instance_attributes"))
+            parameters.setdefault(agent.type, {"note"}).update(names)  # OCF requires one parameter
+    return tuple(
+        File(
+            f"{PROVIDER}/{name}",
+            f"#!/bin/sh\nAGENT={name}\nPARAMETERS='{' '.join(sorted(names))}'\n. {BODY}\n".encode(),
+            mode=0o755,
+        )
+        for name, names in parameters.items()
+    )

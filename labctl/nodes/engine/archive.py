@@ -1,0 +1,54 @@
+"""tar archives for copying files into and out of nodes."""
+
+from __future__ import annotations
+
+import io
+import tarfile
+import time
+from collections.abc import Sequence
+
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
+from labctl.nodes.engine.base import File
+
+
+def pack(files: Sequence[File]) -> bytes:
+    """A tar archive of the files, parents included, as libpod's archive call takes it.
+
+    It ends with its end mark, two blocks of zeros (tar(5)): podman's reader goes when it has read that,
+    and the padding to a whole record that usually follows would find nobody to take it (EPIPE).
+    """
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w", format=tarfile.PAX_FORMAT) as archive:
+        for file in files:
+            entry = tarfile.TarInfo(file.path.lstrip("/"))
+            entry.mode, entry.uid, entry.gid, entry.mtime = file.mode, file.uid, file.gid, int(time.time())
+            if file.directory:
+                entry.type = tarfile.DIRTYPE
+            elif file.link_to:
+                entry.type, entry.linkname = tarfile.SYMTYPE, file.link_to
+            else:
+                entry.size = len(file.content)
+            archive.addfile(entry, io.BytesIO(file.content) if entry.isreg() else None)
+        end = archive.offset + 2 * tarfile.BLOCKSIZE
+    return buffer.getvalue()[:end]
+
+
+def first_file(archive: bytes) -> bytes | None:
+    """The content of the first regular file of a tar archive; None when there is none.
+
+    Raises ActionFailed for a file that changed its size while podman read it.
+    """
+    try:
+        with tarfile.open(fileobj=io.BytesIO(archive)) as opened:
+            for member in opened:
+                content = opened.extractfile(member)
+                if content is not None:
+                    return content.read()
+    except tarfile.TarError as error:
+        raise ActionFailed(
+            Text("A file could not be read completely from the node."),
+            details=str(error),
+            code="node.read_failed",
+        ) from None
+    return None

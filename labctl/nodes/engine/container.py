@@ -1,0 +1,161 @@
+"""What podman is to create: nodes and appliances as libpod's SpecGenerator, and their networks. Pure."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from labctl.nodes.engine.base import Appliance
+
+if TYPE_CHECKING:
+    from labctl.labfile.model import Lab, Network, NodeSpec, Volume
+
+LABEL_LAB = "labctl.lab"
+LABEL_SPEC = "labctl.spec"
+LABEL_APPLIANCE = "labctl.appliance"
+# Containers inherit the image's labels, and podman writes them to its event log twice for every command.
+_BLANKED = {"labctl.packages": "", "labctl.empty_cib": ""}
+SIGTERM = 15
+SIGRTMIN_3 = 37  # systemd's orderly halt
+
+Limits = Mapping[str, tuple[int, int]]
+
+
+def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
+    """A node's container. name: the lab's own; limits: see PodmanEngine."""
+    nics = {
+        network_name(interface.network): {
+            "static_ips": [str(interface.address)],
+            "static_mac": mac(node.name, interface.name),
+            "interface_name": interface.name,
+        }
+        for interface in node.interfaces
+    }
+    extras, common = node.extras, _common(node.name, node.hostname, image, limits)
+    named = [
+        {"Name": f"lab-{volume.source}" if volume.source else "", "Dest": volume.target,
+         "Options": ["ro"] if volume.read_only else []}
+        for volume in extras.volumes
+        if volume.type == "volume"
+    ]  # fmt: skip
+    return {
+        **common,
+        "env": {**common["env"], **extras.environment},
+        "sysctl": dict(extras.sysctls),
+        "networks": nics,
+        "mounts": [*_binds(()), *_mounts(extras.volumes)],
+        "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
+        "systemd": "always",
+        "stop_signal": SIGRTMIN_3,
+        # For a systemd container podman mounts a tmpfs here unless something else is: the journal
+        # of a node that was fenced must still be there. Without a name it goes with the container.
+        "volumes": [{"Dest": "/var/log/journal"}, *named],
+    }
+
+
+def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) -> dict[str, Any]:
+    """An appliance's container. name: the lab's."""
+    nic = {
+        "static_ips": [appliance.address],
+        "static_mac": mac(appliance.name, "eth0"),
+        "interface_name": "eth0",
+    }
+    return {
+        **_common(appliance.name, appliance.hostname, image, limits),
+        "networks": {network_name(appliance.network): nic},
+        "mounts": _binds(appliance.mounts),
+        "labels": {
+            **_BLANKED,
+            LABEL_LAB: name,
+            LABEL_SPEC: appliance.spec_hash(image),
+            LABEL_APPLIANCE: appliance.name,
+        },
+        "systemd": "false",
+        "stop_signal": SIGTERM,
+        "command": list(appliance.argv),
+    }
+
+
+def of_network(network: Network) -> dict[str, Any]:
+    """A lab's network as a file of podman's network_config_dir (containers.conf(5)) describes it."""
+    name = network_name(network.name)
+    return {
+        "name": name,
+        "id": hashlib.sha256(name.encode()).hexdigest(),
+        "driver": "bridge",
+        "network_interface": bridge_name(network.name),
+        # The bridge has an address on internal networks, too: ssh and forwarded ports come from it.
+        "subnets": [{"subnet": str(network.subnet), "gateway": str(network.bridge)}],
+        "ipv6_enabled": False,
+        "internal": network.internal,
+        # Names come from the lab's own table; one resolver per network would only cost time.
+        "dns_enabled": False,
+        "ipam_options": {"driver": "host-local"},
+    }
+
+
+def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, Any]:
+    return {
+        "name": name,
+        "image": image,
+        "hostname": hostname,
+        "privileged": True,
+        # configfs has no namespace, and rtslib mounts it unless something is mounted there (mount_configfs()
+        # in rtslib/utils.py): the distribution's targetcli would edit the targets of the host.
+        # Pacemaker's panic writes to sysrq-trigger (lib/common/watchdog.c), which would reboot the host.
+        "mask": ["/sys/kernel/config", "/proc/sysrq-trigger"],
+        "netns": {"nsmode": "bridge"},
+        "use_image_hosts": True,
+        "shm_size": 256 * 1024 * 1024,
+        # -1, none, is left out: podman's API mostly refuses it (github.com/containers/podman/issues/24886).
+        "r_limits": [
+            {"type": kind, "soft": soft, "hard": hard} for kind, (soft, hard) in limits.items() if hard >= 0
+        ],
+        "env": {"container": "podman"},
+        "restart_policy": "no",
+    }
+
+
+def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
+    """Bind mounts: /proc/sys read-only except for net, then these host directories."""
+    binds = [("/proc/sys", "/proc/sys", "ro"), ("/proc/sys/net", "/proc/sys/net", "rw")]
+    binds += [(source, inside, "rw") for source, inside in folders]
+    return [
+        {"type": "bind", "source": source, "destination": inside, "options": [mode, "bind"]}
+        for source, inside, mode in binds
+    ]
+
+
+def _mounts(volumes: Sequence[Volume]) -> list[dict[str, Any]]:
+    """The node's bind and tmpfs mounts from the lab file."""
+    return [
+        {
+            "type": volume.type,
+            "source": volume.source or "tmpfs",
+            "destination": volume.target,
+            "options": [*(["rbind"] if volume.type == "bind" else []), "ro" if volume.read_only else "rw"],
+        }
+        for volume in volumes
+        if volume.type != "volume"
+    ]
+
+
+def bridge_name(network: str) -> str:
+    """The bridge of a lab's network, in either mode; an interface's name has 15 characters at most."""
+    return f"br-{network}"[:15]
+
+
+def mac(machine: str, nic: str) -> str:
+    """A stable MAC address for a node's interface, in either mode.
+
+    Peers cache it for about half a minute (arp(7)), so a new address at each start would drop their packets.
+    It consists of QEMU's prefix and three bytes that need to be unique only within a lab.
+    """
+    digest = hashlib.sha256(f"{machine} {nic}".encode()).digest()
+    return "52:54:00:" + ":".join(f"{byte:02x}" for byte in digest[:3])
+
+
+def network_name(name: str) -> str:
+    """podman's name for a lab's network: "default" alone would mean podman's own."""
+    return f"lab-{name}"

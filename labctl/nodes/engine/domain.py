@@ -1,0 +1,214 @@
+"""What libvirt is to create: a node's virtual machine, or an appliance's, as domain XML. Pure.
+
+https://libvirt.org/formatdomain.html
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+from xml.etree import ElementTree as ET
+
+from labctl.nodes.engine.container import bridge_name, mac
+
+if TYPE_CHECKING:
+    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.nodes.engine.base import Appliance
+
+NAMESPACE = "urn:labctl:machine:1"
+ABOUT = f"metadata/{{{NAMESPACE}}}machine"
+NODE, APPLIANCE = "node", "appliance"
+AGENT = "org.qemu.guest_agent.0"
+FILES_SERIAL = "labctl-files"  # what images/vm's vm-init looks for
+APPLIANCE_MEMORY_MIB = 512
+SWITCHED_ON = "-- switched on --"  # a line of the console's log, above what that boot says
+APPLIANCE_TARGET = "labctl-appliance.target"
+
+
+@dataclass(frozen=True)
+class Hardware:
+    """What all virtual machines of a lab are made of.
+
+    disk: the raw base that every machine's disk is an overlay of, and image its id; kernel, initramfs,
+    cmdline: what boots it.  kind: "kvm", or "tcg" for emulation, and the reason.  pace: how many times
+    slower than a machine under KVM it is; every timeout grows by it.  source: the cloud image's file that
+    the disk was made of, "" for the family's own.  translations_mib: what emulation keeps of translated code.
+    """
+
+    disk: Path
+    kernel: Path
+    initramfs: Path
+    cmdline: str
+    kind: str
+    pace: float = 1.0  # the timeout factor, by its name in lab.json
+    image: str = ""
+    reason: str = ""
+    source: str = ""
+    translations_mib: int = 256  # of labs whose record does not say
+    cpu_model: str = "Nehalem"  # emulated, from family.yaml; the default is for such labs, too
+
+
+@dataclass(frozen=True)
+class Nic:
+    """A network interface: the bridge it hangs on, its name in the machine."""
+
+    bridge: str
+    name: str
+
+
+@dataclass(frozen=True)
+class Machine:
+    """One virtual machine. folder: holds disk.qcow2, files.tar and console.log."""
+
+    name: str
+    role: str
+    spec: str
+    image: str
+    memory_mib: int
+    cpus: int
+    nics: tuple[Nic, ...]
+    folder: Path
+    kernel_arguments: str = ""
+
+    @property
+    def disk(self) -> Path:
+        return self.folder / "disk.qcow2"
+
+    @property
+    def files(self) -> Path:
+        return self.folder / "files.tar"
+
+    @property
+    def console(self) -> Path:
+        return self.folder / "console.log"
+
+
+def of_node(lab: Lab, node: NodeSpec, image: str, folder: Path) -> Machine:
+    """The VM of a node. Its interfaces are ordered by name, so that eth0 comes first."""
+    nics = tuple(Nic(bridge_name(nic.network), nic.name) for nic in node.interfaces)
+    spec = node.spec_hash(lab)
+    return Machine(node.name, NODE, spec, image, node.memory_mib, node.cpus, nics, folder)
+
+
+def of_appliance(appliance: Appliance, image: str, folder: Path) -> Machine:
+    """An appliance's machine: it starts its one program, and nothing of a cluster."""
+    nics = (Nic(bridge_name(appliance.network), "eth0"),)
+    kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
+    spec = appliance.spec_hash(image)
+    return Machine(
+        appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, kernel_arguments
+    )
+
+
+def document(machine: Machine, hardware: Hardware) -> ET.Element:
+    """The domain, as the lab's own libvirt is to have it."""
+    domain = ET.Element("domain", type="kvm" if hardware.kind == "kvm" else "qemu")
+    _add(domain, "name", machine.name)
+    _add(domain, "memory", str(machine.memory_mib), unit="MiB")
+    _add(domain, "vcpu", str(machine.cpus))
+    about = {"role": machine.role, "spec": machine.spec, "image": machine.image}
+    ET.SubElement(_add(domain, "metadata"), f"{{{NAMESPACE}}}machine", about)
+    system = _add(domain, "os")
+    # q35's many PCI bridges cost an emulated machine seconds; the older board has all that a node needs.
+    _add(system, "type", "hvm", arch="x86_64", machine="pc")
+    _add(system, "kernel", str(hardware.kernel))
+    _add(system, "initrd", str(hardware.initramfs))
+    _add(system, "cmdline", f"{hardware.cmdline} {machine.kernel_arguments}".strip())
+    features = _add(domain, "features")
+    _add(features, "acpi")
+    if hardware.kind == "kvm":
+        _add(domain, "cpu", mode="host-passthrough")
+    else:
+        _add(_add(features, "tcg"), "tb-cache", str(hardware.translations_mib), unit="MiB")
+        cpu = _add(domain, "cpu", mode="custom", match="exact", check="none")
+        _add(cpu, "model", hardware.cpu_model, fallback="forbid")
+    _add(domain, "clock", offset="utc")
+    # As a real machine: what a guest's kernel does at its end is its own affair, and fencing's.
+    for event, action in (("on_poweroff", "destroy"), ("on_reboot", "restart"), ("on_crash", "preserve")):
+        _add(domain, event, action)
+    devices = _add(domain, "devices")
+    _disks(devices, machine)
+    for nic in machine.nics:
+        _add_nic(devices, machine.name, nic)
+    serial = _add(devices, "serial", type="pty")
+    _add(serial, "log", file=str(machine.console), append="on")
+    _add(serial, "target", port="0")
+    channel = _add(devices, "channel", type="unix")
+    _add(channel, "target", type="virtio", name=AGENT)
+    _add(devices, "watchdog", model="i6300esb", action="reset")
+    _add(_add(devices, "rng", model="virtio"), "backend", "/dev/urandom", model="random")
+    _add(devices, "controller", type="usb", model="none")
+    _add(devices, "memballoon", model="none")
+    return domain
+
+
+def part(document: ET.Element, path: str) -> ET.Element:
+    """The first element at this path, which must exist."""
+    return next(document.iterfind(path))
+
+
+def text(document: ET.Element) -> str:
+    """Serialise the document for libvirt."""
+    return ET.tostring(document, encoding="unicode")
+
+
+def about(document: str) -> dict[str, str]:
+    """labctl's metadata attributes in a domain's XML; empty for a domain that labctl did not create."""
+    found = ET.fromstring(document).find(ABOUT)  # noqa: S314 (libvirt's own)
+    return dict(found.attrib) if found is not None else {}
+
+
+def memory_only(document: str, file: str) -> str:
+    """The description of a snapshot of a domain's memory, without any of its disks."""
+    snapshot = ET.Element("domainsnapshot")
+    _add(snapshot, "memory", snapshot="external", file=file)
+    disks = _add(snapshot, "disks")
+    for target in ET.fromstring(document).iterfind("devices/disk/target"):  # noqa: S314 (libvirt's own)
+        _add(disks, "disk", name=target.get("dev", ""), snapshot="no")
+    return ET.tostring(snapshot, encoding="unicode")
+
+
+def _disks(devices: ET.Element, machine: Machine) -> None:
+    # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
+    _add(devices, "controller", type="scsi", model="virtio-scsi")
+    # Writes that a guest flushes are in the host's page cache, so they outlive a killed machine; to the
+    # host's own disk go only the shared disks' (the appliance's), since those are what a lab is about.
+    cache = "writeback" if machine.role == APPLIANCE else "unsafe"
+    disk = _disk(devices, machine.disk, "sda", "scsi", type="qcow2", cache=cache, discard="unmap")
+    _add(disk, "serial", "root")
+    files = _disk(devices, machine.files, "vda", "virtio", type="raw")
+    _add(files, "readonly")
+    _add(files, "serial", FILES_SERIAL)
+
+
+def _disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -> ET.Element:
+    disk = _add(devices, "disk", type="file", device="disk")
+    _add(disk, "source", file=str(file))
+    _add(disk, "driver", name="qemu", **driver)
+    _add(disk, "target", dev=name, bus=bus)
+    return disk
+
+
+def _add_nic(devices: ET.Element, machine: str, nic: Nic) -> None:
+    interface = _add(devices, "interface", type="bridge")
+    _add(interface, "mac", address=mac(machine, nic.name))
+    _add(interface, "source", bridge=nic.bridge)
+    _add(interface, "target", dev=port_name(machine, nic))
+    _add(interface, "model", type="virtio")
+    _add(interface, "driver", name="qemu")  # vhost_net may not be there
+
+
+def port_name(machine: str, nic: Nic) -> str:
+    """The name of a VM's interface on the bridge, at most 15 characters.
+
+    A longer name is shortened and made unique with the end of the MAC address.
+    """
+    name = f"{machine}-{nic.name}"
+    return name if len(name) <= 15 else f"{machine[:8]}-{mac(machine, nic.name)[9:].replace(':', '')}"
+
+
+def _add(parent: ET.Element, tag: str, text: str = "", **attributes: str) -> ET.Element:
+    child = ET.SubElement(parent, tag, attributes)
+    child.text = text or None
+    return child

@@ -1,0 +1,283 @@
+"""Runs a lab's VMs in the host's libvirtd, next to unrelated domains.
+
+The lab's domains carry its directory in their metadata, and no other domain is touched. Their XML is stored
+in the lab's directory and is defined in libvirt only while the lab runs, so snapshots include it and a
+stopped lab leaves nothing behind. The VMs outlive the bubble; the next `up` or `down` stops them.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+from collections.abc import Iterator, Sequence
+from pathlib import Path, PurePath
+from typing import Any
+from xml.etree import ElementTree as ET
+
+from labctl.base import files
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
+from labctl.base.text import ProgressCallback, Text
+from labctl.host import acceleration
+from labctl.host.acceleration import Acceleration
+from labctl.host.libvirt_binding import binding
+from labctl.host.trial_guest import Bootable
+from labctl.nodes.engine import domain, libvirt_host, trial_domain
+from labctl.nodes.engine.container import mac
+from labctl.nodes.engine.hypervisor import Hypervisor, undefine
+from labctl.nodes.engine.libvirt_host import Account
+from labctl.nodes.engine.libvirt_uri import socket_folder
+
+DESCRIPTION = "domain.xml"
+QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"
+FIRST_SLOT = 0x10  # on the machine's PCI bus, behind all that libvirt gives one by itself
+LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
+
+
+class HostHypervisor(Hypervisor):
+    """The host's libvirtd. uri: independent of the caller's environment."""
+
+    def __init__(self, paths: LabPaths, uri: str) -> None:
+        super().__init__(paths)
+        self.uri = uri
+        self.owner = str(paths.root)
+        # Where its QEMU makes the sockets that are the machines' networks.
+        self.folder: PurePath = paths.wires
+
+    @property
+    def name(self) -> str:
+        return Text("libvirt at {uri}", uri=self.uri)
+
+    @property
+    def address(self) -> str:
+        return self.uri
+
+    # -- before there are machines --------------------------------------------------------
+
+    def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (nothing is different for the user)
+        self._require_short_path()
+        with self._visited() as (connection, _):
+            account = self._look(connection)
+        above = next(folder for folder in self.paths.root.parents if folder.is_dir())
+        libvirt_host.require_reachable(above, account)
+
+    def _require_short_path(self) -> None:
+        if len(os.fsencode(self.paths.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
+            raise HostLacks(
+                Text(
+                    "The path {path} is too long for the VMs' network sockets.",
+                    path=self.paths.wires,
+                ),
+                fix=Text(
+                    "use a shorter lab name or a shorter state directory: LABCTL_STATE=/var/lib/labctl"
+                    " labctl up …"
+                ),
+                code="host.path_too_long",
+            )
+
+    @contextlib.contextmanager
+    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
+        """A temporary connection, and the function that prepares the files of a test VM."""
+        with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
+            yield connection, trial_domain.here
+
+    def _look(self, connection: Any) -> Account:
+        return libvirt_host.look(connection, self.uri, socket_folder(self.uri))
+
+    def _account(self, connection: Any) -> Account:
+        """The account that the lab's VMs run as."""
+        return self._look(connection)
+
+    def may_have_kvm(self) -> bool:
+        return True  # its QEMU's account may open what ours may not
+
+    def detect_acceleration(self, image: Bootable, say: ProgressCallback, factor: float) -> Acceleration:
+        with self._visited() as (connection, prepare_guest):
+            trial = trial_domain.LibvirtRunner(connection, self._look(connection), prepare_guest)
+            cache = trial_domain.cache_file(self.uri)
+            return acceleration.detect(image, cache=cache, say=say, factor=factor, by=trial)
+
+    def keep(self) -> None:
+        files.write(self.paths.libvirt_uri_file, f"{self.uri}\n")
+
+    # -- with the bubble ------------------------------------------------------------------
+
+    def services(self) -> dict[str, Any]:
+        return {"wires": str(self.paths.wires), "seen": str(socket_folder(self.address))}
+
+    def define_all(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (its QEMU reads them here)
+        lab = self.paths.lab
+        self.paths.wires.mkdir(mode=0o700, exist_ok=True)
+        with libvirt_host.closing(self.connect()) as connection:
+            # One without a description was half made, and is made again.
+            described = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
+            self._hand_over(self._look(connection), [file.parent for file in described])
+            for file in described:
+                document = file.read_text()
+                self._wire(file.parent.name, document)
+                try:
+                    connection.defineXML(document)
+                except binding().libvirtError as error:
+                    raise ActionFailed(
+                        Text(
+                            "libvirt at {uri} rejected the definition of the VM {node}.",
+                            uri=self.uri,
+                            node=file.parent.name,
+                        ),
+                        details=str(error),
+                        fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+                        code="libvirt.failed",
+                    ) from None
+
+    def end(self) -> bool:
+        try:
+            ran = self._end_all()
+        except (HostLacks, CommandFailed, TimedOut, binding().libvirtError) as error:
+            # Nobody knows then what still runs on the lab's disks.
+            raise HostLacks(
+                Text(
+                    "Cannot stop the VMs of lab {lab}: {refused}",
+                    lab=self.paths.lab,
+                    refused=error.message if isinstance(error, LabError) else str(error),
+                ),
+                details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
+                fix=self._fix(f"rm {self.paths.libvirt_uri_file}"),
+                code="libvirt.unreachable",
+            ) from None
+        shutil.rmtree(self.paths.wires, ignore_errors=True)
+        return ran
+
+    def _end_all(self) -> bool:
+        with libvirt_host.closing(self.connect()) as connection:
+            ran = [_end(found) for found in connection.listAllDomains() if self.about(found)]
+            return any(ran)
+
+    def _fix(self, forget: str) -> str:
+        """The advice for an unreachable libvirt. forget: the command that abandons its VMs."""
+        return Text(
+            "run systemctl start libvirtd (or virtqemud), then retry; if libvirt has been removed"
+            " permanently: {command}",
+            command=forget,
+        )
+
+    def forget_logs(self) -> None:
+        for folder in self.paths.vms.glob("*/"):
+            libvirt_host.forget_log(self.title(folder.name))
+
+    # -- machines -------------------------------------------------------------------------
+
+    def connect(self) -> Any:
+        return libvirt_host.connect(self.address, self.uri)
+
+    def title(self, machine: str) -> str:
+        return f"labctl-{self.paths.lab}-{machine}"
+
+    def about(self, found: Any) -> dict[str, str]:
+        about = super().about(found)
+        return about if about.get("folder") == self.owner else {}
+
+    def find(self, connection: Any, machine: str) -> Any:
+        title = self.title(machine)
+        found = connection.lookupByName(title)
+        if domain.about(found.XMLDesc()).get("folder") != self.owner:
+            raise ActionFailed(
+                Text(
+                    "libvirt at {uri} already has a VM named {title} that does not belong to this lab.",
+                    uri=self.uri,
+                    title=title,
+                ),
+                fix=Text(
+                    "choose another lab name, or find the VM's owner: virsh --connect '{libvirt_uri}'"
+                    " dumpxml {title}",
+                    libvirt_uri=self.uri,
+                    title=title,
+                ),
+                code="vm.exists",
+            )
+        return found
+
+    def define(self, connection: Any, machine: domain.Machine, hardware: domain.Hardware) -> None:
+        """Define the VM, and store its XML as completed by libvirt."""
+        account = self._account(connection)
+        self._hand_over(account, [machine.folder])
+        file, text = machine.folder / DESCRIPTION, domain.text(self.document(machine, hardware, account))
+        file.write_text(text)  # a machine that is there has one, whenever we are killed
+        self._wire(machine.name, text)
+        api, made = binding(), connection.defineXML(text)
+        files.write(file, str(made.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
+
+    def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
+        """The domain XML, with the name, network interfaces and QEMU account adapted to this libvirtd."""
+        document = domain.document(machine, hardware)
+        domain.part(document, "name").text = self.title(machine.name)
+        ours = {"name": machine.name, "lab": self.paths.lab, "folder": self.owner}
+        domain.part(document, domain.ABOUT).attrib.update(ours)
+        devices = domain.part(document, "devices")
+        for bridged in devices.findall("interface"):
+            devices.remove(bridged)
+        self._add_cards(document, machine)
+        libvirt_host.confine(document, account)
+        return document
+
+    def _add_cards(self, document: ET.Element, machine: domain.Machine) -> None:
+        """Network cards on sockets, for which libvirt has no words of its own but for its passt.
+
+        QEMU is the server: then a relay that was ended joins it again (labctl.bubble.wires).
+        """
+        line = ET.SubElement(document, f"{{{QEMU}}}commandline")
+        for number, nic in enumerate(machine.nics):
+            path = str(self.folder / wire_name(machine.name, nic))
+            address = {"type": "unix", "path": path}
+            netdev = {"type": "stream", "id": f"wire{number}", "server": True, "addr": address}
+            card = {
+                "driver": "virtio-net-pci",
+                "netdev": f"wire{number}",
+                "mac": mac(machine.name, nic.name),
+                "romfile": "",
+                "addr": f"{FIRST_SLOT + number:#x}",
+            }
+            for option, value in (("-netdev", netdev), ("-device", card)):
+                ET.SubElement(line, f"{{{QEMU}}}arg", value=option)
+                ET.SubElement(line, f"{{{QEMU}}}arg", value=json.dumps(value))
+
+    def _wire(self, machine: str, document: str) -> None:
+        """Prepare what a machine needs there before it starts."""
+
+    def _hand_over(self, account: Account, machines: Sequence[Path]) -> None:
+        """Let that libvirt's QEMU reach the disks in the folders of machines, and nothing else of the lab.
+
+        Folders stay root's, so that QEMU's account can put no link where root writes; that of sockets is
+        its own.
+        """
+        self.paths.wires.mkdir(mode=0o700, exist_ok=True)
+        if account.uid == 0 or not machines:
+            return
+        for folder in (self.paths.root, self.paths.vms, *machines):
+            os.chown(folder, 0, account.gid)
+            folder.chmod(0o710)
+        for folder in machines:
+            (folder / "console.log").touch(mode=0o600)  # who writes it need not be root
+            for name in ("disk.qcow2", "files.tar", "console.log"):
+                os.chown(folder / name, account.uid, account.gid, follow_symlinks=False)
+        os.chown(self.paths.wires, account.uid, account.gid)
+
+
+def wire_name(machine: str, nic: domain.Nic) -> str:
+    """The socket name of one interface, which labctl.bubble.wires parses."""
+    return f"{domain.port_name(machine, nic)}@{nic.bridge}"
+
+
+def _end(found: Any) -> bool:
+    """Stop and undefine a domain. True if it was running."""
+    ran = bool(found.isActive())
+    if ran:
+        try:
+            found.destroy()
+        except binding().libvirtError:
+            if found.isActive():  # else it ended by itself
+                raise
+    if found.isPersistent():
+        undefine(found)
+    return ran

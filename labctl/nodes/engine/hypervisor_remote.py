@@ -1,0 +1,224 @@
+"""A lab's machines in another host's libvirt, by one ssh connection (docs/adr/0018-another-libvirtd.md).
+
+Their disks stay files of this host, and are served to that one (labctl.nodes.engine.exports). All that their QEMU
+opens there is in one directory, whose name nobody can guess.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path, PurePosixPath
+from typing import Any
+from xml.etree import ElementTree as ET
+
+from labctl.base import files
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
+from labctl.host import capacity
+from labctl.host.libvirt_binding import binding
+from labctl.nodes.engine import domain, exports, libvirt_host, trial_domain
+from labctl.nodes.engine.hypervisor import CONSOLE_BYTES
+from labctl.nodes.engine.hypervisor_host import DESCRIPTION, HostHypervisor
+from labctl.nodes.engine.libvirt_host import Account
+from labctl.nodes.engine.libvirt_uri import RUN
+from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
+
+GROUP = "group"  # the file that keeps our account's on the other host
+DISKS = "nbd"  # the socket of the disks, here and there
+BRING_SECONDS = 900.0
+
+
+class RemoteHypervisor(HostHypervisor):
+    """A remote host's libvirtd. token: distinguishes this lab from those of other hosts."""
+
+    def __init__(self, paths: LabPaths, uri: str, token: str) -> None:
+        super().__init__(paths, uri)
+        self.owner = f"{paths.root} {token}"
+        self.folder = PurePosixPath(FOLDER / f"labctl-{paths.lab}-{token}")
+        self.ssh = SshConnection(uri, paths.remote)
+        self._token = token
+
+    @property
+    def address(self) -> str:
+        return self.ssh.libvirt_address
+
+    # -- before there are machines --------------------------------------------------------
+
+    def require(self, say: ProgressCallback) -> None:
+        self._require_short_path()
+        exports.program()
+        with self._visited() as (connection, _):
+            self._look(connection)
+        host = self.ssh.at.host
+        say(Text("the VMs will run on {host} and are sized for that host's memory and CPUs", host=host))
+
+    @contextlib.contextmanager
+    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
+        with (
+            temporary_connection(self.uri) as there,
+            libvirt_host.closing(libvirt_host.connect(there.libvirt_address, self.uri)) as connection,
+        ):
+            yield connection, partial(trial_domain.there, there)
+
+    def _look(self, connection: Any) -> Account:
+        return libvirt_host.look(connection, self.uri, RUN)
+
+    def _account(self, connection: Any) -> Account:
+        """The QEMU account with the SSH user's group, so that only these two can access the sockets."""
+        return replace(self._look(connection), gid=int((self.paths.remote / GROUP).read_text()))
+
+    def host(self) -> capacity.Host:
+        with temporary_connection(self.uri) as there:
+            meminfo, processors = there.resources()
+        return capacity.read_host(self.paths.root, meminfo=meminfo, processors=processors)
+
+    def clock_arguments(self) -> str:
+        return ""
+
+    def keep(self) -> None:
+        files.write(self.paths.libvirt_uri_file, f"{self.uri}\n{self._token}\n")
+
+    # -- with the bubble ------------------------------------------------------------------
+
+    def services(self) -> dict[str, Any]:
+        self.paths.remote.mkdir(mode=0o700, exist_ok=True)
+        return {**super().services(), "exports": exports.command(exports.program(), self.paths)}
+
+    def define_all(self, boots: Sequence[Path]) -> None:
+        self._link()
+        folder = str(self.folder)
+        with libvirt_host.closing(self.connect()) as connection:
+            group = self.ssh.make_folder(folder, self._look(connection).gid)
+        (self.paths.remote / GROUP).write_text(str(group))
+        self.ssh.send(boots, folder, timeout=BRING_SECONDS)
+        self.ssh.shell('cd -- "$1" && shift && chmod 640 "$@"', folder, *(file.name for file in boots))
+        self.ssh.offer(f"{folder}/{DISKS}", self.paths.remote / DISKS)
+        super().define_all(boots)
+
+    def _link(self) -> None:
+        """Connect again if need be. Raises HostLacks."""
+        if not self.ssh.alive or not self.ssh.libvirt.exists():
+            self.ssh.open()
+            self.ssh.reach_libvirt()
+
+    def _end_all(self) -> bool:
+        try:
+            self._link()
+            ran = super()._end_all()
+            self.ssh.remove_folder(str(self.folder))
+            if self.ssh.at.kind == "system":
+                # Its libvirt keeps a log of each machine forever, which only root can remove.
+                machines = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
+                logs = [f"{libvirt_host.LOGS}/{machine}.log" for machine in machines]
+                self.ssh.shell('for log; do rm -f -- "$log" "$log".*; done 2>/dev/null || :', *logs)
+            self.ssh.close()
+            return ran
+        except BaseException:
+            # The bubble has ended, so nobody needs it; and who gives the machines up would not find it again.
+            with contextlib.suppress(LabError):
+                self.ssh.close()
+            raise
+
+    def _fix(self, forget: str) -> str:
+        return Text(
+            "check SSH access and libvirtd on {host}, then retry; if the host is permanently gone: {command}",
+            host=self.ssh.at.host,
+            command=forget,
+        )
+
+    def is_lost(self) -> bool:
+        """Whether the SSH connection is down, or the export daemon has restarted and lost its exports."""
+        if not self.ssh.alive:
+            return True
+        with libvirt_host.closing(self.connect()) as connection:
+            running = connection.listAllDomains(binding().VIR_CONNECT_LIST_DOMAINS_ACTIVE)
+            names = [about["name"] for found in running if (about := self.about(found))]
+        served = exports.served(self.paths)
+        return not served or any(exports.export_name(name, exports.SYSTEM) not in served for name in names)
+
+    # -- machines -------------------------------------------------------------------------
+
+    def connect(self) -> Any:
+        try:
+            return super().connect()
+        except HostLacks as error:
+            if self.ssh.alive:
+                raise
+            lab = self.paths.lab
+            raise HostLacks(
+                Text("The SSH connection to the host that runs the VMs of lab {lab} was lost.", lab=lab),
+                details=error.details,
+                fix=Text(
+                    "labctl up --lab {lab}   (reboots the VMs, which lost access to their disks)", lab=lab
+                ),
+                commands=[["labctl", "up", "--lab", lab]],
+                code="remote.connection_lost",
+            ) from None
+
+    def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
+        """The domain XML, with every file that QEMU opens moved to the remote directory."""
+        document = super().document(machine, hardware, account)
+        for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
+            domain.part(document, f"os/{tag}").text = str(self.folder / file.name)
+        domain.part(document, "devices/serial/log").set("file", self._log(machine.name))
+        for disk, name in zip(
+            document.iterfind("devices/disk"), (exports.SYSTEM, exports.FILES), strict=True
+        ):
+            disk.set("type", "network")
+            source, driver = domain.part(disk, "source"), domain.part(disk, "driver")
+            source.attrib = {"protocol": "nbd", "name": exports.export_name(machine.name, name)}
+            ET.SubElement(source, "host", transport="unix", socket=str(self.folder / DISKS))
+            driver.set("type", "raw")
+            if driver.get("cache"):
+                driver.set("cache", "writeback")  # who serves the disk decides what a flush is worth
+        return document
+
+    def _wire(self, machine: str, document: str) -> None:
+        """Forward the VM's network sockets, and create a readable console log."""
+        self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(machine))
+        for name in self._wires_in(document):
+            self.ssh.reach(self.paths.wires / name, f"{self.folder}/{name}")
+
+    def _wires_in(self, document: str) -> list[str]:
+        """The names of the sockets that are network cards of a described machine."""
+        return sorted(set(re.findall(re.escape(f"{self.folder}/") + r"([\w.-]+@[\w.-]+)", document)))
+
+    def _hand_over(self, account: Account, machines: Sequence[Path]) -> None:
+        """Do nothing: the remote QEMU opens no file on this host."""
+
+    def start_lock(self, machine: str) -> contextlib.AbstractContextManager[object]:
+        """Lock the VM: exporting its disks again would disconnect a VM that its BMC has just started."""
+        return exports.locked(self.paths.vms / machine)
+
+    def serve(self, found: Any, machine: str) -> None:
+        careful = domain.about(found.XMLDesc()).get("role") == domain.APPLIANCE
+        exports.serve(self.paths, machine, careful=careful)
+
+    def remove(self, machine: str) -> None:
+        exports.forget(self.paths, machine)
+        with contextlib.suppress(FileNotFoundError):  # it was half made
+            for name in self._wires_in((self.paths.vms / machine / DESCRIPTION).read_text()):
+                self.ssh.unreach(self.paths.wires / name, f"{self.folder}/{name}")
+        self.ssh.shell('rm -f -- "$1"', self._log(machine))
+
+    def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)
+        raise ActionFailed(
+            Text("The RAM contents of a VM on a remote host cannot be saved."),
+            code="vm.memory_save_unsupported",
+        )
+
+    def console(self, machine: str) -> str:
+        return self.ssh.read(self._log(machine), CONSOLE_BYTES)
+
+    def add_to_console(self, machine: str, text: str) -> None:
+        with contextlib.suppress(LabError):
+            self.ssh.append(self._log(machine), text)
+
+    def _log(self, machine: str) -> str:
+        """The remote path of a VM's console log."""
+        return str(self.folder / f"{machine}.console")

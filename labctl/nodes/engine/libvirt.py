@@ -1,0 +1,295 @@
+"""Nodes as virtual machines, through the lab's hypervisor (libvirt-python).
+
+Each machine's disk is an overlay over the family's base (docs/adr/0013-vm-image.md).  Files come into a
+machine that is off by a second, read-only disk that it unpacks at its next boot, and into one that is
+on through its guest agent.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shutil
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.run import Result, run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.host.libvirt_binding import agent_binding, binding
+from labctl.nodes.engine import agent, domain, pending
+from labctl.nodes.engine.archive import pack
+from labctl.nodes.engine.base import Appliance, File, Machine, State
+from labctl.nodes.engine.domain import Hardware
+from labctl.nodes.engine.guest_files import (
+    appliance_files,
+    cluster_timeout_files,
+    identity_files,
+    network_files,
+    peer_files,
+    timeout_files,
+)
+from labctl.nodes.engine.handle import Handle
+from labctl.nodes.engine.hypervisor import Hypervisor, undefine
+from labctl.nodes.engine.libvirt_link import Link
+
+if TYPE_CHECKING:
+    from labctl.labfile.model import Lab, NodeSpec
+
+AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
+DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
+CONSOLE_LINES = 30
+
+
+class LibvirtNode(Handle["LibvirtEngine"]):
+    """Acts inside one virtual machine."""
+
+    def run(
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
+    ) -> Result:
+        """Run a command as root. The machine itself enforces the scaled timeout."""
+        limit = scaled(timeout, self._engine)
+        data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
+        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), data, host_limit)
+        texts = (out.decode(errors="replace"), err.decode(errors="replace"))
+        return self.judged(argv, rc, *texts, limit=limit, check=check)
+
+
+class LibvirtEngine(Link):
+    """One lab's virtual machines. Safe to use from several threads."""
+
+    def __init__(
+        self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, timeout_factor: float = 1.0
+    ) -> None:
+        """hardware: required to create VMs. timeout_factor: applies if there is no hardware."""
+        super().__init__(hypervisor)
+        self._hardware = hardware
+        self._timeout_factor = hardware.pace if hardware else timeout_factor
+
+    @property
+    def timeout_factor(self) -> float:
+        """How many times longer than under KVM everything in a machine takes; 1 or more."""
+        return self._timeout_factor
+
+    # -- machines -------------------------------------------------------------------------
+
+    def observe(self) -> Mapping[str, Machine]:
+        return self._machines(domain.NODE)
+
+    def appliances(self) -> Mapping[str, Machine]:
+        return self._machines(domain.APPLIANCE)
+
+    def _machines(self, role: str) -> Mapping[str, Machine]:
+        machines = {}
+        with self._errors(Text("libvirt failed to list the VMs.")):
+            for found in self._connection().listAllDomains():
+                about = self._hypervisor.about(found)
+                if about.get("role") == role:
+                    name, started = about.get("name", found.name()), found.ID()
+                    machines[name] = Machine(
+                        name=name,
+                        state=self._state_of(found),
+                        image=about["image"],
+                        spec_hash=about["spec"],
+                        started=str(started) if started >= 0 else "",
+                        labels=about,
+                    )
+        return machines
+
+    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+        machine = domain.of_node(lab, node, image, self._folder(node.name))
+        tuning = [
+            *timeout_files(self.timeout_factor),
+            *cluster_timeout_files(self.timeout_factor),
+            *peer_files(),
+        ]
+        self._create(machine, [*identity_files(), *network_files(lab, node), *tuning, *files])
+
+    def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
+        machine = domain.of_appliance(appliance, image, self._folder(appliance.name))
+        self._create(
+            machine,
+            [*identity_files(), *appliance_files(appliance), *timeout_files(self.timeout_factor), *files],
+        )
+
+    def _create(self, machine: domain.Machine, files: Sequence[File]) -> None:
+        hardware = self._hardware
+        if hardware is None:
+            raise ActionFailed(
+                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=machine.name),
+                code="vm.not_configured",
+            )
+        if self._found(machine.name) is not None:
+            raise ActionFailed(Text("A VM named {node} already exists.", node=machine.name), code="vm.exists")
+        shutil.rmtree(machine.folder, ignore_errors=True)
+        machine.folder.mkdir(mode=0o700, parents=True)
+        (machine.folder / "base").write_text(f"{hardware.disk}\n")
+        # fmt: off
+        run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b", hardware.disk,
+             machine.disk, f"{DISK_MIB}M"], timeout=60)
+        # fmt: on
+        pending.add(machine.files, files)
+        connection = self._connection()
+        with self._errors(Text("libvirt failed to create {node}.", node=machine.name)):
+            self._hypervisor.define(connection, machine, hardware)
+
+    def start(self, name: str) -> None:
+        found = self._domain(name)
+        self._require_free_space(name)
+        with (
+            self._hypervisor.start_lock(name),
+            self._errors(Text("libvirt failed to start {node}.", node=name)),
+        ):
+            state = self._state_of(found)
+            if state is State.FROZEN:
+                found.resume()
+            elif state is State.OFF:
+                # What stands above this line in the console's log is of an earlier boot.
+                self._hypervisor.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
+                self._hypervisor.serve(found, name)
+                try:
+                    found.create()
+                except binding().libvirtError:
+                    if self._state_of(found) is State.OFF:
+                        raise  # else its BMC, asked by the cluster, was faster
+
+    def stop(self, name: str, *, timeout: float) -> None:
+        found = self._domain(name)
+        if self._state_of(found) is State.ON:
+            with contextlib.suppress(TimedOut):
+                with self._errors(Text("libvirt failed to shut down {node}.", node=name)):
+                    found.shutdown()
+                wait_until(
+                    Text("{node} to shut down", node=name),
+                    lambda: self._state_of(found) is not State.ON,
+                    timeout=Deadline(timeout, self),
+                )
+        self.power_off(name)
+
+    def remove(self, name: str) -> None:
+        found = self._found(name)
+        if found is not None:
+            self.power_off(name)
+            with self._errors(Text("libvirt failed to remove {node}.", node=name)):
+                undefine(found)
+        self._hypervisor.remove(name)
+        shutil.rmtree(self._folder(name), ignore_errors=True)
+
+    # -- power ----------------------------------------------------------------------------
+
+    def is_on(self, name: str) -> bool:
+        found = self._found(name)
+        return found is not None and self._state_of(found) is not State.OFF
+
+    def power_off(self, name: str) -> None:
+        """Terminate the VM's QEMU process, even if the VM is paused."""
+        found = self._found(name)
+        if found is None:
+            return
+        api = binding()
+        try:
+            found.destroy()
+        except api.libvirtError as error:
+            if error.get_error_code() != api.VIR_ERR_OPERATION_INVALID:  # it is off already
+                raise self._failed(Text("libvirt failed to power off {node}.", node=name), error) from None
+
+    def power_on(self, name: str) -> None:
+        self.start(name)
+
+    def freeze(self, name: str) -> None:
+        with self._errors(Text("libvirt failed to pause {node}.", node=name)):
+            self._domain(name).suspend()
+
+    def thaw(self, name: str) -> None:
+        self._require_free_space(name)
+        found = self._domain(name)
+        with self._errors(Text("libvirt failed to resume {node}.", node=name)):
+            was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in found.diskErrors().values()
+            found.resume()
+        if was_full:
+            self._require_running(found, name)
+
+    def keep_memory(self, name: str, file: Path) -> None:
+        """Write what a frozen machine holds, its devices' states included, to a file; it stays frozen.
+
+        https://libvirt.org/formatsnapshot.html, memory of kind external.
+        """
+        path, found = self._hypervisor.memory_file(file), self._domain(name)
+        with self._errors(Text("libvirt failed to save the memory state of {node}.", node=name)):
+            document = domain.memory_only(found.XMLDesc(), path)
+            found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
+
+    def held_in_memory(self, name: str) -> int:
+        """An upper bound, in bytes, of what keep_memory() would write."""
+        with self._errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
+            return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
+
+    def wake(self, name: str, file: Path) -> None:
+        """Give a machine that is off what keep_memory() wrote; it is frozen then.
+
+        Its disk must be what it was at that moment.
+        """
+        self._require_free_space(name)
+        with self._errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):
+            self._connection().restoreFlags(str(file), None, binding().VIR_DOMAIN_SAVE_PAUSED)
+
+    # -- inside ---------------------------------------------------------------------------
+
+    def node(self, name: str) -> LibvirtNode:
+        return LibvirtNode(self, name)
+
+    def execute(
+        self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
+    ) -> tuple[int, bytes, bytes]:
+        """One command through the agent: exit code, stdout, stderr."""
+        found = self._domain(name)
+        send, agent_timeout = agent_binding().qemuAgentCommand, int(scaled(AGENT_SECONDS, self))
+
+        def ask(command: dict[str, Any]) -> Any:
+            with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
+                return agent.asked(send(found, json.dumps(command), agent_timeout, 0))
+
+        return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
+
+    def put(self, name: str, files: Sequence[File]) -> None:
+        if not self._runs(name):
+            pending.add(self._folder(name) / pending.NAME, files)
+            return
+        argv = ["/usr/bin/tar", "--extract", "--preserve-permissions", "--numeric-owner", "--directory=/"]
+        rc, _, err = self.execute(name, argv, pack(files), scaled(AGENT_SECONDS, self))
+        if rc != 0:
+            raise ActionFailed(
+                Text("Cannot copy files to {node}.", node=name),
+                details=err.decode(errors="replace"),
+                code="node.write_failed",
+            )
+
+    def get(self, name: str, path: str) -> bytes:
+        if not self._runs(name):
+            found = pending.find(self._folder(name) / pending.NAME, path)
+            if found is None:
+                fix = f"labctl up --lab {self._paths.lab}"
+                raise ActionFailed(
+                    Text("Cannot read {path} on {node}: the VM is powered off.", path=path, node=name),
+                    fix=fix,
+                    code="node.off",
+                )
+            return found
+        rc, out, _ = self.execute(name, ["/usr/bin/cat", "--", path], b"", scaled(AGENT_SECONDS, self))
+        if rc != 0:
+            raise ActionFailed(
+                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
+            )
+        return out
+
+    def writable_layer(self, name: str) -> Path | None:  # noqa: ARG002 (a disk is no directory)
+        return None
+
+    def console(self, name: str) -> str:
+        return "\n".join(self._hypervisor.console(name).splitlines()[-CONSOLE_LINES:])
+
+    def _folder(self, name: str) -> Path:
+        return self._paths.vms / name

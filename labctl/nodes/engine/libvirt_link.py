@@ -1,0 +1,124 @@
+"""A connection to the lab's libvirt that looks up domains by name and translates libvirt's errors."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.host.libvirt_binding import binding
+from labctl.nodes.engine.base import State
+from labctl.nodes.engine.hypervisor import Hypervisor
+
+MIN_FREE_BYTES = 64 * 1024**2  # bytes that must be free before a machine continues
+STOPS_AGAIN = 2.0  # s; a write that found no free space is repeated as soon as the machine continues
+
+
+class Link:
+    """Connects on first use, and reconnects after a lost connection. Thread-safe."""
+
+    def __init__(self, hypervisor: Hypervisor) -> None:
+        self._hypervisor = hypervisor
+        self._paths = hypervisor.paths
+        self._connected: Any = None
+        self._lock = threading.Lock()
+
+    def close(self) -> None:
+        with self._lock:
+            if self._connected is not None:
+                with contextlib.suppress(binding().libvirtError):
+                    self._connected.close()
+                self._connected = None
+
+    def _connection(self) -> Any:
+        with self._lock:
+            if self._connected is None or not self._answers():
+                self._connected = self._hypervisor.connect()
+            return self._connected
+
+    def _answers(self) -> bool:
+        """Whether libvirtd is still the one of this connection; isAlive() notices an end only at a call."""
+        try:
+            return bool(self._connected.isAlive() and self._connected.getLibVersion())
+        except binding().libvirtError:
+            return False
+
+    def _found(self, name: str) -> Any | None:
+        api, connection = binding(), self._connection()
+        try:
+            return self._hypervisor.find(connection, name)
+        except api.libvirtError as error:
+            if error.get_error_code() == api.VIR_ERR_NO_DOMAIN:
+                return None
+            raise self._failed(Text("libvirt failed to look up {node}.", node=name), error) from None
+
+    def _domain(self, name: str) -> Any:
+        found = self._found(name)
+        if found is None:
+            raise ActionFailed(
+                Text("The VM {node} does not exist.", node=name),
+                fix=f"labctl up --lab {self._paths.lab}",
+                code="node.missing",
+            )
+        return found
+
+    def _runs(self, name: str) -> bool:
+        """Whether a machine is on. Raises ActionFailed when there is none."""
+        return self._state_of(self._domain(name)) is not State.OFF
+
+    def _state_of(self, found: Any) -> State:
+        api = binding()
+        with self._errors(Text("libvirt failed to report the state of a VM.")):
+            state, reason = found.state()
+        if state == api.VIR_DOMAIN_PAUSED and reason == api.VIR_DOMAIN_PAUSED_STARTING_UP:
+            return State.ON  # nobody has frozen it, and nobody needs to thaw it
+        if state in (api.VIR_DOMAIN_PAUSED, api.VIR_DOMAIN_PMSUSPENDED):
+            return State.FROZEN
+        off = (api.VIR_DOMAIN_SHUTOFF, api.VIR_DOMAIN_CRASHED, api.VIR_DOMAIN_NOSTATE)
+        return State.OFF if state in off else State.ON
+
+    @contextlib.contextmanager
+    def _errors(self, what: str) -> Iterator[None]:
+        """Raise libvirt's errors as ActionFailed with this message."""
+        api = binding()
+        try:
+            yield
+        except api.libvirtError as error:
+            raise self._failed(what, error) from None
+
+    def _failed(self, what: str, error: Any) -> LabError:
+        return ActionFailed(
+            what, details=str(error), fix=f"labctl logs --lab {self._paths.lab}", code="libvirt.failed"
+        )  # fmt: skip
+
+    def _require_free_space(self, name: str) -> None:
+        """Raise HostLacks if the disk is nearly full: a VM pauses when a write fails for lack of space."""
+        folder = self._paths.vms / name
+        free = shutil.disk_usage(folder if folder.is_dir() else self._paths.root).free
+        if free < MIN_FREE_BYTES:
+            raise self._full(name)
+
+    def _require_running(self, found: Any, name: str) -> None:
+        """Raise HostLacks if the resumed VM pauses again: QEMU retries the failed write immediately."""
+        with contextlib.suppress(TimedOut):
+            wait_until(
+                Text("{node} to pause", node=name),
+                lambda: self._state_of(found) is State.FROZEN,
+                timeout=Deadline.fixed(STOPS_AGAIN),
+                every=0.1,
+            )
+            raise self._full(name)
+
+    def _full(self, name: str) -> LabError:
+        return HostLacks(
+            Text("The host's file system is full, so the VM {node} will pause at its next write.", node=name),
+            details=Text("The VM's disk image is in {path}.", path=self._paths.vms / name),
+            fix=Text("free up disk space, then run labctl up"),
+            code="host.disk_full",
+        )

@@ -1,0 +1,298 @@
+"""Nodes as systemd containers, through the bubble's podman API (podman-py).
+
+A node is a privileged container that sees the bubble's own /dev and a read-only
+/proc/sys (docs/adr/0003-privileged-with-private-dev.md).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import os
+import signal
+import threading
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from labctl.base.deadline import WallSeconds, scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.nodes.engine import container
+from labctl.nodes.engine.archive import first_file, pack
+from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
+from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
+from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
+from labctl.nodes.engine.handle import Handle
+from labctl.nodes.engine.podman_api import Api, reason_of, timed_out
+from labctl.nodes.engine.podman_exec import (
+    DETACH_KEYS,
+    Frames,
+    attach,
+    communicate,
+    draining_input,
+    not_started,
+)
+
+if TYPE_CHECKING:
+    from labctl.labfile.model import Lab, NodeSpec
+
+MODULE_OF_PID1 = "labctl.bubble.init"
+PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
+MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
+STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
+
+
+class PodmanNode(Handle["PodmanEngine"]):
+    """Acts inside one container."""
+
+    def run(
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
+    ) -> Result:
+        """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
+        limit, data = scaled(timeout, self._engine), (stdin or "").encode(errors="replace")
+        host_limit = WallSeconds(limit + scaled(5, self._engine))
+        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), host_limit, data)
+        return self.judged(argv, rc, out, err, limit=limit, check=check)
+
+
+class PodmanEngine:
+    """One lab's containers. Safe to use from several threads: each has its own connection."""
+
+    def __init__(
+        self,
+        lab: str,
+        socket: Path,
+        *,
+        limits: Mapping[str, tuple[int, int]] | None = None,
+        blame: Callable[[], LabError | None] = lambda: None,
+        timeout_factor: float = 1.0,
+    ) -> None:
+        """limits: resource limits of new nodes, name (nofile, nproc) to (soft, hard); -1 is none.
+
+        blame: finds out, when podman refuses to start a node, whether it would refuse any.
+        timeout_factor: multiplies every timeout (labctl.nodes.engine.timeout_factor).
+        """
+        self._lab = lab
+        self._socket = socket
+        self._api = Api(lab, socket, timeout_factor)
+        self._limits = dict(limits or {})
+        self._blame = functools.cache(blame)
+        self._blaming = threading.Lock()
+        self._creating = threading.Lock()
+        self.timeout_factor = timeout_factor
+
+    # -- machines -------------------------------------------------------------------------
+
+    def observe(self) -> Mapping[str, Machine]:
+        return self._machines(appliances=False)
+
+    def appliances(self) -> Mapping[str, Machine]:
+        return self._machines(appliances=True)
+
+    def _machines(self, *, appliances: bool) -> Mapping[str, Machine]:
+        machines = {}
+        for item in self._listed():
+            name = item["Names"][0]
+            labels = item.get("Labels") or {}
+            if (LABEL_APPLIANCE in labels) is not appliances or name.endswith(MAKING):
+                continue
+            machines[name] = Machine(
+                name=name,
+                state=STATES.get(item["State"], State.OFF),
+                image=item.get("ImageID", ""),
+                spec_hash=labels.get(LABEL_SPEC, ""),
+                started=str(item.get("StartedAt", "")),
+                ended=int(item.get("ExitCode", 0)),
+                labels=labels,
+            )
+        return machines
+
+    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+        tuning = [*timeout_files(self.timeout_factor), *cluster_timeout_files(self.timeout_factor)]
+        if lab.is_large:
+            tuning += peer_files(PEER_SECONDS * len(lab.nodes))
+        self._create(container.of_node(self._lab, lab, node, image, self._limits), [*tuning, *files])
+
+    def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
+        self._create(container.of_appliance(self._lab, appliance, image, self._limits), files)
+
+    def _create(self, document: Mapping[str, Any], files: Sequence[File]) -> None:
+        """Create the container under a temporary name, so that a kill never leaves one without its files.
+
+        One at a time: podman 4.3 replaces its table of layers at its first mount, and concurrent requests
+        keep the old table (store.mount() in containers/storage 1.43). One of them then stores the mount
+        count of a container that put() has already unmounted, and that container cannot start.
+        """
+        name = str(document["name"])
+        aside = f"{name}{MAKING}"
+        with self._creating:
+            self.remove(aside)
+            self._api.call("POST", "/containers/create", document={**document, "name": aside})
+            if files:
+                self.put(aside, files)
+            self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
+
+    def start(self, name: str) -> None:
+        if self._state(name) == "paused":
+            self.thaw(name)
+            return
+        answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
+        if answer.status_code == 500:
+            with self._blaming:  # nodes start concurrently: one diagnosis serves all
+                blamed = self._blame()
+            raise blamed or ActionFailed(
+                Text("podman failed to start {node}.", node=name),
+                details=reason_of(answer),
+                code="node.start_refused",
+            )
+
+    def stop(self, name: str, *, timeout: float) -> None:
+        if self._state(name) == "paused":
+            self.power_off(name)
+            return
+        self._api.call(
+            "POST",
+            f"/containers/{name}/stop",
+            params={"timeout": int(scaled(timeout, self))},
+            timeout=timeout + 20,
+            accept=(304,),
+        )
+
+    def remove(self, name: str) -> None:
+        self._api.call(
+            "DELETE",
+            f"/containers/{name}",
+            params={"force": "true", "timeout": 0, "volumes": "true"},
+            accept=(404,),
+        )
+
+    # -- power ----------------------------------------------------------------------------
+
+    def is_on(self, name: str) -> bool:
+        return self._state(name) in ("running", "paused", "stopping")
+
+    def power_off(self, name: str) -> None:
+        """SIGKILL to the node's PID 1: the kernel then ends its whole PID namespace, frozen or not."""
+        if not self.is_on(name):
+            return
+        answer = self._api.call(
+            "POST", f"/containers/{name}/kill", params={"signal": "KILL"}, accept=(404, 409, 500)
+        )
+        if answer.status_code >= 400 and self._state(name) == "paused":
+            # podman refuses to signal a paused container; a removed freeze would let it write on.
+            self._kill_frozen(name)
+        self._wait_off(name)
+
+    def _kill_frozen(self, name: str) -> None:
+        """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""
+        document = self._api.call("GET", f"/containers/{name}/json").json()
+        if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
+            raise ActionFailed(
+                Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
+            )
+        os.kill(int(document["State"]["Pid"]), signal.SIGKILL)
+
+    def _wait_off(self, name: str) -> None:
+        self._api.call(
+            "POST",
+            f"/containers/{name}/wait",
+            params={"condition": ["stopped", "exited"], "interval": "20ms"},
+            timeout=20,
+        )
+
+    def power_on(self, name: str) -> None:
+        """Start a node that comes back by itself: the cluster is there, its pcsd need not wait for it."""
+        self.start(name)
+        with contextlib.suppress(LabError):  # it waits for half a minute, then
+            self.execute(name, ["sh", "-c", RELEASE_PCSD], timeout=10)
+
+    def freeze(self, name: str) -> None:
+        self._api.call("POST", f"/containers/{name}/pause")
+
+    def thaw(self, name: str) -> None:
+        self._api.call("POST", f"/containers/{name}/unpause")
+
+    # -- inside ---------------------------------------------------------------------------
+
+    def node(self, name: str) -> PodmanNode:
+        return PodmanNode(self, name)
+
+    def put(self, name: str, files: Sequence[File]) -> None:
+        self._api.call(
+            "PUT",
+            f"/containers/{name}/archive",
+            params={"path": "/", "copyUIDGID": "false"},
+            data=pack(files),
+        )
+
+    def get(self, name: str, path: str) -> bytes:
+        answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path})
+        content = first_file(answer.content)
+        if content is None:
+            raise ActionFailed(
+                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
+            )
+        return content
+
+    def execute(
+        self, name: str, argv: Sequence[str], timeout: float, stdin: bytes = b""
+    ) -> tuple[int, str, str]:
+        """One exec: exit code, stdout, stderr."""
+        document = {
+            "AttachStdin": bool(stdin),
+            "AttachStdout": True,
+            "AttachStderr": True,
+            "Cmd": draining_input(argv) if stdin else list(argv),
+            "Env": ["LC_ALL=C.UTF-8"],
+            "DetachKeys": DETACH_KEYS,
+        }
+        session = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
+        start = f"/exec/{session}/start"
+        if stdin:
+            limit = scaled(timeout, self)
+            try:
+                with attach(self._socket, session, None, limit) as connection:
+                    frames = communicate(connection, stdin, limit)
+            except TimeoutError:
+                raise timed_out("POST", start, limit, argv) from None
+            except OSError as error:
+                raise not_started(name, error) from None
+        else:
+            options = {"Detach": False, "Tty": False}
+            frames = self._api.call("POST", start, document=options, timeout=timeout, what=argv).content
+        out, err = Frames().split(frames)
+        code = self._api.call("GET", f"/exec/{session}/json").json()["ExitCode"]
+        return int(code), out.decode(errors="replace"), err.decode(errors="replace")
+
+    def writable_layer(self, name: str) -> Path | None:
+        """GraphDriver of podman-container-inspect(1); only the overlay driver has an UpperDir."""
+        driver = self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]
+        upper = (driver["Data"] or {}).get("UpperDir")
+        return Path(upper) if upper else None
+
+    def console(self, name: str) -> str:
+        answer = self._api.call(
+            "GET",
+            f"/containers/{name}/logs",
+            params={"stdout": "true", "stderr": "true", "tail": "30"},
+            accept=(404,),
+        )
+        out, err = Frames().split(answer.content if answer.status_code == 200 else b"")
+        return (out + err).decode(errors="replace")
+
+    def close(self) -> None:
+        self._api.close()
+
+    def _listed(self) -> list[dict[str, Any]]:
+        filters = json.dumps({"label": [f"{LABEL_LAB}={self._lab}"]})
+        listed: list[dict[str, Any]] | None = self._api.call(
+            "GET", "/containers/json", params={"all": "true", "filters": filters}
+        ).json()
+        return listed or []
+
+    def _state(self, name: str) -> str:
+        answer = self._api.call("GET", f"/containers/{name}/json", accept=(404,))
+        return str(answer.json()["State"]["Status"]) if answer.status_code == 200 else "missing"

@@ -1,0 +1,168 @@
+"""Commands in a container that are attached through the API's socket: with input, or long-running.
+
+A `podman exec` client for each would take about 30 MiB, and an extra hop for every key. The connection is
+hijacked as the libpod API describes under "Start an exec instance".
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import selectors
+import socket
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Text
+from labctl.nodes.engine.podman_api import CALL_TIMEOUT, Api
+
+# The API takes an empty value for the default, which withholds Ctrl-P until the next key.
+DETACH_KEYS = "ctrl-^,ctrl-_,ctrl-^,ctrl-_,ctrl-^"
+MAX_HEADER_BYTES = 8192
+CHUNK_BYTES = 256 * 1024
+
+
+class ContainerExec:
+    """size: the columns and rows of its terminal; without one, output is framed (see `Frames`)."""
+
+    def __init__(
+        self,
+        lab: str,
+        path: Path,
+        container: str,
+        argv: Sequence[str],
+        *,
+        environment: Mapping[str, str],
+        size: tuple[int, int] | None,
+    ) -> None:
+        """Raises ActionFailed, TimedOut."""
+        self._api = Api(lab, path)
+        document = {
+            "AttachStdin": True,
+            "AttachStdout": True,
+            "AttachStderr": True,
+            "Tty": size is not None,
+            "Cmd": list(argv),
+            "Env": [f"{name}={value}" for name, value in environment.items()],
+            "WorkingDir": "/root",
+            "DetachKeys": DETACH_KEYS,
+        }
+        with contextlib.closing(self._api):
+            self._id = self._api.call("POST", f"/containers/{container}/exec", document=document).json()["Id"]
+        try:
+            self._socket = attach(path, self._id, size, CALL_TIMEOUT)
+        except OSError as error:
+            raise not_started(container, error) from None
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:
+        with contextlib.closing(self._api), contextlib.suppress(LabError):  # the command has ended
+            self._api.call("POST", f"/exec/{self._id}/resize", params={"w": columns, "h": rows})
+
+    def close(self) -> int | None:
+        """Disconnect. Returns the command's exit code, or None if that is not known."""
+        self._socket.close()
+        with contextlib.closing(self._api), contextlib.suppress(LabError):
+            state = self._api.call("GET", f"/exec/{self._id}/json", timeout=5).json()
+            return None if state["Running"] else int(state["ExitCode"])
+        return None
+
+
+def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: float) -> socket.socket:
+    """Start an exec session. Returns the non-blocking socket of its input and output. Raises OSError."""
+    columns, rows = size or (0, 0)
+    body = json.dumps({"Detach": False, "Tty": size is not None, "w": columns, "h": rows})
+    lines = [
+        f"POST /v4.0.0/libpod/exec/{session}/start HTTP/1.1",
+        "Host: podman",
+        "Connection: Upgrade",
+        "Upgrade: tcp",
+        "Content-Type: application/json",
+        f"Content-Length: {len(body)}",
+        "",
+        body,
+    ]
+    with contextlib.ExitStack() as on_error:
+        connection = on_error.enter_context(socket.socket(socket.AF_UNIX))
+        connection.settimeout(timeout)
+        connection.connect(str(path))
+        connection.sendall("\r\n".join(lines).encode())
+        header = b""
+        while not header.endswith(b"\r\n\r\n") and len(header) < MAX_HEADER_BYTES:
+            byte = connection.recv(1)  # what follows the header is the command's output
+            if not byte:
+                break
+            header += byte
+        if header.split()[1:2] not in ([b"101"], [b"200"]):
+            raise ConnectionError(header.partition(b"\r")[0].decode(errors="replace") or "no response")
+        connection.setblocking(False)
+        on_error.pop_all()
+    return connection
+
+
+def draining_input(argv: Sequence[str]) -> list[str]:
+    """The command, followed by one that reads the rest of its input, which must be finite.
+
+    podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
+    """
+    return ["sh", "-c", '"$@"; code=$?; cat >/dev/null; exit $code', "sh", *argv]
+
+
+def not_started(container: str, error: OSError) -> ActionFailed:
+    """The error for a session that attach() could not start."""
+    return ActionFailed(
+        Text("Cannot start a command on {node}: {reason}", node=container, reason=error),
+        code="exec.not_started",
+    )
+
+
+def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> bytes:
+    """Send the input and its end while receiving, until podman closes the connection. Raises TimeoutError.
+
+    Both at once, because a command whose output is not read stops reading its input.
+    """
+    deadline, unsent, received = Deadline.fixed(timeout), memoryview(stdin), []
+    with selectors.DefaultSelector() as selector:
+        selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
+        while remaining := deadline.remaining:
+            events = sum(mask for _, mask in selector.select(remaining))
+            if events & selectors.EVENT_READ:
+                try:
+                    received.append(connection.recv(CHUNK_BYTES))
+                except ConnectionResetError:  # closed with unread input: the node lost power
+                    received.append(b"")
+                if not received[-1]:
+                    return b"".join(received)
+            if events & selectors.EVENT_WRITE:
+                try:
+                    unsent = unsent[connection.send(unsent[:CHUNK_BYTES]) :]
+                except ConnectionError:
+                    unsent = unsent[:0]
+                if not unsent:
+                    connection.shutdown(socket.SHUT_WR)
+                    selector.modify(connection, selectors.EVENT_READ)
+    raise TimeoutError
+
+
+class Frames:
+    """Decodes output frames: a stream number, three zeros, a 32-bit length, the data."""
+
+    def __init__(self) -> None:
+        self._buffer = bytearray()
+
+    def __call__(self, data: bytes) -> bytes:
+        """The standard output in the frames that this data completes."""
+        return self.split(data)[0]
+
+    def split(self, data: bytes) -> tuple[bytes, bytes]:
+        """The standard output and standard error in the frames that this data completes."""
+        self._buffer += data
+        out, err = bytearray(), bytearray()
+        while len(self._buffer) >= (end := 8 + int.from_bytes(self._buffer[4:8])):
+            (out if self._buffer[0] == 1 else err).extend(self._buffer[8:end])
+            del self._buffer[:end]  # constant time for a bytearray
+        return bytes(out), bytes(err)

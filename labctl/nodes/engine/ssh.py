@@ -1,0 +1,327 @@
+"""Another host's libvirtd, by ssh(1): one connection carries all that a lab and its machines there exchange.
+
+A control master (ssh_config(5), ControlMaster) holds it. libvirtd's socket, the machines' network cards and
+their disks are unix sockets that it forwards: nothing listens on a network of either host, and nothing is in
+the clear. It needs an account there that may use that libvirtd, and a shell.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import shutil
+import tempfile
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path, PurePosixPath
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.run import Process, Result, kill_group, run, spawn
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
+
+CONNECT_SECONDS = 20
+SHELL_SECONDS = 30.0
+# A connection that has died takes the machines' disks along: better a late end than a false one.
+KEEPALIVE = ("ServerAliveInterval=15", "ServerAliveCountMax=8")
+# What the user's configuration may have for that host, and a lab must not open by itself.
+NOTHING_MORE = (
+    "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no", "PermitLocalCommand=no",
+    "RemoteCommand=none",
+)  # fmt: skip
+IN_SESSION = 'cd "${XDG_RUNTIME_DIR:-/run/user/$(id -u)}" && set -- "$PWD/$1" "$PWD/$2" || exit 1; '
+BEGIN = "labctl-begins"  # above it stands what that account's own start-up files print
+NO_TURN = "session request failed"  # sshd_config(5), MaxSessions: ten at a time, or fewer
+FOLDER = PurePosixPath("/var/tmp")  # noqa: S108 (there, with a name that nobody can guess)
+
+FIND_SOCKET = 'for one; do [ ! -S "$one" ] || { printf %s "$one"; exit; }; done; exit 1'
+# The account's own directory; QEMU, which runs with this account's group, makes sockets in it. Root's QEMU
+# keeps its own group ($2). A group that others are in would let them to the disks.
+SHARED = 3
+MAKE_FOLDER = (
+    'mkdir -m 700 "$1" 2>/dev/null || { [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]; } || exit 1; '
+    'group=$(id -g); if [ "$(id -u)" = 0 ]; then group=$2; '
+    f'elif [ "$(id -gn)" != "$(id -un)" ]; then id -gn; rmdir "$1"; exit {SHARED}; fi; '
+    'chgrp "$group" "$1" && chmod 2770 "$1" && echo "$group"'
+)
+
+
+class SshConnection:
+    """A multiplexed SSH connection. folder: for the local sockets; created by open()."""
+
+    def __init__(self, uri: str, folder: Path) -> None:
+        self.at = parse(uri)
+        self.folder = folder
+        self._child: Process | None = None
+
+    @property
+    def libvirt(self) -> Path:
+        """The local socket that is forwarded to the remote libvirtd, after reach_libvirt()."""
+        return self.folder / "libvirt-sock"
+
+    @property
+    def libvirt_address(self) -> str:
+        """The libvirt URI of the forwarded socket."""
+        return f"qemu+unix:///{self.at.kind}?socket={self.libvirt}"
+
+    @property
+    def _control_path(self) -> str:
+        return quoted(str(self.folder / "ssh").replace("%", "%%"))
+
+    @property
+    def _words(self) -> list[str]:
+        # Without a master that answers these would connect again, and forward nothing. The user's
+        # configuration is for the master: here it would add forwardings of its own.
+        return ["-F", "none", "-o", f"ControlPath={self._control_path}", "-o", "ProxyCommand=false"]
+
+    @property
+    def alive(self) -> bool:
+        """Whether the control master is running."""
+        return (self.folder / "ssh").exists() and self._control("check", check=False).ok
+
+    def open(self, *, lasting: bool = True) -> None:
+        """Connect, unless already connected. Raises HostLacks with ssh's output.
+
+        lasting: the connection outlives this process.
+        """
+        if self.alive:
+            return
+        self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        log = self.folder / "ssh.log"
+        for left in (log, self.folder / "ssh"):
+            left.unlink(missing_ok=True)
+        options = [
+            f"ControlPath={self._control_path}", f"ConnectTimeout={CONNECT_SECONDS}", "ControlPersist=no",
+            "StreamLocalBindUnlink=yes", *KEEPALIVE, *NOTHING_MORE,
+        ]  # fmt: skip
+        words = [] if lasting else ["setpriv", "--pdeathsig", "KILL", "--"]
+        words += ["ssh", "-M", "-N", "-T", *self.at.options]
+        for option in options:
+            words += ["-o", option]
+        process = spawn([*words, self.at.destination], log_file=log)
+        if not self._stands(process):
+            kill_group(process)
+            process.wait(timeout=10)
+            raise HostLacks(
+                Text("Cannot connect to {host} over SSH.", host=self.at.destination),
+                details=log.read_text(errors="replace").strip()[-2000:],
+                fix=Text(
+                    "make sure that this works as root without a prompt: ssh {to_type} true   (ssh-copy-id"
+                    " installs your key)",
+                    to_type=self._to_type(),
+                ),
+                code="remote.unreachable",
+            )
+        if lasting:
+            process.returncode = 0  # it outlives us, so Popen must not wait for it
+        else:
+            self._child = process
+
+    def _stands(self, process: Process) -> bool:
+        """Whether the connection is established before the ssh process exits."""
+
+        def told() -> str:
+            return "ended" if process.poll() is not None else "stands" if self.alive else ""
+
+        with contextlib.suppress(TimedOut):
+            return (
+                wait_until(
+                    Text("the SSH connection to {host} to be established", host=self.at.host),
+                    told,
+                    timeout=Deadline.fixed(3 * CONNECT_SECONDS),
+                )
+                == "stands"
+            )
+        return False
+
+    def _to_type(self) -> str:
+        words = [f"-p {self.at.port}"] if self.at.port else []
+        if self.at.keyfile:
+            words.append(f"-i {shlex.quote(self.at.keyfile)}")
+        return " ".join([*words, shlex.quote(self.at.destination)])
+
+    def close(self) -> None:
+        """End the connection, with all that it forwards, and remove this end's directory."""
+        if (self.folder / "ssh").exists():
+            self._control("exit", check=False)
+        if self._child is not None:
+            kill_group(self._child)
+            self._child.wait(timeout=10)
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def shell(
+        self,
+        script: str,
+        *words: str,
+        timeout: float = SHELL_SECONDS,
+        check: bool = True,
+        stdin: Path | None = None,
+    ) -> Result:
+        """Run a POSIX shell script on the remote host. words: its arguments. stdin: a local file.
+
+        Raises CommandFailed, unless check is False; TimedOut.
+        """
+        line = shlex.join(["sh", "-c", f"echo {BEGIN}; {script}", "sh", *words])
+        argv = ["ssh", *self._words, self.at.destination, line]
+
+        def answer() -> Result | None:
+            result = run(argv, timeout=timeout, check=False, stdin=stdin)
+            return None if result.rc == 255 and NO_TURN in result.stderr else result
+
+        result = wait_until(
+            Text("the SSH connection to {host} to be established", host=self.at.host),
+            answer,
+            timeout=Deadline.fixed(timeout),
+        )
+        if check:
+            result.required()
+        return replace(result, stdout=result.stdout.partition(f"{BEGIN}\n")[2])
+
+    def send(self, files: Sequence[Path], there: str, *, timeout: float) -> None:
+        """Copy files into a remote directory. Raises HostLacks, TimedOut."""
+        for file in files:
+            sent = self.shell(
+                'cat >"$1"', f"{there}/{file.name}", timeout=timeout, check=False, stdin=file
+            )  # fmt: skip
+            if not sent.ok:
+                raise HostLacks(
+                    Text("{file} could not be copied to {host}.", file=file.name, host=self.at.host),
+                    details=sent.describe(),
+                    fix=Text(
+                        "free up disk space on the remote host; check it with: ssh {to_type} df -h {there}",
+                        to_type=self._to_type(),
+                        there=there,
+                    ),
+                    code="remote.write_failed",
+                )
+
+    def reach(self, near: Path, far: str) -> None:
+        """Forward a local socket to a remote one, which need not exist yet. Raises CommandFailed."""
+        self._control("forward", "-L", f"{_escaped(str(near))}:{_escaped(far)}")
+
+    def unreach(self, near: Path, far: str) -> None:
+        """Cancel a forwarding that reach() has set up."""
+        self._control("cancel", "-L", f"{_escaped(str(near))}:{_escaped(far)}", check=False)
+        near.unlink(missing_ok=True)
+
+    def offer(self, far: str, near: Path) -> None:
+        """Forward a remote socket, open to the account's group, to a local one. Raises CommandFailed."""
+        way = ("-R", f"{_escaped(far)}:{_escaped(str(near))}")
+        self._control("cancel", *way, check=False)  # one that is there already would not be made again
+        self.shell('rm -f "$1"', far)
+        self._control("forward", *way)
+        self.shell('chmod 660 "$1"', far)
+
+    def reach_libvirt(self) -> None:
+        """Forward self.libvirt to the remote libvirtd. Raises HostLacks."""
+        self.reach(self.libvirt, self.libvirt_socket())
+
+    def libvirt_socket(self) -> str:
+        """The path of the remote libvirtd's socket. Raises HostLacks."""
+        if self.at.socket:
+            paths = [self.at.socket]
+            script = FIND_SOCKET
+        elif self.at.kind == "system":
+            paths = [str(RUN / name) for name in SOCKETS]
+            script = FIND_SOCKET
+        else:
+            paths = [f"libvirt/{name}" for name in SOCKETS]
+            script = IN_SESSION + FIND_SOCKET
+        found = self.shell(script, *paths, check=False)
+        if found.ok and found.stdout:
+            return found.stdout
+        raise HostLacks(
+            Text(
+                "libvirt is not running on {host}: the socket {socket} does not exist.",
+                host=self.at.host,
+                socket=" or ".join(paths),
+            ),
+            details=found.stderr.strip(),
+            fix=Text(
+                "on {host}: systemctl start libvirtd   (or virtqemud.socket; for a session daemon: virsh"
+                " --connect qemu:///session list)",
+                host=self.at.host,
+            ),
+            code="libvirt.unreachable",
+        )
+
+    def make_folder(self, there: str, qemu: int) -> int:
+        """Create a remote directory that only the SSH account and QEMU can access. Returns its GID.
+
+        qemu: the GID of libvirt's QEMU, used if the account is root. Raises HostLacks if the directory
+        belongs to another user, or if the account's primary group is shared.
+        """
+        made = self.shell(MAKE_FOLDER, there, str(qemu), check=False)
+        if made.rc == SHARED:
+            raise HostLacks(
+                Text(
+                    "The primary group of the SSH account on {host} is {group}; other users in that group"
+                    " could access the lab's disks.",
+                    host=self.at.host,
+                    group=made.stdout.strip(),
+                ),
+                fix=Text(
+                    "give the account a private primary group on that host: groupadd NAME && usermod -g"
+                    " NAME NAME"
+                ),
+                code="remote.shared_group",
+            )
+        if not made.ok:
+            raise HostLacks(
+                Text("Cannot create the directory {folder} on {host}.", folder=there, host=self.at.host),
+                details=made.describe(),
+                fix=Text(
+                    "check free space and permissions on the remote host: ssh {to_type} ls -ld {there}"
+                    " {folder}",
+                    to_type=self._to_type(),
+                    there=there,
+                    folder=FOLDER,
+                ),
+                code="remote.write_failed",
+            )
+        return int(made.stdout)
+
+    def remove_folder(self, there: str) -> None:
+        """Remove a remote directory recursively. Raises CommandFailed."""
+        self.shell('rm -rf -- "$1"', there)
+
+    def read(self, file: str, most: int) -> str:
+        """The last `most` bytes of a remote file; empty if it cannot be read."""
+        with contextlib.suppress(CommandFailed, TimedOut):
+            return self.shell('tail -c "$1" -- "$2"', str(most), file).stdout
+        return ""
+
+    def resources(self) -> tuple[str, int]:
+        """That host's /proc/meminfo, and how many processors it has. Raises CommandFailed, TimedOut."""
+        output = self.shell("nproc && cat /proc/meminfo").stdout
+        processors, _, meminfo = output.partition("\n")
+        return meminfo, int(processors)
+
+    def append(self, file: str, text: str) -> None:
+        """Add a text to a file there. Raises CommandFailed, TimedOut."""
+        self.shell('printf %s "$1" >>"$2"', text, file)
+
+    def _control(self, command: str, *words: str, check: bool = True) -> Result:
+        return run(
+            ["ssh", *self._words, "-O", command, *words, self.at.destination], timeout=30, check=check
+        )  # fmt: skip
+
+
+@contextlib.contextmanager
+def temporary_connection(uri: str) -> Iterator[SshConnection]:
+    """A temporary SSH connection with the remote libvirtd forwarded. Raises HostLacks."""
+    there = SshConnection(uri, Path(tempfile.mkdtemp(prefix="labctl-ssh-")))
+    try:
+        there.open(lasting=False)
+        there.reach_libvirt()
+        yield there
+    finally:
+        with contextlib.suppress(LabError):
+            there.close()
+
+
+def _escaped(path: str) -> str:
+    """A path in a forwarding, whose parts colons separate."""
+    return path.replace("\\", "\\\\").replace(":", "\\:")

@@ -1,0 +1,173 @@
+"""Runs the test VM (labctl.host.trial_guest) in a libvirtd outside the lab.
+
+Only such a test shows whether that libvirtd's QEMU account can open /dev/kvm and read the lab's files.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import secrets
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+from xml.etree import ElementTree as ET
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError, TimedOut
+from labctl.base.paths import vm_images
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.host.libvirt_binding import binding
+from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial, timed_out
+from labctl.nodes.engine.libvirt_host import Account, confine, forget_log
+from labctl.nodes.engine.ssh import FOLDER, SshConnection
+
+BRING_SECONDS = 600.0
+SERIAL_BYTES = 65536
+# What a killed labctl has left on another host.
+SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60 -exec rm -rf {} +'
+
+
+@dataclass(frozen=True)
+class GuestFiles:
+    """The files of a test VM, as paths for a QEMU that runs as `account`.
+
+    said: returns the VM's serial output.
+    """
+
+    kernel: str
+    initramfs: str
+    serial: str
+    account: Account
+    said: Callable[[], str]
+
+
+PrepareGuest = Callable[[Bootable, Account], AbstractContextManager[GuestFiles]]
+
+
+@contextlib.contextmanager
+def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
+    """Prepare the test VM's files for a libvirtd on this host."""
+    for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
+        if folder.is_relative_to(vm_images()):
+            folder.chmod(0o755)
+    with tempfile.TemporaryDirectory(prefix=".trial-", dir=vm_images(), ignore_cleanup_errors=True) as made:
+        serial = Path(made, "serial")
+        serial.touch(mode=0o600)
+        os.chown(made, 0, account.gid)
+        Path(made).chmod(0o710)
+        os.chown(serial, account.uid, account.gid)
+        said = partial(serial.read_text, errors="replace")
+        yield GuestFiles(str(image.kernel), str(image.initramfs), str(serial), account, said)
+
+
+@contextlib.contextmanager
+def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[GuestFiles]:
+    """Prepare the test VM's files for a libvirtd on a remote host."""
+    folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
+    try:
+        gid = ssh.make_folder(folder, account.gid)
+        ssh.shell(SWEEP, str(FOLDER), check=False)
+        ssh.send([image.kernel, image.initramfs], folder, timeout=BRING_SECONDS)
+        ssh.shell('cd -- "$1" && : >serial && chmod 660 -- *', folder)
+        kernel, initramfs, serial = (
+            f"{folder}/{name}" for name in (image.kernel.name, image.initramfs.name, "serial")
+        )
+        said = partial(ssh.read, serial, SERIAL_BYTES)
+        yield GuestFiles(kernel, initramfs, serial, replace(account, gid=gid), said)
+    finally:
+        with contextlib.suppress(LabError):
+            ssh.remove_folder(folder)
+
+
+def cache_file(uri: str) -> Path:
+    """The cache file of test results for this libvirt URI."""
+    name = hashlib.sha256(uri.encode()).hexdigest()[:8]
+    return vm_images() / f"acceleration-{name}.json"
+
+
+class LibvirtRunner:
+    """A labctl.host.acceleration.Runner that starts the test VM through libvirt."""
+
+    unusable = ""  # only the trial tells
+
+    def __init__(self, connection: Any, account: Account, prepare_guest: PrepareGuest) -> None:
+        self._name = f"labctl-trial-{secrets.token_hex(4)}"
+        self._connection = connection
+        self._account = account
+        self._prepare_guest = prepare_guest
+
+    @property
+    def version(self) -> str:
+        """The part of the cache key that identifies the hypervisor."""
+        return f"{self._connection.getVersion()} {self._connection.getLibVersion()} {self._account.uid}"
+
+    def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
+        """Start the guest and wait for its marker, at most limit seconds."""
+        with self._prepare_guest(image, self._account) as guest_files:
+            return self._attempt(kind, guest_files, limit)
+
+    def _attempt(self, kind: Kind, guest_files: GuestFiles, limit: float) -> Trial:
+        api = binding()
+        guest: Any = None
+        start = time.monotonic()
+
+        def told() -> str:
+            if MARKER in guest_files.said():
+                return "began"
+            try:
+                return "" if guest.isActive() else "ended"
+            except api.libvirtError as error:
+                if error.get_error_code() != api.VIR_ERR_NO_DOMAIN:
+                    raise
+                return "ended"  # a domain that was never defined is forgotten with its guest
+
+        try:
+            # It goes with our connection, so a killed labctl leaves none.
+            guest = self._connection.createXML(
+                self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
+            )
+            deadline = Deadline.fixed(limit)
+            if wait_until(Text("the test VM to boot"), told, timeout=deadline, every=0.05) == "began":
+                return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
+        except api.libvirtError as error:
+            return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
+        except TimedOut:
+            return timed_out(guest_files.said(), limit)
+        finally:
+            if guest is not None:
+                with contextlib.suppress(api.libvirtError):  # it ended by itself
+                    guest.destroy()
+            forget_log(self._name)
+        return Trial(None, Text("the test VM exited unexpectedly"))
+
+    def _document(self, kind: Kind, guest_files: GuestFiles) -> str:
+        domain = ET.Element("domain", type="kvm" if kind == "kvm" else "qemu")
+        ET.SubElement(domain, "name").text = self._name
+        ET.SubElement(domain, "memory", unit="MiB").text = str(MEMORY_MIB)
+        system = ET.SubElement(domain, "os")
+        ET.SubElement(system, "type", arch="x86_64", machine="pc").text = "hvm"
+        for tag, value in (
+            ("kernel", guest_files.kernel),
+            ("initrd", guest_files.initramfs),
+            ("cmdline", CMDLINE),
+        ):
+            ET.SubElement(system, tag).text = value
+        ET.SubElement(domain, "cpu", mode="host-passthrough" if kind == "kvm" else "maximum")
+        for event in ("on_poweroff", "on_reboot", "on_crash"):
+            ET.SubElement(domain, event).text = "destroy"
+        devices = ET.SubElement(domain, "devices")
+        port = ET.SubElement(devices, "serial", type="file")
+        # Without append libvirt makes a new file, for itself alone.
+        ET.SubElement(port, "source", path=guest_files.serial, append="on")
+        ET.SubElement(devices, "controller", type="usb", model="none")
+        ET.SubElement(devices, "memballoon", model="none")
+        confine(domain, guest_files.account)
+        return ET.tostring(domain, encoding="unicode")

@@ -1,0 +1,314 @@
+"""A node's facts, parsed from the JSON document that labctl.guest.scripts.probe prints.
+
+A tool that is missing or a daemon that does not answer leaves its facts empty or None, and its
+reason in `silent`; nothing here raises for it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeAlias
+
+from labctl.nodes.facts.disks import DiskFacts, parse_disks
+from labctl.pacemaker.cib.clones import Clone, parse_clones
+from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
+from labctl.pacemaker.corosync_status import Corosync, parse_corosync
+from labctl.pacemaker.idle import controller_state, is_busy_state
+from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
+from labctl.pacemaker.scheduler.scores import Scores, parse_scores
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
+
+FORMAT = 1
+TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow
+# What says something by its exit code, and a tool that a node can do without.
+MAY_FAIL = frozenset({"boot", "filter"})
+
+
+@dataclass(frozen=True)
+class Unit:
+    """A systemd unit; enabled is systemd's word ("enabled", "disabled", "static", ""); age in seconds.
+
+    sub: what systemd adds to `active`: "auto-restart" for one that fails again and again.
+    """
+
+    name: str
+    active: str
+    enabled: str
+    age: float = 0.0
+    sub: str = ""
+
+
+@dataclass(frozen=True)
+class Nic:
+    """A network interface: its IPv4 addresses as "192.0.2.1/24"."""
+
+    name: str
+    up: bool
+    addresses: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class TimeSource:
+    """A line of `chronyc sources`: state "*" is the selected one; reach is the octal register as a number."""
+
+    address: str
+    state: str
+    reach: int
+
+
+@dataclass(frozen=True)
+class ProbeFailure:
+    """Why there are no facts of a node. state: its machine's ("off", "missing", "frozen", "on") or ""."""
+
+    node: str
+    state: str
+    reason: str
+
+
+@dataclass(frozen=True)
+class NodeFacts:
+    """What the probe found in one node.
+
+    clock: (least, most) seconds that the node's clock is ahead of labctl's; set by gather.
+    units: by the name that was asked for, only those that are loaded.
+    jobs: units that systemd is still starting or stopping (systemctl(1), list-jobs).
+    names: name → its IPv4 addresses.  reach: address → whether it answered an echo.
+    disk_free: bytes of the root file system.  full: mount points of others without room.
+    blocks: name → size in bytes; only from gather(hardware=False).
+    mounts: mount point → (type, source).  power: node → what its BMC said ("on", "off") when
+    this node asked it, or the reason why there is no answer, after "no answer: ".
+    outside: whether a name server outside answered, None when nobody asked.
+    controller: the state of pacemaker-controld, "S_IDLE" only on a DC with nothing to do.
+    cib: digest of the cluster's configuration without its status, "" when there is none.
+    whole_cib: its XML with the status; only from a probe of the resources.
+    stratum: chronyd's own, None when it does not answer.
+    pcs_hosts: None when there is no such file.  silent: tool → why it said nothing.
+    pcsd: host name → "" when its pcsd let this node in by its token, else what happened: "token" when it
+    refused that, "address" when nothing answers there, or the reason.
+    qnetd: address → "" when the corosync-qnetd there answered this node, else the reason.
+    at_boot: the units that systemd starts by itself.  filters: whether the node has packet filter rules.
+    conf: corosync.conf, "" without one.  boot: of `systemctl is-system-running`.
+    hosts: lowercase name → address, from /etc/hosts.  connections: the CIB's remote and guest nodes.
+    answers: the lines that the request's own question gave (gather.request).
+    scores: resource → host name → the scheduler's.  journal: lines about events; both only where asked for.
+    """
+
+    hostname: str
+    uptime: float
+    clock: tuple[float, float] = (0.0, 0.0)
+    units: Mapping[str, Unit] = field(default_factory=dict)
+    failed_units: tuple[str, ...] = ()
+    jobs: tuple[str, ...] = ()
+    nics: Mapping[str, Nic] = field(default_factory=dict)
+    gateway: str = ""
+    names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    reach: Mapping[str, bool] = field(default_factory=dict)
+    outside: bool | None = None
+    disk_free: int = 0
+    full: tuple[str, ...] = ()
+    blocks: Mapping[str, int] = field(default_factory=dict)
+    mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    stratum: int | None = None
+    sources: tuple[TimeSource, ...] = ()
+    corosync_conf: bool = False
+    corosync: Corosync | None = None
+    cluster: ClusterView | None = None
+    controller: str = ""
+    fencing: FenceSetup | None = None
+    cib: str = ""
+    whole_cib: str = ""
+    pcs_hosts: tuple[str, ...] | None = None
+    disks: Mapping[str, DiskFacts] = field(default_factory=dict)
+    power: Mapping[str, str] = field(default_factory=dict)
+    silent: Mapping[str, str] = field(default_factory=dict)
+    configuration: ClusterPolicy | None = None
+    clones: tuple[Clone, ...] = ()
+    pcsd: Mapping[str, str] = field(default_factory=dict)
+    qnetd: Mapping[str, str] = field(default_factory=dict)
+    at_boot: frozenset[str] = frozenset()
+    filters: bool = False
+    conf: str = ""
+    boot: str = ""
+    answers: tuple[str, ...] = ()
+    scores: Scores = field(default_factory=dict)
+    journal: tuple[str, ...] = ()
+    hosts: Mapping[str, str] = field(default_factory=dict)
+    connections: tuple[RemoteConnection, ...] = ()
+
+    @property
+    def membership(self) -> Membership:
+        addresses = tuple(one.partition("/")[0] for nic in self.nics.values() for one in nic.addresses)
+        own = tuple(address for address in addresses if not address.startswith("127."))
+        return Membership(self.conf, self.hosts, own, self.corosync, self.cluster, self.connections)
+
+    def unit(self, *names: str) -> Unit | None:
+        """The first of these units that the node has: families name some differently."""
+        return next((self.units[name] for name in names if name in self.units), None)
+
+    def is_starting(self, unit: str) -> bool:
+        """Whether systemd is about to start it, or at it; one that it starts again after a failure is not."""
+        known = self.units.get(unit)
+        if known is None or known.active == "active":
+            return False
+        if f"{unit}.service" in self.jobs:
+            return True
+        return known.active == "activating" and known.sub != "auto-restart"
+
+
+Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
+
+
+def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0, 0.0)) -> NodeFacts:
+    """Facts from the probe's document.
+
+    Raises ValueError for a document of another format, KeyError or TypeError for one that is
+    not the probe's at all; labctl.probe.gather turns these into a ProbeFailure.
+    """
+    if document["format"] != FORMAT:
+        raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
+    commands: Mapping[str, Mapping[str, Any]] = document["commands"]
+    out = {name: str(answer["out"]) if answer["rc"] is not None else "" for name, answer in commands.items()}
+    good = {name: text if commands[name]["rc"] == 0 else "" for name, text in out.items()}
+    whole_cib = good["cib"] if good.get("cib", "").startswith("<cib") else ""
+    if whole_cib:
+        good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
+    routes = [route for route in _documents(good.get("routes", "")) if route.get("dst") == "default"]
+    controller, cluster = controller_state(good.get("controller", "")), parse_crm_mon(good.get("crm_mon", ""))
+    if cluster is not None:
+        cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
+    corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
+    return NodeFacts(
+        hostname=str(document["hostname"]),
+        uptime=float(document["uptime"]),
+        clock=clock,
+        units=_units(out.get("units", ""), float(document["monotonic"])),
+        failed_units=tuple(_failed(out.get("failed", ""))),
+        jobs=tuple(row[1] for row in map(str.split, out.get("jobs", "").splitlines()) if len(row) > 2),
+        nics={nic.name: nic for nic in map(_nic, _documents(good.get("addresses", "")))},
+        gateway=str(routes[0].get("gateway", "")) if routes else "",
+        names={name: tuple(addresses) for name, addresses in document["names"].items()},
+        reach=dict(document["reach"]),
+        outside=document["outside"],
+        disk_free=int(document["root"]["free"]),
+        full=tuple(document.get("full", ())),
+        blocks=_blocks(good.get("blocks", "")),
+        mounts={point: (kind, source) for point, kind, source in document["mounts"]},
+        stratum=_stratum(good.get("tracking", "")),
+        sources=_sources(good.get("sources", "")),
+        corosync_conf=bool(document["corosync_conf"]),
+        corosync=corosync,
+        cluster=cluster,
+        controller=controller,
+        fencing=parse_cib(good.get("cib", "")),
+        cib=hashlib.sha256(good["cib"].encode()).hexdigest()[:16] if good.get("cib") else "",
+        pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
+        disks=parse_disks(
+            document.get("disks", ()),
+            {name[5:]: _unread(answer) for name, answer in commands.items() if name.startswith("read:")},
+        ),
+        power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
+        silent={
+            name: str(answer["err"]).strip() or f"exit code {answer['rc']}"
+            for name, answer in commands.items()
+            if answer["rc"] != 0 and name not in MAY_FAIL
+        },
+        whole_cib=whole_cib,
+        configuration=parse_configuration(good.get("cib", "")),
+        pcsd=dict(document.get("pcsd", {})),
+        qnetd=dict(document.get("qnetd", {})),
+        at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
+        filters=any("drop" in line or "reject" in line for line in _rows(good, "filter")),
+        conf=str(document.get("conf", "")),
+        boot=out.get("boot", "").strip(),
+        answers=tuple(_rows(out, "question")),
+        scores=parse_scores(good.get("scores", "")),
+        journal=tuple(_rows(good, "journal")),
+        clones=parse_clones(good.get("cib", "")),
+        hosts=parse_hosts(str(document.get("hosts", ""))),
+        connections=parse_connections(good.get("cib", "")),
+    )
+
+
+def _rows(outputs: Mapping[str, str], name: str) -> list[str]:
+    return [line for line in outputs.get(name, "").splitlines() if line.strip()]
+
+
+def _units(text: str, now: float) -> dict[str, Unit]:
+    """Blocks of `systemctl show`; an alias such as sshd shows the unit it stands for."""
+    units = {}
+    for block in text.split("\n\n"):
+        values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
+        if values.get("LoadState") not in {"loaded", "masked"}:
+            continue
+        since = int(values.get("ActiveEnterTimestampMonotonic") or 0) / 1e6
+        name = values["Id"].removesuffix(".service")
+        enabled = values.get("UnitFileState", "")
+        age = max(0.0, now - since) if since else 0.0
+        units[name] = Unit(name, values.get("ActiveState", ""), enabled, age, values.get("SubState", ""))
+    return units
+
+
+def _nic(item: Mapping[str, Any]) -> Nic:
+    addresses = [
+        f"{address['local']}/{address['prefixlen']}"
+        for address in item.get("addr_info", ())
+        if address.get("family") == "inet"
+    ]
+    return Nic(str(item.get("ifname", "")), "UP" in item.get("flags", ()), tuple(addresses))
+
+
+def _blocks(text: str) -> dict[str, int]:
+    try:
+        devices = json.loads(text)["blockdevices"]
+        # lsblk of util-linux before 2.33 writes numbers as strings.
+        return {str(device["name"]): int(device["size"] or 0) for device in devices}
+    except (ValueError, KeyError, TypeError):
+        return {}
+
+
+def _stratum(text: str) -> int | None:
+    """The third value of a line of commas: reference, its name, stratum, …"""
+    values = text.strip().split(",")
+    return int(values[2]) if len(values) >= 14 and values[2].isdecimal() else None
+
+
+def _sources(text: str) -> tuple[TimeSource, ...]:
+    """Lines of commas: mode, state, address, stratum, poll, reach (octal), …"""
+    rows = [line.split(",") for line in text.splitlines()]
+    rows = [row for row in rows if len(row) >= 6 and row[3].isdecimal() and row[5].isdecimal()]
+    return tuple(TimeSource(row[2], row[1], int(row[5], 8)) for row in rows)
+
+
+def _failed(text: str) -> Iterator[str]:
+    """systemctl(1), list-units, without scopes: a session that ends while it is made leaves a failed one."""
+    for line in text.splitlines():
+        if (words := line.split()) and not words[0].endswith(".scope"):
+            yield words[0]
+
+
+def _power(done: Mapping[str, Any]) -> str:
+    answer = str(done["out"]).strip().lower()
+    if done["rc"] == 0 and answer.startswith("chassis power is "):
+        return answer.rpartition(" ")[2]
+    reason = str(done["err"]).strip().splitlines()
+    return f"no answer: {reason[-1] if reason else 'exit code ' + str(done['rc'])}"
+
+
+def _unread(answer: Mapping[str, Any]) -> str:
+    """Why dd(1) could not read a block, "" when it could."""
+    if answer["rc"] == 0:
+        return ""
+    reason = str(answer["err"]).strip().splitlines()
+    return reason[0] if reason else f"exit code {answer['rc']}"
+
+
+def _documents(text: str) -> list[Mapping[str, Any]]:
+    """The objects of a JSON array; none when it is not one."""
+    try:
+        found = json.loads(text) if text else []
+    except ValueError:
+        return []
+    return [item for item in found if isinstance(item, dict)] if isinstance(found, list) else []

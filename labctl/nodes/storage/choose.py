@@ -1,0 +1,122 @@
+"""Chooses a lab's storage driver from the request and the host's capabilities, with a reason."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from pathlib import Path
+
+from labctl.base.errors import HostLacks, LabError, UsageError
+from labctl.base.run import run
+from labctl.base.text import Joined, Text
+from labctl.host.needs import Finding
+from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
+from labctl.nodes.storage.lio_host import Lack
+
+
+def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
+    """The driver to take. Pure.
+
+    wanted: auto, lio, userspace or none.  lio, userspace: why that driver cannot run, "" when it can.
+    Raises HostLacks for a driver that was asked for by name and cannot run.
+    """
+    lacks = {LIO: lio, USERSPACE: userspace}
+    if wanted == NONE:
+        return DriverChoice(NONE, ASKED_FOR)
+    if wanted in lacks:
+        if lacks[wanted]:
+            raise HostLacks(
+                Text(
+                    "The storage driver {driver} cannot run on this host: {lack}.",
+                    driver=wanted,
+                    lack=lacks[wanted],
+                ),
+                fix=_other_driver(wanted, userspace if wanted == LIO else lio),
+                code="storage.driver_unavailable",
+            )
+        return DriverChoice(wanted, ASKED_FOR)
+    if not userspace:
+        return DriverChoice(
+            USERSPACE, Text("the default driver, which needs no iSCSI support in the host kernel")
+        )
+    if not lio:
+        return DriverChoice(LIO, Text("the userspace driver is not available: {lack}", lack=userspace))
+    return DriverChoice(
+        NONE,
+        Text(
+            "neither storage driver can run on this host (lio: {lack}; userspace: {other})",
+            lack=lio,
+            other=userspace,
+        ),
+    )
+
+
+def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
+    """The driver of a lab of virtual machines.
+
+    containers_lack: why the containers among the nodes, if there are any, cannot reach disks.
+    Raises UsageError for one that machines do not need, HostLacks for one that the containers cannot have.
+    """
+    if wanted == NONE:
+        return DriverChoice(NONE, ASKED_FOR)
+    if wanted == USERSPACE:
+        raise UsageError(
+            Text(
+                "The userspace storage driver is only for containers; virtual machines use their own"
+                " kernel's iSCSI support."
+            ),
+            fix="labctl up --mode vm --storage lio",
+            code="storage.driver_unsupported",
+        )
+    if containers_lack and wanted == LIO:
+        raise HostLacks(
+            Text(
+                "The container nodes of this lab cannot access the shared disks: {lack}.",
+                lack=containers_lack,
+            ),
+            fix="labctl up --storage none",
+            code="storage.driver_unavailable",
+        )
+    if containers_lack:
+        return DriverChoice(
+            NONE, Text("the container nodes cannot access shared disks: {lack}", lack=containers_lack)
+        )
+    return DriverChoice(LIO, Text("virtual machines use their own kernel's iSCSI target and initiator"))
+
+
+def _other_driver(wanted: str, other: str) -> str:
+    if not other:
+        return f"labctl up --storage {USERSPACE if wanted == LIO else LIO}"
+    return "labctl up --storage none"
+
+
+def finding(lacks: Sequence[Lack]) -> Finding:
+    """What `labctl doctor` says about the kernel's own iSCSI: only a note, since the lab works without it.
+
+    lacks: of lio_host.lacks().
+    """
+    if not lacks:
+        return Finding("lio", True, Text("the optional storage driver lio is available"), required=False)
+    return Finding(
+        "lio",
+        None,
+        Text(
+            "the optional storage driver lio is not available: {lack}",
+            lack=Joined("; ", [lack.what for lack in lacks]),
+        ),
+        fix=lacks[0].fix,
+        required=False,
+    )
+
+
+def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
+    """Why the user-space driver cannot run on this host; "" when it can."""
+    for device, module in (("fuse", "fuse"), ("loop-control", "loop")):
+        if not (dev / device).exists():
+            with contextlib.suppress(LabError):  # a module may be there, not loaded yet
+                run(["modprobe", module], timeout=20, check=False)
+            if not (dev / device).exists():
+                return Text(
+                    "{device} does not exist (run modprobe {module})", device=dev / device, module=module
+                )
+    return ""

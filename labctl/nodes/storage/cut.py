@@ -1,0 +1,93 @@
+"""Disconnects a powered-off node from the shared disks. Runs in the lab's daemon.
+
+A killed initiator leaves commands in flight: in the network, in the target's socket, in its queue.
+Fencing may report success only when none of them can reach a disk any more.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+from pathlib import Path
+
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.host import processes
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.storage.base import PROGRAM, TARGET
+
+log = logging.getLogger(__name__)
+
+CUT_SECONDS = 15.0  # s; labctl-target itself gives up after 3 for each address
+
+
+def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
+    """Wait until no iSCSI target of the lab has a connection from these addresses; close what is left.
+
+    Every tgtd of the lab is queried, in its own namespaces: the lab's own target and those that
+    learners run on nodes.  Raises ActionFailed when a target does not confirm it.
+    """
+    servers = targets(proc)
+    if not servers or not addresses:
+        return
+    with ThreadPool(len(servers)) as pool:
+        problems = [problem for problem in pool.map(lambda pid: _ask(pid, addresses), servers) if problem]
+    if problems:
+        raise _unconfirmed(addresses, "\n".join(problems))
+
+
+def cut_by_machine(engine: Engine, addresses: Sequence[str]) -> None:
+    """Like cut(), for a lab whose iSCSI target is a virtual machine.
+
+    Raises ActionFailed when a target that is on does not confirm it.
+    """
+    if not addresses or not engine.is_on(TARGET):
+        return
+    done = engine.node(TARGET).run([PROGRAM, "cut", *addresses], timeout=CUT_SECONDS, check=False)
+    if not done.ok:
+        raise _unconfirmed(addresses, done.describe())
+
+
+def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
+    return ActionFailed(
+        Text(
+            "The iSCSI target did not confirm that {address} is disconnected from the shared disks.",
+            address=addresses[0],
+        ),
+        details=details,
+        code="storage.disconnect_unconfirmed",
+    )
+
+
+def targets(proc: Path = Path("/proc")) -> list[int]:
+    """Process ids of the lab's tgtd's, in this PID namespace; one each, without their helpers."""
+    return sorted(int(process.name) for process in processes.named("tgtd", proc) if not _frozen(process))
+
+
+def _frozen(process: Path) -> bool:
+    """A target on a frozen node cannot answer, and cannot write either; its node is fenced separately."""
+    try:
+        group = (process / "cgroup").read_text().rpartition("::")[2].strip().lstrip("/")
+        folder = Path("/sys/fs/cgroup", group)
+        return any(
+            "frozen 1" in (above / "cgroup.events").read_text()
+            for above in (folder, *folder.parents)
+            if (above / "cgroup.events").exists()
+        )
+    except OSError:  # it has ended meanwhile, and has no access to give
+        return True
+
+
+def _ask(pid: int, addresses: Sequence[str]) -> str:
+    """Ask one target to disconnect the addresses. Returns the error; empty if it confirms."""
+    enter = ["nsenter", "--target", str(pid), "--mount", "--net", "--uts", "--ipc", "--pid", "--"]
+    try:
+        done = run([*enter, PROGRAM, "cut", *addresses], timeout=CUT_SECONDS, check=False)
+    except LabError as error:
+        return error.message
+    if done.ok or not Path(f"/proc/{pid}").exists():
+        return ""  # a target that ended has no access to give
+    log.info("cut of %s at %d: %s", ", ".join(addresses), pid, done.describe())
+    return (done.stderr or done.stdout).strip() or f"exit code {done.rc}"

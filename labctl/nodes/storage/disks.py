@@ -1,0 +1,144 @@
+"""The files behind the target's disks, and the target's configuration, on the host."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from labctl.base import files
+from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.text import Joined, Text
+from labctl.nodes.storage import saveconfig
+from labctl.nodes.storage.base import CONFIG_NAME
+
+if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
+    from labctl.labfile.model import Lab
+
+
+def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:
+    """Whether the configuration is what the model says. Raises ActionFailed for a damaged disk.
+
+    on_host: the disks are files in the lab's directory (Driver.disks_on_host), here and below.
+    """
+    known = _configuration(paths)
+    _check(lab, paths, known, on_host=on_host)
+    return known == saveconfig.document(lab)
+
+
+def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
+    """Make the sparse files that are missing and write the configuration.
+
+    A file that was there before and is gone, or shorter, is not made again: its data would be
+    lost silently.  Raises ActionFailed for such a one, HostLacks when the disk is full.
+    """
+    images = _images(lab, paths) if on_host else {}
+    _check(lab, paths, _configuration(paths), on_host=on_host)
+    try:
+        for folder in (paths.disks, paths.target):
+            folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        for path, size in images.items():
+            if not path.exists():
+                with files.replacing(path, mode=0o600) as image:  # a short one would count as damaged
+                    image.truncate(size)
+        text = json.dumps(saveconfig.document(lab), indent=2) + "\n"
+        files.write(paths.target / CONFIG_NAME, text, mode=0o600)
+    except OSError as error:
+        raise HostLacks(
+            Text("Cannot create the backing files of the shared disks."),
+            details=str(error),
+            fix=Text("free up disk space, then run labctl up"),
+            code="host.disk_full",
+        ) from None
+
+
+@contextlib.contextmanager
+def changing(lab: Lab, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
+    """prepare(); the caller then brings the running target to it.
+
+    If that fails, the configuration is the former one again: what the target has not taken must not
+    count as current, or the next `up` would leave it at that.
+    """
+    path = paths.target / CONFIG_NAME
+    before = path.read_text(errors="replace") if path.exists() else ""
+    prepare(lab, paths, on_host=on_host)
+    try:
+        yield
+    except BaseException:  # Ctrl-C, too
+        with contextlib.suppress(OSError):
+            files.write(path, before, mode=0o600)
+        raise
+
+
+def leaving(lab: Lab, paths: LabPaths) -> list[str]:
+    """The names of exported disks that the lab file no longer has. Their backing files are kept."""
+    wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
+    had = (_configuration(paths) or {}).get("storage_objects", ())
+    return [entry["name"] for entry in had if entry["name"] not in wanted]
+
+
+def _images(lab: Lab, paths: LabPaths) -> dict[Path, int]:
+    """Host path of every disk's file → its size in bytes."""
+    return {
+        paths.disks / Path(entry["dev"]).name: int(entry["size"])
+        for entry in saveconfig.document(lab)["storage_objects"]
+    }
+
+
+def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
+    """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
+
+    Of disks in the target's own machine only the size can be checked from here.
+    """
+    before = {
+        paths.disks / Path(entry["dev"]).name: int(entry["size"])
+        for entry in (known or {}).get("storage_objects", ())
+    }
+    problems = []
+    for path, size in _images(lab, paths).items():
+        had = before.get(path)
+        if on_host and had is not None and not path.exists():
+            problems.append(Text("{path} is missing", path=path))
+        elif on_host and path.exists() and path.stat().st_size < size:
+            found = path.stat().st_size
+            problems.append(
+                Text(
+                    "{path} has {found} bytes instead of {size}: the file was truncated, or the disk size"
+                    " was increased in the lab file",
+                    path=path,
+                    found=found,
+                    size=size,
+                )
+            )
+        elif had is not None and had != size:
+            shown = path if on_host else path.name
+            problems.append(
+                Text(
+                    "{path} was created with {had} bytes, but the lab file now specifies {size}",
+                    path=shown,
+                    had=had,
+                    size=size,
+                )
+            )
+    if problems:
+        raise ActionFailed(
+            Text("The iSCSI target cannot provide {count} of the shared disks.", count=len(problems)),
+            details=Joined("\n", problems),
+            fix=Text(
+                "labctl snapshot restore NAME --lab {lab}, or start from scratch: labctl down --lab {lab} &&"
+                " labctl up --lab {lab}",
+                lab=lab.name,
+            ),
+            code="storage.disk_damaged",
+        )
+
+
+def _configuration(paths: LabPaths) -> dict[str, Any] | None:
+    try:
+        found = json.loads((paths.target / CONFIG_NAME).read_text())
+    except (OSError, ValueError):
+        return None
+    return found if isinstance(found, dict) else None

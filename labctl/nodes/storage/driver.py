@@ -1,0 +1,189 @@
+"""The interface of a storage driver, which exports the lab's disks and logs the nodes in.
+
+The drivers are next to this one: `lio`, `userspace`, `machines`, `mixed` (docs/adr/0010-storage-drivers.md).
+"""
+
+from __future__ import annotations
+
+import json
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.guest import scripts
+from labctl.guest.initiator.records import record_path, record_text
+from labctl.labfile.family import load_family
+from labctl.nodes.engine.base import Appliance, Engine, File, Node
+from labctl.nodes.facts import TargetFacts
+from labctl.nodes.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
+
+if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
+    from labctl.labfile.model import Lab, NodeSpec
+
+SESSIONS = "/run/labctl-iscsi/sessions"
+LOGIN_SECONDS = 60.0
+SESSION_EXISTS, NO_OBJECTS = 15, 21  # iscsiadm(8)
+
+
+class Driver(ABC):
+    """Serves the disks from the target's machine, and logs the nodes in.
+
+    What is here fits drivers whose nodes log in by themselves, with programs that are called iscsiadm.
+    disks_on_host: the disks are files in the lab's directory; else the target's machine makes its own.
+    """
+
+    name: str
+    disks_on_host = True
+
+    def prepare(self, lab: Lab, paths: LabPaths) -> None:  # noqa: B027 (often nothing)
+        """Make the host ready for the target. Can be repeated. Raises HostLacks, ActionFailed."""
+
+    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
+        """The target's machine: PROGRAM serves what CONFIG says, from the files of paths.disks."""
+        domain = lab.nodes[0].hostname.partition(".")[2]
+        return Appliance(
+            name=TARGET,
+            hostname=f"{TARGET}.{domain}" if domain else TARGET,
+            argv=(PROGRAM, "serve", "--config", CONFIG),
+            network=lab.storage.network,
+            address=str(lab.storage.address),
+            prefix=lab.network(lab.storage.network).subnet.prefixlen,
+            mounts=((str(paths.disks), DISKS_INSIDE), (str(paths.target), CONFIG_INSIDE)),
+        )
+
+    @abstractmethod
+    def appliance_files(self, paths: LabPaths) -> list[File]:
+        """What the target's machine needs beyond the node image and its mounted directories."""
+
+    @abstractmethod
+    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+        """What a node needs before its first boot; login: it is to log in by itself then."""
+
+    @abstractmethod
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
+        """Apply the configuration file to the running target. Raises ActionFailed."""
+
+    def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:  # noqa: B027 (often nothing)
+        """What a node that has just been switched on needs from outside. Raises ActionFailed."""
+
+    @abstractmethod
+    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        """Log a running node in to the lab's target, now and at every boot. Raises ActionFailed."""
+
+    def in_use(self, engine: Engine, lab: Lab, node: NodeSpec) -> list[str]:
+        """Which of the lab's disks a running node has mounted or otherwise holds, a phrase each."""
+        argv = ["python3", "-IS", "-c", scripts.source("disks_in_use.py"), lab.storage.target]
+        return engine.node(node.name).run(argv, timeout=30).stdout.splitlines()
+
+    def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        """End a running node's session with the lab's target. Raises ActionFailed."""
+        argv = ["iscsiadm", *_record(lab), "--logout"]
+        done = engine.node(node.name).run(argv, timeout=LOGIN_SECONDS, check=False)
+        if done.rc not in (0, NO_OBJECTS):
+            what = Text(
+                "{node} could not log out of the iSCSI target {target}.",
+                node=node.name,
+                target=lab.storage.target,
+            )
+            raise _failed(what, node.name, lab, done)
+
+    def show(self, engine: Engine, lab: Lab) -> TargetFacts:
+        """Query the target's state. Errors are reported in the result, not raised."""
+        iqn = lab.storage.target
+        try:
+            answer = engine.node(TARGET).run(["labctl-target", "show", "--json"], timeout=15)
+            found = next(each for each in json.loads(answer.stdout)["targets"] if each["iqn"] == iqn)
+            return TargetFacts(
+                luns={str(lun["name"]): int(lun["size"]) for lun in found["luns"] if lun["online"]},
+                acls=tuple(found["acls"]),
+                chap=bool(found["chap"]),
+                sessions=tuple((each["initiator"], each["address"]) for each in found["sessions"]),
+            )
+        except StopIteration:
+            return TargetFacts(trouble=Text("the iSCSI target {target} is not configured", target=iqn))
+        except (LabError, ValueError, KeyError, TypeError) as error:
+            return TargetFacts(trouble=str(error))
+
+    @abstractmethod
+    def recent_log(self, engine: Engine, node: str) -> str:
+        """The node's latest log lines about its iSCSI session, for an error's details."""
+
+    @abstractmethod
+    def question(self, lab: Lab) -> str:
+        """A shell fragment that prints a node's storage state, which answered() parses."""
+
+    def answered(self, lines: Sequence[str]) -> NodeDisks:
+        """From the lines "storage configured" and "storage disk NAME" that the question printed."""
+        words = [line.split() for line in lines if line.startswith("storage ")]
+        return NodeDisks(
+            configured=["storage", "configured"] in words,
+            disks=frozenset(word[2] for word in words if word[1] == "disk" and len(word) == 3),
+        )
+
+
+def login_unit(lab: Lab) -> str:
+    """The unit that logs a node in at boot."""
+    return load_family(lab.family).units["iscsi_login"]
+
+
+def record_file(lab: Lab) -> str:
+    """Where a node keeps the record of the lab's target."""
+    return record_path(lab.storage.target, _portal(lab), root=load_family(lab.family).paths["iscsi_records"])
+
+
+def login_record(lab: Lab) -> str:
+    """The content of the iSCSI node record: automatic login, with the lab's CHAP credentials."""
+    chap = lab.storage.chap
+    return record_text(
+        lab.storage.target,
+        _portal(lab),
+        startup="automatic",
+        chap=(chap.userid, chap.password) if chap else None,
+    )
+
+
+def log_in(node: Node, lab: Lab, files: Sequence[File]) -> None:
+    """Put the files of a login into a running node and log in, now. Raises ActionFailed."""
+    node.put(files)
+    node.run(["systemctl", "daemon-reload"], timeout=30)
+    done = node.run(["iscsiadm", *_record(lab), "--login"], timeout=LOGIN_SECONDS, check=False)
+    if done.rc in (0, SESSION_EXISTS):  # for one that was there, to see new disks
+        done = node.run(["iscsiadm", *_record(lab), "--rescan"], timeout=LOGIN_SECONDS, check=False)
+    if not done.ok:
+        what = Text(
+            "{node} could not log in to the iSCSI target {target}.", node=node.name, target=lab.storage.target
+        )
+        raise _failed(what, node.name, lab, done)
+
+
+def _failed(what: Text, node: str, lab: Lab, done: Result) -> ActionFailed:
+    return ActionFailed(
+        what,
+        details=done.describe(),
+        fix=Text(
+            "check labctl logs {node} --lab {lab}, then run labctl up --lab {lab}", node=node, lab=lab.name
+        ),
+        code="storage.session_failed",
+    )
+
+
+def journal(node: Node, *units: str) -> str:
+    """The last lines of these units; a node that does not answer gives its reason."""
+    which = [word for unit in units for word in ("-u", unit)]
+    argv = ["journalctl", "--no-pager", "-n", "8", "-o", "cat", *which]
+    try:
+        return node.run(argv, timeout=15).stdout.strip()
+    except LabError as error:
+        return error.message
+
+
+def _portal(lab: Lab) -> str:
+    return f"{lab.storage.address}:{PORT}"
+
+
+def _record(lab: Lab) -> list[str]:
+    return ["-m", "node", "-T", lab.storage.target, "-p", _portal(lab)]

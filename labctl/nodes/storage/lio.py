@@ -1,0 +1,227 @@
+"""The lio driver: the kernel's target and the kernel's initiator, one session per node under its own name.
+
+docs/adr/0010-storage-drivers.md explains it.  Everything here runs on the host; the lab's daemon uses
+lio_access alone.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.text import Joined, Text
+from labctl.base.wait import wait_until
+from labctl.guest import scripts
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import Engine, File
+from labctl.nodes.storage import lio_host, lio_kernel, lio_node, saveconfig
+from labctl.nodes.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
+from labctl.nodes.storage.driver import Driver
+from labctl.nodes.storage.lio_access import SERVING_SECONDS, AccessPlan, DiskAccess
+from labctl.nodes.storage.lio_host import Claim
+from labctl.nodes.storage.lio_session import Account, Initiator
+from labctl.nodes.storage.userspace import Userspace
+
+
+class Lio(Driver):
+    """The driver that uses the host kernel's iSCSI target and initiator."""
+
+    name = LIO
+
+    def prepare(self, lab: Lab, paths: LabPaths) -> None:
+        """Claim the kernel's one target of this name, load the modules, have iscsid run. Can be repeated.
+
+        Before the target's machine starts.  Raises HostLacks, CommandFailed.
+        """
+        found = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
+        if found:
+            raise HostLacks(
+                Text("The storage driver lio cannot run on this host."),
+                details=Joined("\n", [lack.what for lack in found]),
+                fix=found[0].fix,
+                code="storage.driver_unavailable",
+            )
+        lio_host.load_modules()
+        before = _claim(lab.name, paths)
+        document = saveconfig.document(lab)
+        claim = Claim(
+            lab=lab.name,
+            root=str(paths.root),
+            targets=tuple(target["wwn"] for target in document["targets"]),
+            serials=_also(before.serials if before else (), document),
+            port=before.port if before else lio_host.free_port(),
+            started_iscsid=before.started_iscsid if before else not lio_host.iscsid_runs(),
+            made_fabric=before.made_fabric if before else not lio_kernel.has_fabric(),
+            made_folders=before.made_folders if before else Initiator().missing_folders(),
+        )
+        claim.save()
+        lio_host.add_udev_rule(lab.name, lab.storage.target, claim.port)
+        lio_host.start_iscsid()
+        paths.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
+        access_plan(lab, paths, claim.port).save()
+
+    def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
+        program = "#!/usr/bin/python3 -I\n" + scripts.source("lio_target.py")
+        return [File(PROGRAM, program.encode(), mode=0o755)]
+
+    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+        """The user-space front ends, for what learners build: a node cannot reach the kernel's initiator.
+
+        The lab's own disks come from outside; the node only waits for them.
+        """
+        return [*Userspace().node_files(lab, node, login=False), *(lio_node.boot_files() if login else ())]
+
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
+        """Bring the running target to its configuration; nodes that are logged in see new disks."""
+        self.prepare(lab, paths)
+        engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
+        link = _link(lab)
+        for node in lab.members:
+            if engine.is_on(node.name):
+                link.rescan(engine, node.name)
+
+    def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        """Hand the node its devices: /dev is empty after each start."""
+        paths = lab_paths(lab.name)
+        # prepare() runs in parallel with the nodes' start.
+        wait_until(
+            Text("the iSCSI target to accept connections"),
+            lambda: _claim(lab.name, paths),
+            timeout=Deadline(SERVING_SECONDS, engine),
+        )
+        _link(lab).attach(engine, node.name)
+
+    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        engine.node(node.name).put(lio_node.boot_files())
+        _link(lab).attach(engine, node.name)
+
+    def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        _link(lab).detach(engine, node.name)
+
+    def recent_log(self, engine: Engine, node: str) -> str:
+        """The node's sessions as the host sees them; the node itself has no record of them."""
+        del engine
+        ours = [one for one in lio_kernel.sessions() if one.iface.endswith(f".{node}")]
+        return (
+            "\n".join(f"{one.initiator}: {one.state}, {len(one.luns)} disks" for one in ours) or "no session"
+        )
+
+    def question(self, lab: Lab) -> str:
+        """A node counts as configured if it has received its disks since it last booted."""
+        del lab
+        file = lio_node.STATE_FILE
+        return (
+            f"[ -e {file} ] && echo 'storage configured'\n"
+            f'for disk in $(grep -o \'"name": *"sd[a-z]*"\' {file} 2>/dev/null | cut -d\\" -f4); do\n'
+            '  [ -b "/dev/$disk" ] && blockdev --getsize64 "/dev/$disk" >/dev/null 2>&1 '
+            '&& echo "storage disk $disk"\n'
+            "done\n"
+        )
+
+
+def access_plan(lab: Lab, paths: LabPaths, port: int) -> AccessPlan:
+    """The settings for attaching the lab's nodes to its disks. port: of the portal on 127.0.0.1."""
+    chap = lab.storage.chap
+    return AccessPlan(
+        lab=lab.name,
+        conf=str(paths.conf),
+        target=lab.storage.target,
+        portal=f"{lab.storage.address}:{PORT}",
+        port=port,
+        names=tuple(disk.name for disk in lab.storage.disks),
+        initiators={node.name: node.initiator for node in lab.members},
+        chap=Account(chap.userid, chap.password, chap.mutual_userid or "", chap.mutual_password or "")
+        if chap
+        else None,
+    )
+
+
+def cut_all(lab: str, paths: LabPaths) -> None:
+    """Cut off all nodes of a lab, before its processes are ended. Raises ActionFailed if that fails."""
+    found = _plan(paths)
+    if found is None or _claim(lab, paths) is None:
+        return
+    link = DiskAccess(found, Initiator())
+    for node in found.initiators:
+        link.cut(node)
+
+
+def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
+    """Leave nothing of a lab in the kernel and in the host's records. After its processes have ended.
+
+    Needs nothing of the lab to be whole; does nothing, quickly, for a lab with another driver.
+    Raises ActionFailed with what could not be removed.
+    """
+    claim = _claim(lab, paths)
+    if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
+        return  # what is there belongs to a lab of the same name below another directory
+    host = Initiator(sys=sys)
+    problems: list[str] = []
+    for iface in host.ifaces(lab):
+        for session in lio_kernel.sessions(sys):
+            if session.iface == iface:
+                try:
+                    host.end(session)
+                except LabError as error:
+                    problems.append(str(error))
+        host.forget(iface)
+    if claim is not None:
+        for target in claim.targets:
+            problems += lio_kernel.remove_target(target, sys)
+        problems += lio_kernel.remove_stores(claim.serials, sys)
+        if claim.made_fabric and not problems:
+            problems += lio_kernel.remove_fabric(sys)
+    if problems:
+        raise ActionFailed(
+            Text("Some iSCSI objects of lab {lab} could not be removed from the host kernel.", lab=lab),
+            details="\n".join(problems),
+            fix=f"labctl down --lab {lab}",
+            code="storage.cleanup_failed",
+        )
+    lio_host.remove_udev_rule(lab)
+    if claim is not None:
+        _release(claim)
+
+
+def _release(claim: Claim) -> None:
+    for folder in claim.made_folders:
+        with contextlib.suppress(OSError):  # never created, or it holds the host's own records
+            Path(folder).rmdir()
+    claim.drop()
+    if claim.started_iscsid:
+        lio_host.stop_iscsid()
+
+
+def _claim(lab: str, paths: LabPaths) -> Claim | None:
+    mine = (lab, str(paths.root))
+    return next((claim for claim in lio_host.read_claims() if (claim.lab, claim.root) == mine), None)
+
+
+def _plan(paths: LabPaths) -> AccessPlan | None:
+    with contextlib.suppress(ValueError, KeyError, TypeError):
+        return AccessPlan.load(paths.conf)
+    return None
+
+
+def _link(lab: Lab) -> DiskAccess:
+    """The lab's DiskAccess on the host. Raises ActionFailed before prepare()."""
+    paths = lab_paths(lab.name)
+    claim = _claim(lab.name, paths)
+    if claim is None:
+        raise ActionFailed(
+            Text("Lab {lab} has not reserved an iSCSI target in the host kernel.", lab=lab.name),
+            fix=f"labctl up --lab {lab.name}",
+            code="storage.target_missing",
+        )
+    return DiskAccess(access_plan(lab, paths, claim.port), Initiator())
+
+
+def _also(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ...]:
+    """Serials known before, and those of the document: one that goes is removed at the end, too."""
+    stores = document["storage_objects"]
+    assert isinstance(stores, list)  # noqa: S101 (saveconfig.document's own form)
+    return tuple(dict.fromkeys((*known, *(str(store["wwn"]) for store in stores))))

@@ -1,0 +1,140 @@
+"""The lio driver in the lab's daemon: nodes lose their disks before their power, and get them after a start.
+
+Does nothing in a lab with another driver, and nothing before `up` has made the plan.
+"""
+
+from __future__ import annotations
+
+import logging
+import re
+import socket
+import threading
+from pathlib import Path
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.storage import lio_kernel
+from labctl.nodes.storage.lio_access import AccessPlan, DiskAccess, through
+from labctl.nodes.storage.lio_session import iface_name
+
+log = logging.getLogger(__name__)
+
+NETLINK_KOBJECT_UEVENT = 15  # linux/netlink.h
+KERNEL_GROUP = 1  # what the kernel itself sends; udev's own messages have group 2
+ATTACH_SECONDS = 120.0  # a host that starts many nodes answers late
+SETTLE_SECONDS = 0.3  # partitions come one message each
+
+
+class LioKeeper:
+    """Keeps the nodes' sessions in step with their power.
+
+    conf: the lab's directory with the plan.  network: a descriptor of the host's network namespace.
+    """
+
+    def __init__(self, conf: Path, engine: Engine, network: int) -> None:
+        self._conf = conf
+        self._engine = engine
+        self._network = network
+        self._taken_away = False
+
+    def cut(self, node: str) -> None:
+        """Disconnect a node before its power-off. Raises ActionFailed if it might still write."""
+        link = self._link()
+        if link is not None and node in link.plan.initiators:
+            link.cut(node)
+
+    def attach(self, node: str) -> None:
+        """Attach a node's disks after power-on; retry until it succeeds, the node is off, or time runs out.
+
+        Never raises: the node runs, the log has the reason, and `up` tries again.
+        """
+        link = self._link()
+        if link is None or node not in link.plan.initiators or self._taken_away:
+            return
+        last = ""
+
+        def tried() -> bool:
+            nonlocal last
+            try:
+                if self._engine.is_on(node):
+                    link.attach(self._engine, node)
+            except LabError as error:
+                last = str(error)
+                return False
+            return True
+
+        try:
+            wait_until(
+                Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
+                tried,
+                timeout=Deadline(ATTACH_SECONDS, self._engine),
+                every=0.5,
+                last_seen=lambda: last,
+            )
+        except LabError as error:
+            log.warning("%s has no disks: %s", node, error)
+
+    def take_away(self) -> None:
+        """Make the target unreachable, and let no session begin. Raises OSError."""
+        self._taken_away = True
+        if link := self._link():
+            link.suspend()
+
+    def give_back(self) -> None:
+        """Let the nodes that are on have their disks again."""
+        self._taken_away = False
+        if link := self._link():
+            link.resume(self._engine)
+            for node in link.plan.initiators:
+                self.attach(node)
+
+    def watch(self, stop: threading.Event) -> None:
+        """Follow the kernel's events of partitions until stop is set; in a thread of its own."""
+        with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_KOBJECT_UEVENT) as uevents:
+            uevents.bind((0, KERNEL_GROUP))
+            while not stop.is_set():
+                uevents.settimeout(1.0)
+                changed: set[str] = set()
+                try:
+                    while True:
+                        changed.update(session_of(uevents.recv(65536)))
+                        uevents.settimeout(SETTLE_SECONDS)
+                except TimeoutError:
+                    pass
+                except OSError as error:  # ENOBUFS: some were lost
+                    log.info("uevents: %s", error)
+                    changed.update(f"session{one.sid}" for one in lio_kernel.sessions())
+                if changed:
+                    self._refresh(changed)
+
+    def _refresh(self, changed: set[str]) -> None:
+        link = self._link()
+        if link is None:
+            return
+        by_iface = {iface_name(link.plan.lab, node): node for node in link.plan.initiators}
+        for session in lio_kernel.sessions():
+            node = by_iface.get(session.iface)
+            if node is None or f"session{session.sid}" not in changed:
+                continue
+            try:
+                if self._engine.is_on(node):
+                    link.refresh(self._engine, node)
+            except LabError as error:
+                log.info("devices of %s: %s", node, error)
+
+    def _link(self) -> DiskAccess | None:
+        plan = AccessPlan.load(self._conf)
+        return through(plan, self._network) if plan is not None else None
+
+
+def session_of(message: bytes) -> list[str]:
+    """The session that a uevent of a block device belongs to, as a list of none or one.
+
+    >>> session_of(b"add@/devices/platform/host2/session1/target2:0:0/2:0:0:1/block/sdb/sdb1\\0ACTION=add")
+    ['session1']
+    """
+    device = message.partition(b"\0")[0].decode(errors="replace")
+    return re.findall(r"/(session\d+)/.*/block/", device)

@@ -1,0 +1,297 @@
+"""The host requirements of the lio driver, and a lab's reservation of host-wide iSCSI resources.
+
+The target's configfs, the initiator's records and its daemon are one per kernel.  Whoever serves a target
+has a claim in /run, from before the first object is made until the last is gone.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import socket
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base import files, run
+from labctl.base.errors import HostLacks, LabError
+from labctl.base.text import Text
+from labctl.host import packages, processes, udev
+from labctl.labfile.sections import Frozen
+from labctl.nodes.storage import lio_kernel
+from labctl.nodes.storage.lio_session import LOOPBACK
+
+CLAIMS = Path("/run/labctl-lio")
+# iSCSI's and iSNS's. SELinux lets iscsid connect to these, but not to an ephemeral port
+# (policy/modules/contrib/iscsi.te of Fedora's selinux-policy).
+PORTS = (3260, 3205)
+# After 60-persistent-storage.rules has looked at a disk, before LVM (69) and systemd (99) act on what it saw.
+# multipathd(8) would make one device of all nodes' paths to a LUN. It leaves disks alone that have ID_SERIAL
+# but neither ID_WWN nor SCSI_IDENT_… (multipath.conf(5), property). udisks(8) would offer to mount them.
+# nowatch: udev is not to look at a disk each time that a node has closed it.
+RULE = """\
+# labctl: these disks are for the nodes of lab {lab}; this host leaves them alone.
+SUBSYSTEM!="block", GOTO="labctl_end"
+ENV{{ID_PATH}}!="ip-127.0.0.1:{port}-iscsi-{target}-lun-*", GOTO="labctl_end"
+ENV{{ID_FS_TYPE}}="", ENV{{ID_FS_USAGE}}=""
+{cleared}
+ENV{{DM_MULTIPATH_DEVICE_PATH}}="0", ENV{{UDISKS_IGNORE}}="1", ENV{{SYSTEMD_READY}}="0", OPTIONS+="nowatch"
+LABEL="labctl_end"
+"""
+# What `sg_inq --export` (sg3_utils) and scsi_id(8) make of LIO's VPD pages; udev has no pattern for clearing.
+_IDENTITIES = (
+    "ID_WWN", "ID_WWN_WITH_EXTENSION", "ID_WWN_VENDOR_EXTENSION", "SCSI_IDENT_SERIAL",
+    "SCSI_IDENT_LUN_VENDOR", "SCSI_IDENT_LUN_T10", "SCSI_IDENT_LUN_EUI64", "SCSI_IDENT_LUN_NAA_EXT",
+    "SCSI_IDENT_LUN_NAA_LOCAL", "SCSI_IDENT_LUN_NAA_REG", "SCSI_IDENT_LUN_NAA_REGEXT",
+    "SCSI_IDENT_LUN_NAME", "SCSI_IDENT_LUN_UUID", "SCSI_IDENT_LUN_LOGICAL_UNIT_GROUP",
+    "SCSI_IDENT_PORT_RELATIVE", "SCSI_IDENT_PORT_TARGET_PORT_GROUP", "SCSI_IDENT_PORT_NAME",
+    "SCSI_IDENT_TARGET_NAME",
+)  # fmt: skip
+_CLEARED = "\n".join(f'ENV{{{name}}}=""' for name in _IDENTITIES)
+# In the order of loading; each is in /sys/module or built in.
+MODULES = ("configfs", "target_core_mod", "target_core_file", "iscsi_target_mod", "iscsi_tcp")
+SYSTEMD = Path("/run/systemd/system")
+
+
+@dataclass(frozen=True)
+class Lack:
+    """One thing that the driver needs and the host lacks, and the command that fixes it."""
+
+    what: str
+    fix: str
+
+
+@dataclass(frozen=True)
+class HostFacts:
+    """What was seen of a host; lacks() judges it.
+
+    modules: name → loaded, or there to be loaded.  busy: who serves the lab's target already, "".
+    install: the command that installs iscsiadm and iscsid here.
+    """
+
+    root: bool
+    first_network: bool
+    modules: dict[str, bool]
+    iscsiadm: bool
+    iscsid: bool
+    busy: str = ""
+    install: str = ""
+
+
+def lacks(host: HostFacts) -> list[Lack]:
+    """The driver's unmet requirements, each with its fix. Pure."""
+    found: list[Lack] = []
+    if not host.root:
+        found.append(Lack(Text("labctl is not running as root"), Text("run ./lab or use sudo")))
+    if not host.first_network:
+        found.append(
+            Lack(
+                Text(
+                    "labctl is running in a separate network namespace, but the kernel's iSCSI initiator"
+                    " works only in the host's"
+                ),
+                Text("run labctl outside the container"),
+            )
+        )
+    missing = [name for name, there in host.modules.items() if not there]
+    if missing:
+        found.append(
+            Lack(
+                Text("these kernel modules are missing: {modules}", modules=", ".join(missing)),
+                Text(
+                    "modprobe -a {modules}   (on Debian, use the kernel package linux-image-amd64, not the"
+                    " cloud kernel)",
+                    modules=" ".join(missing),
+                ),
+            )
+        )
+    if not (host.iscsiadm and host.iscsid):
+        what = "iscsiadm" if not host.iscsiadm else "iscsid"
+        found.append(Lack(Text("{program} is not installed on the host", program=what), host.install))
+    if host.busy:
+        found.append(
+            Lack(
+                host.busy,
+                Text("labctl up --storage userspace, or remove the conflicting lab or iSCSI target first"),
+            )
+        )
+    return found
+
+
+def inspect(
+    lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS
+) -> HostFacts:
+    """Look at this host, without changing it."""
+    return HostFacts(
+        root=os.geteuid() == 0,
+        first_network=_same("/proc/self/ns/net", "/proc/1/ns/net"),
+        modules={name: _module(name, sys) for name in MODULES},
+        iscsiadm=_program("iscsiadm"),
+        iscsid=_program("iscsid"),
+        busy=busy(lab, root, target, sys=sys, claims=claims),
+        install=install_command(),
+    )
+
+
+def install_command() -> str:
+    """What installs the initiator's programs on this host."""
+    return packages.install_hint(
+        [need for need in packages.table() if need.group == "iscsi"], packages.manager()
+    )
+
+
+def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS) -> str:
+    """Describe the lab or foreign target that conflicts with this target; empty if there is none."""
+    if not target:
+        return ""
+    others = [claim for claim in read_claims(claims) if (claim.lab, claim.root) != (lab, str(root))]
+    for claim in others:
+        if target in claim.targets or claim.lab == lab:
+            return Text(
+                "lab {lab} (state directory {root}) already uses the iSCSI target {target} in the host"
+                " kernel",
+                lab=claim.lab,
+                root=claim.root,
+                target=target,
+            )
+    mine = any(target in claim.targets for claim in read_claims(claims) if claim not in others)
+    if not mine and lio_kernel.target_folder(target, sys).is_dir():
+        return Text(
+            "the host kernel already has an iSCSI target {target} that labctl did not create", target=target
+        )
+    return ""
+
+
+def _module(name: str, sys: Path) -> bool:
+    if (sys / "module" / name).is_dir():
+        return True
+    try:
+        # Succeeds for what is built in, too.
+        return run.run(["modprobe", "--dry-run", "--quiet", name], timeout=30, check=False).ok
+    except LabError:
+        return False
+
+
+def load_modules(*, sys: Path = lio_kernel.SYS) -> None:
+    """Load what the driver needs and mount configfs; both stay, as with any program that needs them.
+
+    Raises CommandFailed.
+    """
+    for name in MODULES:
+        if not (sys / "module" / name).is_dir():
+            run.run(["modprobe", name], timeout=60)
+    folder = sys / "kernel/config"
+    if not os.path.ismount(folder):
+        run.run(["mount", "-t", "configfs", "configfs", folder], timeout=20)
+
+
+def _program(name: str) -> bool:
+    try:
+        run.run([name, "--version"], timeout=20, check=False)
+    except HostLacks:
+        return False
+    return True
+
+
+def _same(one: str, other: str) -> bool:
+    try:
+        return Path(one).stat().st_ino == Path(other).stat().st_ino
+    except OSError:
+        return False
+
+
+def free_port(preferred: Sequence[int] = PORTS) -> int:
+    """A port of 127.0.0.1 for the portal: the first preferred one that is free, else any."""
+    with socket.socket() as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as LIO does: TIME_WAIT is no obstacle
+        for port in preferred:
+            with contextlib.suppress(OSError):
+                probe.bind((LOOPBACK, port))
+                return port
+        probe.bind((LOOPBACK, 0))
+        return int(probe.getsockname()[1])
+
+
+# -- the daemon ----------------------------------------------------------------------------
+
+
+def start_iscsid() -> None:
+    """Have the host's iscsid run. Raises CommandFailed, HostLacks."""
+    if iscsid_runs():
+        return
+    if SYSTEMD.is_dir():
+        run.run(["systemctl", "start", "iscsid.service"], timeout=60)
+    else:
+        run.run(["iscsid"], timeout=30)
+
+
+def stop_iscsid() -> None:
+    """Stop the iscsid that was started for a lab, unless somebody has a session by now."""
+    if lio_kernel.sessions():
+        return
+    if SYSTEMD.is_dir():
+        run.run(["systemctl", "stop", "iscsid.service"], timeout=60, check=False)
+    else:
+        run.run(["iscsiadm", "-k", "0"], timeout=30, check=False)
+
+
+def iscsid_runs() -> bool:
+    """Whether the host's iSCSI daemon is running."""
+    return any(processes.named("iscsid"))
+
+
+# -- the host's own interest in disks -------------------------------------------------------
+
+
+def add_udev_rule(lab: str, target: str, port: int, rules: Path = udev.RULES) -> None:
+    """Hide the content of this target's disks from the host, until remove_udev_rule()."""
+    udev.add_rule(_rules_name(lab), RULE.format(lab=lab, target=target, port=port, cleared=_CLEARED), rules)
+
+
+def remove_udev_rule(lab: str, rules: Path = udev.RULES) -> None:
+    udev.remove_rule(_rules_name(lab), rules)
+
+
+def _rules_name(lab: str) -> str:
+    return f"65-labctl-{lab}.rules"
+
+
+# -- claims --------------------------------------------------------------------------------
+
+
+class Claim(Frozen):
+    """What a lab has, or may have, in the kernel.
+
+    root: the lab's directory.  serials: unit serial numbers of its storage objects.  port: of its portal on
+    127.0.0.1.  started_iscsid, made_fabric: the daemon, the iscsi directory in configfs were not there
+    before. made_folders: nor were these directories of open-iscsi's records.
+    """
+
+    lab: str
+    root: str
+    targets: tuple[str, ...]
+    serials: tuple[str, ...]
+    port: int
+    started_iscsid: bool
+    made_fabric: bool
+    made_folders: tuple[str, ...] = ()
+
+    def save(self, claims: Path = CLAIMS) -> None:
+        claims.mkdir(mode=0o700, parents=True, exist_ok=True)
+        files.write(claims / f"{self.lab}.json", self.model_dump_json())
+
+    def drop(self, claims: Path = CLAIMS) -> None:
+        (claims / f"{self.lab}.json").unlink(missing_ok=True)
+        try:
+            claims.rmdir()
+        except OSError:
+            return  # another lab's claim is in it
+
+
+def read_claims(claims: Path = CLAIMS) -> Sequence[Claim]:
+    """All claims on this host. One that cannot be read is left out."""
+    found = []
+    for path in sorted(claims.glob("*.json")):
+        with contextlib.suppress(OSError, ValueError):
+            found.append(Claim.model_validate_json(path.read_text()))
+    return found

@@ -1,0 +1,106 @@
+"""A node's own disks in its own /dev: device nodes and links like udev's, which does not run in nodes.
+
+One command in the node does all of it, and can be run again at any time.  What it leaves in
+/run/labctl-iscsi shows, after a restart of the node, that its session belongs to the boot before.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+
+from labctl.guest import scripts
+from labctl.guest.initiator.state import LIO, file
+from labctl.nodes.engine.base import UNITS, File, at_boot
+from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, Lun
+
+STATE = "/run/labctl-iscsi"  # the same place and form as the userspace driver's
+STATE_FILE = str(file("sessions", LIO))
+SECONDS = 30.0
+UNIT = "labctl-disks.service"
+# If the target is away, the boot continues without the disks, as it does with open-iscsi.
+AWAIT_DISKS = f"""\
+[Unit]
+Description=Wait for the shared disks
+Wants=remote-fs-pre.target
+Before=remote-fs-pre.target pacemaker.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=-/usr/bin/timeout 60 sh -c 'until [ -e {STATE_FILE} ]; do sleep 0.2; done'
+"""
+
+
+def boot_files() -> list[File]:
+    """Make Pacemaker wait for the disks: a Filesystem resource that starts before them fails."""
+    return [File(f"{UNITS}/{UNIT}", AWAIT_DISKS.encode()), at_boot(UNIT, UNITS)]
+
+
+def argv() -> list[str]:
+    """The command to run in the node, with placed() or nothing() on its stdin."""
+    return ["sh", "-c", scripts.source("place_disks.sh"), "labctl-disks", STATE, LIO, "/dev"]
+
+
+def nothing() -> str:
+    """The input that removes all devices."""
+    return "\n"
+
+
+def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
+    """The lines for a session's disks. names: of LUN 1, LUN 2, …; portal: ADDRESS:PORT for by-path.
+
+    A LUN beyond the names takes the next free letter.
+    """
+    lines: list[str] = []
+    disks: list[dict[str, object]] = []
+    for lun, name in named(session.luns, names):
+        parts = [(lun.disk, name, ""), *((part, f"{name}{part.partition}", f"-part{part.partition}")
+                                         for part in lun.partitions)]  # fmt: skip
+        for block, inside, suffix in parts:
+            lines.append(_device(inside, block))
+            path = f"disk/by-path/ip-{portal}-iscsi-{session.target}-lun-{lun.lun}"
+            lines += [
+                f"LINK {link}{suffix} ../../{inside}"
+                for link in (path, *(f"disk/by-id/{i}" for i in ids(lun)))
+            ]
+        disks.append(
+            {
+                "lun": lun.lun,
+                "name": name,
+                "size": lun.size,
+                "wwn": f"wwn-0x{lun.naa}" if lun.naa else "",
+                "serial": lun.serial,
+                "host": lun.disk.kernel_name,
+            }
+        )
+    state = {
+        "sid": session.sid,
+        "state": session.state,
+        "target": session.target,
+        "portal": portal,
+        "tpgt": 1,
+        "initiator": session.initiator,
+        "iface": "default",
+        "disks": disks,
+    }
+    return "\n".join(lines) + "\n\n" + json.dumps(state, indent=1) + "\n"
+
+
+def named(luns: Sequence[Lun], names: Sequence[str]) -> list[tuple[Lun, str]]:
+    """Each LUN with its name in the node."""
+    free = iter(
+        name for name in (f"sd{chr(letter)}" for letter in range(ord("b"), ord("z") + 1)) if name not in names
+    )
+    return [
+        (lun, names[lun.lun - 1] if 0 < lun.lun <= len(names) else next(free))
+        for lun in sorted(luns, key=lambda one: one.lun)
+    ]
+
+
+def ids(lun: Lun) -> list[str]:
+    """Names in /dev/disk/by-id, as udev's 60-persistent-storage.rules make them from VPD page 0x83."""
+    return [f"scsi-3{lun.naa}", f"wwn-0x{lun.naa}"] if lun.naa else []
+
+
+def _device(name: str, block: BlockDevice) -> str:
+    return f"DEVICE {name} {block.number[0]} {block.number[1]}"

@@ -1,0 +1,90 @@
+"""The lio driver of a lab of virtual machines: the kernel's own at both ends.
+
+The target is a machine of the lab with LIO, configured by rtslib and saveconfig.json; the disks are
+files in it, as in the course.  The nodes log in with open-iscsi.  The host needs nothing for it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from labctl.guest import scripts
+from labctl.nodes.engine.base import Appliance, Engine, File, at_boot
+from labctl.nodes.storage import driver, saveconfig
+from labctl.nodes.storage.base import CONFIG, CONFIG_NAME, LIO, PROGRAM, TARGET
+from labctl.nodes.storage.driver import Driver
+
+if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
+    from labctl.labfile.model import Lab, NodeSpec
+
+OWN_DISKS = "--own-disks"
+
+
+class VmLio(Driver):
+    """The lio driver for virtual machines, each of which has its own kernel."""
+
+    name = LIO
+    disks_on_host = False
+
+    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
+        # Without the host's folders: its disks and its configuration are in the machine.
+        argv = (PROGRAM, "serve", OWN_DISKS, "--config", CONFIG)
+        return replace(super().appliance(lab, paths), argv=argv, mounts=())
+
+    def appliance_files(self, paths: LabPaths) -> list[File]:
+        program = "#!/usr/bin/python3\n" + scripts.source("lio_target.py")
+        return [File(PROGRAM, program.encode(), mode=0o755), _config(paths)]
+
+    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
+        return _login_files(lab) if login else []
+
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002
+        machine = engine.node(TARGET)
+        machine.put([_config(paths)])
+        machine.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
+
+    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        machine = engine.node(node.name)
+        driver.log_in(machine, lab, _login_files(lab))
+        machine.run(["systemctl", "reset-failed", driver.login_unit(lab)], timeout=30, check=False)
+
+    def recent_log(self, engine: Engine, node: str) -> str:
+        return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
+
+    def question(self, lab: Lab) -> str:
+        """A failed login at boot counts as not configured, so that `up` retries it."""
+        units, record = self.login_units(lab), driver.record_file(lab)
+        # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
+        status = f"systemctl show -P ExecMainStatus {driver.login_unit(lab)}"
+        conditions = (
+            f"[ -e '{record}' ]",
+            f"! systemctl -q is-failed {units}",
+            f"{status} | grep -qxE '0|{driver.SESSION_EXISTS}|{driver.NO_OBJECTS}'",
+        )
+        lines = [" && ".join((*conditions, "echo 'storage configured'"))]
+        for disk in lab.storage.disks:
+            link = saveconfig.stable_path(lab, disk.name)
+            lines.append(f"[ -b '{link}' ] && echo 'storage disk {disk.name}'")
+        return "\n".join(lines) + "\n"
+
+    def login_units(self, lab: Lab) -> str:
+        """What logs in at boot: systemd's units, for a shell."""
+        return driver.login_unit(lab)
+
+
+def _config(paths: LabPaths) -> File:
+    return File(CONFIG, (paths.target / CONFIG_NAME).read_bytes(), mode=0o600)
+
+
+def _login_files(lab: Lab) -> list[File]:
+    text, chap = driver.login_record(lab), lab.storage.chap
+    if chap and chap.mutual_userid and chap.mutual_password:
+        own = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}
+        lines = "".join(f"node.session.auth.{key} = {value}\n" for key, value in own.items())
+        text = text.replace("# END RECORD", f"{lines}# END RECORD")
+    return [
+        File(driver.record_file(lab), text.encode(), mode=0o600),
+        at_boot(driver.login_unit(lab)),
+    ]

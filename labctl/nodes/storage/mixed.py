@@ -1,0 +1,41 @@
+"""Shared disks where some nodes are virtual machines and some are containers.
+
+The target is a machine with LIO.  The machines log in with their own kernels, the containers as ever with
+programs of their own: on the wire both are initiators (RFC 7143).
+"""
+
+from __future__ import annotations
+
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import Engine, File
+from labctl.nodes.storage.driver import Driver
+from labctl.nodes.storage.machines import VmLio
+from labctl.nodes.storage.userspace import Userspace
+
+
+class Mixed(VmLio):
+    """A VM as iSCSI target; each node logs in with the driver that suits its mode."""
+
+    def __init__(self) -> None:
+        self._containers = Userspace()
+        self._machines = VmLio()
+
+    def _driver_for(self, node: NodeSpec) -> Driver:
+        return self._containers if node.mode == "container" else self._machines
+
+    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+        return self._driver_for(node).node_files(lab, node, login=login)
+
+    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        self._driver_for(node).log_in(engine, lab, node)
+
+    def in_use(self, engine: Engine, lab: Lab, node: NodeSpec) -> list[str]:
+        return self._driver_for(node).in_use(engine, lab, node)
+
+    def login_units(self, lab: Lab) -> str:
+        # A container gives up after two minutes, as open-iscsi does; its target may still be booting then.
+        return f"{super().login_units(lab)} 'labctl-iscsi-session@*'"
+
+    def recent_log(self, engine: Engine, node: str) -> str:
+        both = (super().recent_log(engine, node), self._containers.recent_log(engine, node))
+        return "\n".join(dict.fromkeys(words for words in both if words))

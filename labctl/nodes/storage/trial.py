@@ -1,0 +1,100 @@
+"""Tests the shared disks: one node writes, another reads, and an unauthorised initiator is rejected.
+
+On a target of the lab's own (saveconfig.CHECK), never on a disk that somebody may use.  Each step logs
+in from a node, over its own interface in the storage network, with qemu-io(1).
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Sequence
+
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.guest.command import BUNDLE
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.engine.base import Engine, Node, State
+from labctl.nodes.facts import DataTestFacts, TargetFacts
+from labctl.nodes.storage import saveconfig
+from labctl.nodes.storage.base import PORT
+
+STEP_SECONDS = 20.0
+BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb each other
+
+
+def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
+    """Run the test on the first two running nodes. Failures are reported in the result, not raised."""
+    if target.trouble:
+        return DataTestFacts(
+            untried=Text("the iSCSI target is not responding; see the result of check `storage.target`")
+        )
+    machines = engine.observe()
+    on = [node for node in lab.members if node.name in machines and machines[node.name].state is State.ON]
+    if len(on) < 2:
+        return DataTestFacts(untried=Text("two running nodes are required"))
+    writer, reader = on[0], on[1]
+    if not _has_qemu_io(engine, writer):
+        return DataTestFacts(
+            untried=Text("the nodes' distribution has no user-space iSCSI initiator for this test")
+        )
+    mark, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
+    check = saveconfig.check_target(lab)
+    where = f"-P {mark} {offset} {BLOCK}"
+    names = {node.name: saveconfig.check_initiator(node.initiator) for node in (writer, reader)}
+    at_writer, at_reader = engine.node(writer.name), engine.node(reader.name)
+    written = _io(at_writer, _image(lab, check, names[writer.name]), [f"write {where}", "flush"])
+    read = "nothing was written" if written else ""
+    if not written:
+        read = _io(at_reader, _image(lab, check, names[reader.name]), [f"read {where}"])
+    stranger = f"{writer.initiator}.stranger"
+    let_in = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"])
+    return DataTestFacts(
+        writer=writer.name,
+        reader=reader.name,
+        written=written,
+        read=read,
+        stranger=""
+        if let_in
+        else Text("the unauthorised initiator {initiator} could log in and read data", initiator=stranger),
+    )
+
+
+def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
+    """An older image has no bundle, and its own QEMU may lack the iSCSI driver."""
+    try:
+        question = ["sh", "-c", f"test -d {BUNDLE} || ls /usr/lib/*/qemu/block-iscsi.so"]
+        return engine.node(node.name).run(question, timeout=STEP_SECONDS, check=False).ok
+    except LabError:
+        return False
+
+
+def _image(lab: Lab, target: str, initiator: str) -> list[str]:
+    """qemu-io's arguments for the first LUN of a target, under this initiator name."""
+    options = {
+        "driver": "raw",
+        "file.driver": "iscsi",
+        "file.transport": "tcp",
+        "file.portal": f"{lab.storage.address}:{PORT}",
+        "file.target": target,
+        "file.lun": "1",
+        "file.initiator-name": initiator,
+    }
+    arguments = []
+    if (chap := lab.storage.chap) and target == lab.storage.target:
+        arguments = ["--object", f"secret,id=chap,data={chap.password}"]
+        options |= {"file.user": chap.userid, "file.password-secret": "chap"}
+    return [*arguments, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
+
+
+def _io(node: Node, image: Sequence[str], commands: Sequence[str]) -> str:
+    """Run qemu-io. Returns the error; empty on success."""
+    argv = ["qemu-io", *(word for command in commands for word in ("-c", command)), *image]
+    try:
+        done = node.run(argv, timeout=STEP_SECONDS, check=False)
+    except LabError as error:
+        return error.message
+    output = (done.stdout + done.stderr).strip()
+    # qemu-io also ends with 0 when the pattern differs.
+    if done.ok and "failed" not in output:
+        return ""
+    return output.splitlines()[-1] if output else f"exit code {done.rc}"

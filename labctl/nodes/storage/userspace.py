@@ -1,0 +1,118 @@
+"""The userspace driver: tgtd as target, qemu-storage-daemon and a loop device in each node as initiator.
+
+The programs are labctl.guest's: they are put into nodes and the target's machine as they are.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from labctl import guest
+from labctl.guest.initiator.records import ROOT_SETTING
+from labctl.labfile.family import load_family
+from labctl.nodes.engine.base import UNITS, VENDOR_UNITS, Engine, File, at_boot
+from labctl.nodes.storage import driver
+from labctl.nodes.storage.base import CONFIG, TARGET, USERSPACE
+from labctl.nodes.storage.driver import SESSIONS, Driver
+
+if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
+    from labctl.labfile.model import Lab, NodeSpec
+
+GUEST = Path(guest.__file__).parent
+LIBRARY = "/usr/local/lib"
+PROGRAMS = {  # and the package whose main() each is
+    "labctl-target": "target",
+    "labctl-iscsi": "initiator",
+    "iscsiadm": "iscsiadm",
+    "targetcli": "targetcli",
+}
+PROGRAM = """\
+#!/usr/bin/python3 {flags}
+import sys
+sys.path.insert(0, "{library}")
+from labctl.guest.{package}.main import main
+sys.exit(main())
+"""
+# Units that distributions name differently, by their key in family.yaml. Each name works in every node.
+UNIT_NAMES = {
+    "iscsi_login": ("open-iscsi.service", "iscsi.service"),
+    "target": ("target.service", "rtslib-fb-targetctl.service"),
+}
+
+
+class Userspace(Driver):
+    """The driver that needs no SCSI support in the host kernel."""
+
+    name = USERSPACE
+
+    def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
+        return [*_library(), _program("labctl-target")]
+
+    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
+        files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(lab), _login_at_boot(lab)]
+        files.append(File(ROOT_SETTING, load_family(lab.family).paths["iscsi_records"].encode()))
+        return files + ([_record(lab)] if login else [])
+
+    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
+        engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
+
+    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+        driver.log_in(engine.node(node.name), lab, [_record(lab), _login_at_boot(lab)])
+
+    def recent_log(self, engine: Engine, node: str) -> str:
+        return driver.journal(engine.node(node), "labctl-iscsi-session@*")
+
+    def question(self, lab: Lab) -> str:
+        path = driver.record_file(lab)
+        return (
+            f"[ -e '{path}' ] && echo 'storage configured'\n"
+            f"for file in {SESSIONS}/*.json; do\n"
+            f'  grep -q \'"{lab.storage.target}"\' "$file" 2>/dev/null || continue\n'
+            '  for disk in $(grep -o \'"name": *"sd[a-z]*"\' "$file" | cut -d\\" -f4); do\n'
+            '    [ -b "/dev/$disk" ] && echo "storage disk $disk"\n'
+            "  done\n"
+            "done\n"
+        )
+
+
+def _library() -> list[File]:
+    """All of labctl.guest but the scripts, which are sent when they are needed."""
+    return [
+        File(f"{LIBRARY}/labctl/guest/{path.relative_to(GUEST)}", path.read_bytes())
+        for path in sorted(GUEST.rglob("*.py"))
+        if path.parent.name != "scripts"
+    ]
+
+
+def _program(name: str) -> File:
+    # Python starts faster without the distribution's packages; an older image has targetcli there.
+    flags = "-I" if name == "targetcli" else "-IS"
+    text = PROGRAM.format(flags=flags, library=LIBRARY, package=PROGRAMS[name])
+    return File(f"/usr/local/sbin/{name}", text.encode(), mode=0o755)
+
+
+def _units(lab: Lab) -> list[File]:
+    """The units in place of the distribution's own, and their aliases."""
+    files = []
+    for path in sorted(GUEST.glob("units/*.service")):
+        key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
+        own = load_family(lab.family).units[key] if key else path.name
+        files.append(File(f"{UNITS}/{own}", path.read_bytes()))
+        # Where `systemctl disable` does not remove it.
+        files += [
+            File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{own}")
+            for name in UNIT_NAMES.get(key, ())
+            if name != own
+        ]
+    return files
+
+
+def _login_at_boot(lab: Lab) -> File:
+    """As the packages have it: what has a record with node.startup = automatic is logged in to at boot."""
+    return at_boot(driver.login_unit(lab), UNITS)
+
+
+def _record(lab: Lab) -> File:
+    return File(driver.record_file(lab), driver.login_record(lab).encode(), mode=0o600)

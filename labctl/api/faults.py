@@ -15,10 +15,10 @@ from labctl.api.result import Message, Result, internal
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, UsageError
 from labctl.base.text import Text
-from labctl.faults import amount, client, record
-from labctl.faults.base import LabConnection, Unsupported
-from labctl.faults.record import ActiveFault, Fault
-from labctl.faults.registry import ALL, KINDS
+from labctl.bubble.faults import amount, client, record
+from labctl.bubble.faults.base import LabConnection, Unsupported
+from labctl.bubble.faults.record import ActiveFault, Fault
+from labctl.bubble.faults.registry import ALL, KINDS
 from labctl.lab import lock
 from labctl.nodes.engine.base import State
 

@@ -26,7 +26,7 @@ class PowerResult(Result):
 @operation
 def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     """Switch a node "off" or "on", or "cycle" it, as its BMC would. Raises UsageError, ActionFailed."""
-    from labctl.faults import active
+    from labctl.bubble.faults.record import active
 
     if action not in get_args(PowerAction):
         raise unknown(Text("power action"), action, get_args(PowerAction), code="power.unknown_action")

@@ -25,12 +25,12 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import python_module
 from labctl.bubble import switch
 from labctl.bubble.exits import exits
+from labctl.bubble.faults.base import DaemonAccess
+from labctl.bubble.faults.server import FaultServer
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.settings import Forward, Settings
-from labctl.faults.base import DaemonAccess
-from labctl.faults.server import FaultServer
 from labctl.host.callers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
@@ -117,7 +117,7 @@ async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], peer_fil
 
 def serve_bmcs(settings: Settings, supply: PowerSupply, stop: threading.Event) -> None:
     """Answer IPMI for every node until stop is set."""
-    from labctl.bmc.server import serve
+    from labctl.bubble.bmc.server import serve
 
     serve(settings.bmcs, BmcPower(supply), stop=stop, on_event=log.info)
 

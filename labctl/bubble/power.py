@@ -148,7 +148,7 @@ class PowerSupply:
 
 
 class BmcPower:
-    """The supply as the BMCs use it (labctl.bmc.board.PowerPort)."""
+    """The supply as the BMCs use it (labctl.bubble.bmc.board.PowerPort)."""
 
     def __init__(self, supply: PowerSupply) -> None:
         self._supply = supply

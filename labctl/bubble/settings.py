@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base import files
-from labctl.bmc.spec import BmcSpec
+from labctl.bubble.bmc.spec import BmcSpec
 
 
 @dataclass(frozen=True)

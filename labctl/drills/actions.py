@@ -9,6 +9,10 @@ from dataclasses import dataclass, field, replace
 from labctl.base.deadline import scaled
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.bubble.faults import client
+from labctl.bubble.faults.base import LabConnection
+from labctl.bubble.faults.record import Fault
+from labctl.bubble.faults.registry import KINDS
 from labctl.drills.cleanup import Undo, undo_on_failure
 from labctl.drills.members import STOP_SECONDS, Members
 from labctl.drills.plan import FAULTS
@@ -16,10 +20,6 @@ from labctl.drills.power_restorer import PowerRestorer
 from labctl.drills.trace import NodeTrace, quorate, recovered
 from labctl.drills.trace_reader import TraceReader
 from labctl.drills.watchlist import Watchlist, resource_of
-from labctl.faults import client
-from labctl.faults.base import LabConnection
-from labctl.faults.record import Fault
-from labctl.faults.registry import KINDS
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Final
 
-from labctl.faults.daemons import DAEMONS
+from labctl.bubble.faults.daemons import DAEMONS
 
 
 @dataclass(frozen=True)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.bubble.faults.client import fault_lock
+from labctl.bubble.faults.record import active
 from labctl.checks.roster import Roster, rosters
 from labctl.drills import cleanup
 from labctl.drills.members import Members
-from labctl.faults.client import fault_lock
-from labctl.faults.record import active
 from labctl.lab.examine import examine
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab

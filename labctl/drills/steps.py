@@ -11,9 +11,9 @@ from collections.abc import Callable, Mapping
 from labctl.base.context import cancellation
 from labctl.base.deadline import scaled
 from labctl.base.text import Text
+from labctl.bubble.faults.record import Fault
 from labctl.drills.actions import ClusterActions
 from labctl.drills.plan import FAULTS, Step
-from labctl.faults import Fault
 
 # How long a fault is kept if the cluster does not recover from it.
 HOLD_SECONDS = 60.0

@@ -10,8 +10,8 @@ from pathlib import Path
 import labctl
 from labctl.base import files
 from labctl.base.paths import LabPaths
-from labctl.bmc.spec import BmcSpec
 from labctl.bubble import outside
+from labctl.bubble.bmc.spec import BmcSpec
 from labctl.bubble.settings import Bridge, Forward, Settings
 from labctl.host.callers import callers
 from labctl.host.containers_conf import (

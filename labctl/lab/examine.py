@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from labctl.base.paths import lab_paths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
+from labctl.bubble.faults import record
 from labctl.checks import lab_checks
 from labctl.checks.causes import Injected
 from labctl.checks.result import CheckResult
 from labctl.checks.roster import rosters
-from labctl.faults import record
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import Lab

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 from labctl.base.paths import LabPaths
 from labctl.base.wait import wait_until
-from labctl.faults.base import DaemonAccess
-from labctl.faults.server import FaultServer
+from labctl.bubble.faults.base import DaemonAccess
+from labctl.bubble.faults.server import FaultServer
 from tests.fakes.engine import FakeEngine
 
 

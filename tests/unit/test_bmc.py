@@ -16,9 +16,9 @@ import pytest
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.run import Result, run
 from labctl.base.wait import wait_until
-from labctl.bmc import board
-from labctl.bmc.server import serve
-from labctl.bmc.spec import BmcSpec
+from labctl.bubble.bmc import board
+from labctl.bubble.bmc.server import serve
+from labctl.bubble.bmc.spec import BmcSpec
 from labctl.nodes.engine.base import Engine
 from tests.fakes.engine import FakeEngine
 

@@ -16,14 +16,14 @@ from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
+from labctl.bubble.faults import client
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.drills import actions, drill, plan, steps
 from labctl.drills.actions import ClusterActions
 from labctl.drills.ledger import Gap
 from labctl.drills.members import Members
 from labctl.drills.plan import Step
 from labctl.drills.verdict import DrillOutcome, verdict
-from labctl.faults import client
-from labctl.faults.record import ActiveFault, Fault
 from labctl.labfile.load import load_lab
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine

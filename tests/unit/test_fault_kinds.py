@@ -14,13 +14,13 @@ from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
 from labctl.base.wait import wait_until
-from labctl.faults import amount, client, nft
-from labctl.faults.base import DaemonAccess, LabConnection
-from labctl.faults.disks import without
-from labctl.faults.network import flows
-from labctl.faults.record import ActiveFault, Fault, save
-from labctl.faults.registry import ALL
-from labctl.faults.server import FaultServer
+from labctl.bubble.faults import amount, client, nft
+from labctl.bubble.faults.base import DaemonAccess, LabConnection
+from labctl.bubble.faults.disks import without
+from labctl.bubble.faults.network import flows
+from labctl.bubble.faults.record import ActiveFault, Fault, save
+from labctl.bubble.faults.registry import ALL
+from labctl.bubble.faults.server import FaultServer
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.container import mac
 from labctl.nodes.storage import saveconfig

@@ -40,7 +40,7 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "facts": (("labctl.nodes.facts",), ("cibfile", "text", "errors")),
     "guest": (("labctl.guest",), ()),
     "host": (("labctl.host",), GROUND),
-    "bmc": (("labctl.bmc",), ("text", "errors")),
+    "bmc": (("labctl.bubble.bmc",), ("text", "errors")),
     # Its daemon (labd) ties BMCs to an engine and watches the cluster.
     "bubble": (
         ("labctl.bubble",),
@@ -246,7 +246,7 @@ def test_nothing_imports_the_command_line() -> None:
         ("labctl.checks.quorum", "from labctl import run"),
         ("labctl.labfile.model", "from labctl.nodes.engine.base import Node"),
         ("labctl.host.doctor", "def late() -> None:\n    from labctl.image import store"),
-        ("labctl.bmc.board", "if TYPE_CHECKING:\n    from labctl.lab import apply"),
+        ("labctl.bubble.bmc.board", "if TYPE_CHECKING:\n    from labctl.lab import apply"),
         ("labctl.nodes.cluster.cib", "from ..run import run"),
         ("labctl.host.doctor", "import subprocess"),
         ("labctl.lab.apply", "from rich.table import Table"),

@@ -17,7 +17,7 @@ from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.faults import active, names_of
+from labctl.bubble.faults.record import active, names_of
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.plan import Until

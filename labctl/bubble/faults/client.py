@@ -14,10 +14,10 @@ from labctl.base.errors import ActionFailed, HostLacks, LabError, UsageError, un
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.faults.base import Kind, LabConnection
-from labctl.faults.network import sides
-from labctl.faults.record import ActiveFault, Fault, active
-from labctl.faults.registry import kind_of
+from labctl.bubble.faults.base import Kind, LabConnection
+from labctl.bubble.faults.network import sides
+from labctl.bubble.faults.record import ActiveFault, Fault, active
+from labctl.bubble.faults.registry import kind_of
 from labctl.nodes.engine.base import State
 
 if TYPE_CHECKING:

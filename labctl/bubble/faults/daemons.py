@@ -9,8 +9,8 @@ from typing import Any
 from labctl.base.errors import UsageError
 from labctl.base.run import Result
 from labctl.base.text import Text
-from labctl.faults.base import DaemonAccess, Kind, LabConnection
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
 from labctl.nodes.engine.base import Node
 

@@ -3,7 +3,7 @@
 A record is written before its fault is injected and removed after it is healed, so a restarted daemon finds
 everything that it has to undo.
 
-Requests (labctl.faults.client) and replies are JSON lines on a Unix socket. A reply is {"faults": […]} or
+Requests (labctl.bubble.faults.client) and replies are JSON lines on a Unix socket. A reply is {"faults": […]} or
 {"error": "…", "lacks": true if the host does not support the fault}.
 """
 
@@ -22,9 +22,9 @@ from typing import Any
 from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed, HostLacks, LabError
 from labctl.base.paths import LabPaths
-from labctl.faults.base import DaemonAccess
-from labctl.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
-from labctl.faults.registry import KINDS
+from labctl.bubble.faults.base import DaemonAccess
+from labctl.bubble.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
+from labctl.bubble.faults.registry import KINDS
 
 log = logging.getLogger("labctl.faults")
 

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
-from labctl.faults import amount
-from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults import amount
+from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
 
 if TYPE_CHECKING:

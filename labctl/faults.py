@@ -7,7 +7,7 @@ This module keeps the released interface (docs/reference/stability.md), includin
         cut = inject(place, Fault("cut", between="node1,node2/node3", seconds=30))
     heal(places, [cut.id])
 
-The lab's daemon injects and heals faults (labctl.faults.server), even if the requesting process is killed.
+The lab's daemon injects and heals faults (labctl.bubble.faults.server), even if the requesting process is killed.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from labctl.faults import client, record
-from labctl.faults.base import LabConnection
-from labctl.faults.record import ActiveFault as Active
-from labctl.faults.record import Fault, names_of
+from labctl.bubble.faults import client, record
+from labctl.bubble.faults.base import LabConnection
+from labctl.bubble.faults.record import ActiveFault as Active
+from labctl.bubble.faults.record import Fault, names_of
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths

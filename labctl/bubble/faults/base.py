@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import Engine, State
 
 if TYPE_CHECKING:

@@ -19,9 +19,9 @@ from collections.abc import Callable, Sequence
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
-from labctl.bmc.board import Board, PowerPort
-from labctl.bmc.ipmi_session import Address
-from labctl.bmc.spec import BmcSpec
+from labctl.bubble.bmc.board import Board, PowerPort
+from labctl.bubble.bmc.ipmi_session import Address
+from labctl.bubble.bmc.spec import BmcSpec
 
 TICK = 0.2  # s; how soon the loop sees `stop`
 IP_FREEBIND = 15  # linux/in.h; Python's socket module does not name it

@@ -10,11 +10,11 @@ from typing import Any
 from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
-from labctl.faults import nft
-from labctl.faults.base import DaemonAccess, Kind, LabConnection
-from labctl.faults.network import Cut
-from labctl.faults.nft import Flow
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults import nft
+from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.network import Cut
+from labctl.bubble.faults.nft import Flow
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import File
 from labctl.nodes.engine.container import mac
 from labctl.nodes.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET

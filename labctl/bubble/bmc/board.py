@@ -20,8 +20,8 @@ from typing import Protocol
 # 9 MB and 0.2 s more, and its chassis control blocks.
 from pyghmi.ipmi.private import serversession
 
-from labctl.bmc.ipmi_session import OK, RAKP1, RAKP3, UNSPECIFIED, Address, IpmiSession, Reply
-from labctl.bmc.spec import BmcSpec
+from labctl.bubble.bmc.ipmi_session import OK, RAKP1, RAKP3, UNSPECIFIED, Address, IpmiSession, Reply
+from labctl.bubble.bmc.spec import BmcSpec
 
 # Completion codes, table 5-2; the second of table 28-14.
 UNKNOWN_COMMAND, NO_SUCH_PARAMETER, BAD_FIELD = 0xC1, 0x80, 0xCC

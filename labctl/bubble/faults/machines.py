@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from labctl.base.text import Text
-from labctl.faults import nft
-from labctl.faults.base import DaemonAccess, Kind, LabConnection
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults import nft
+from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import State
 
 

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text
-from labctl.faults.base import Kind
-from labctl.faults.daemons import HangDaemon, KillDaemon
-from labctl.faults.disks import DiskGone, TargetGone
-from labctl.faults.machines import BmcGone, Crash, Freeze, PowerOff
-from labctl.faults.network import Cut, Delay, Loss, Rate
-from labctl.faults.operating_system import Clock, FullDisk
+from labctl.bubble.faults.base import Kind
+from labctl.bubble.faults.daemons import HangDaemon, KillDaemon
+from labctl.bubble.faults.disks import DiskGone, TargetGone
+from labctl.bubble.faults.machines import BmcGone, Crash, Freeze, PowerOff
+from labctl.bubble.faults.network import Cut, Delay, Loss, Rate
+from labctl.bubble.faults.operating_system import Clock, FullDisk
 
 ALL: tuple[Kind, ...] = (
     PowerOff(), Crash(), Freeze(), KillDaemon(), HangDaemon(), FullDisk(), Clock(),

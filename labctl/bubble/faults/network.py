@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.faults import amount, nft
-from labctl.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
-from labctl.faults.nft import Flow
-from labctl.faults.record import ActiveFault, Fault
+from labctl.bubble.faults import amount, nft
+from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.bubble.faults.nft import Flow
+from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.container import mac
 
 if TYPE_CHECKING:

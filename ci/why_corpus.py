@@ -30,9 +30,9 @@ from labctl.base.context import Context
 from labctl.base.errors import BadFile, LabError
 from labctl.base.files import replacing
 from labctl.base.threads import ThreadPool
-from labctl.explain.answer import Account
-from labctl.explain.saved import SavedCluster
-from labctl.explain.search import Goal, Trial
+from labctl.diagnose.why.answer import Account
+from labctl.diagnose.why.saved import SavedCluster
+from labctl.diagnose.why.search import Goal, Trial
 from labctl.image.sandbox import Sandbox
 from labctl.pacemaker.cib.parsing import PROMOTED
 from labctl.pacemaker.scheduler.simulation import SIMULATE

@@ -16,8 +16,9 @@ from labctl.base.errors import ActionFailed, Busy, HostLacks, LabError
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble import start as bubble
-from labctl.checks.result import Status
 from labctl.course.contents import named_by_exercises
+from labctl.diagnose.checks.result import Status
+from labctl.diagnose.probe import gather
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
@@ -34,7 +35,6 @@ from labctl.labfile.family import load_family
 from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import NONE
 from labctl.nodes.storage.saveconfig import stable_path
-from labctl.probe.gather import gather
 
 CONTENTS, UNITS = "image.contents", "node.units"
 # These describe the host at the moment, and no other image or driver would change them.

@@ -9,7 +9,7 @@ from labctl.agents.observation import QUERY_SECONDS, observe
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import for_lab, lab_flag
 from labctl.base.text import Text
-from labctl.checks.result import in_node
+from labctl.diagnose.checks.result import in_node
 from labctl.labfile.model import Lab
 from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.status import ClusterView

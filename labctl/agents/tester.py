@@ -19,7 +19,7 @@ from labctl.agents.steps import Outcome, Skipped, Steps
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.checks.result import CheckResult, failed, passed, skipped
+from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 from labctl.labfile.model import Lab
 from labctl.nodes.engine.base import Engine
 

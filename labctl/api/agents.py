@@ -13,7 +13,7 @@ from labctl.api.result import CheckReport
 from labctl.base.errors import UsageError
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
-from labctl.checks.report import write_junit
+from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
 
 

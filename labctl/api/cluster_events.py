@@ -8,7 +8,7 @@ from typing import Self
 from pydantic import Field
 
 from labctl.api.result import Message, Result
-from labctl.checks.timeline import sentence
+from labctl.diagnose.checks.timeline import sentence
 from labctl.pacemaker.log_events import LogEvent
 
 HISTORY_SECONDS = 6 * 3600.0  # half a day of a course

@@ -17,7 +17,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
-from labctl.checks.report import write_junit
+from labctl.diagnose.checks.report import write_junit
 from labctl.drills import plan, preflight
 from labctl.drills.actions import ClusterActions
 from labctl.drills.drill import Drill

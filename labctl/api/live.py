@@ -10,7 +10,7 @@ from labctl.api import live_result as results
 from labctl.api.handle import LabHandle, operation
 from labctl.api.live_state import live_state
 from labctl.base.context import cancellation
-from labctl.checks.failovers import describe, failovers
+from labctl.diagnose.checks.failovers import describe, failovers
 from labctl.lab.watch.observer import Observer, WatchedLab
 
 TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes

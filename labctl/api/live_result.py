@@ -9,7 +9,7 @@ from pydantic import Field
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result
 from labctl.api.status import FailedAction
-from labctl.checks.failovers import Failover
+from labctl.diagnose.checks.failovers import Failover
 from labctl.lab.status import LabState
 
 Power = Literal["on", "off", "frozen", "missing"]

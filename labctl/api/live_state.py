@@ -9,8 +9,8 @@ from typing import Literal
 from labctl.api import live_result as results
 from labctl.api.status import FailedAction
 from labctl.bubble.faults.record import ActiveFault
-from labctl.checks.partitions import Partition
-from labctl.checks.roster import Roster
+from labctl.diagnose.checks.partitions import Partition
+from labctl.diagnose.checks.roster import Roster
 from labctl.lab.status import LabState, machine_state, member_state
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab

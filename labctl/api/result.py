@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Self
 from labctl.base.result_model import Message, Result, internal, optional
 
 if TYPE_CHECKING:
-    from labctl.checks.result import CheckResult
+    from labctl.diagnose.checks.result import CheckResult
 
 __all__ = ["Cause", "Check", "CheckReport", "ForwardedPort", "Message", "Result", "internal", "optional"]
 

@@ -8,7 +8,7 @@ from labctl.api.faults import FaultInfo, active_faults
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import CheckReport
 from labctl.base.paths import require_output_path
-from labctl.checks.report import write_junit
+from labctl.diagnose.checks.report import write_junit
 from labctl.lab.validate import validate_lab
 
 

@@ -18,7 +18,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.checks.roster import Roster, roster_of, rosters_from
+from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import Lab as Description
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State

@@ -11,8 +11,8 @@ from labctl.api.result import Result
 from labctl.api.wait_attempts import NotYet, WaitAttempt, repeat
 from labctl.base.errors import UsageError, did_you_mean, unknown
 from labctl.base.text import Text
-from labctl.checks.resource_state import find, short
-from labctl.checks.roster import Roster, find_machine, roster_of
+from labctl.diagnose.checks.resource_state import find, short
+from labctl.diagnose.checks.roster import Roster, find_machine, roster_of
 from labctl.lab.observe import current_rosters
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state

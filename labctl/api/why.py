@@ -9,12 +9,12 @@ from labctl.api.why_result import Explanation, Reason, account_fields
 from labctl.base.errors import ActionFailed, unknown
 from labctl.base.paths import for_lab
 from labctl.base.text import Text
-from labctl.checks.explain_node import of_node
-from labctl.checks.resource_state import find
-from labctl.checks.result import in_node
-from labctl.checks.roster import Roster, find_machine, rosters
-from labctl.checks.timeline import concerning
-from labctl.explain.resource import of_live
+from labctl.diagnose.checks.explain_node import of_node
+from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.result import in_node
+from labctl.diagnose.checks.roster import Roster, find_machine, rosters
+from labctl.diagnose.checks.timeline import concerning
+from labctl.diagnose.why.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.base import Engine, State

@@ -12,8 +12,8 @@ from labctl.api.cluster_events import ClusterEvent
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, internal, optional
 from labctl.base.text import Text
-from labctl.explain.answer import Account, Effect, Finding, not_examined
-from labctl.explain.suspects_constraints import points
+from labctl.diagnose.why.answer import Account, Effect, Finding, not_examined
+from labctl.diagnose.why.suspects_constraints import points
 
 Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
 

@@ -10,7 +10,7 @@ from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
 from labctl.base.context import Context
 from labctl.base.errors import unknown
 from labctl.base.text import Text
-from labctl.explain.saved import SavedCluster
+from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.family import AUTO
 from labctl.pacemaker import cibfile
 

@@ -10,13 +10,13 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
-from labctl.checks.timeline import sentence
 from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
+from labctl.diagnose.checks.timeline import sentence
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.scheduler.simulation import live_cib
 

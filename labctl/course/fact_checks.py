@@ -7,10 +7,6 @@ from dataclasses import dataclass, field
 
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, Text
-from labctl.checks.cluster import best, trouble, views
-from labctl.checks.network import address_problems
-from labctl.checks.nodes import ENABLED, name_problems
-from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import (
     AddressCheck,
     BaseCheck,
@@ -24,6 +20,10 @@ from labctl.course.check_types import (
     TimeSourceCheck,
     UnitCheck,
 )
+from labctl.diagnose.checks.cluster import best, trouble, views
+from labctl.diagnose.checks.network import address_problems
+from labctl.diagnose.checks.nodes import ENABLED, name_problems
+from labctl.diagnose.checks.result import CheckResult, Status
 from labctl.labfile.model import Lab, NodeSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure

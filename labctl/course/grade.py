@@ -11,7 +11,6 @@ from labctl.base.errors import TimedOut
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
-from labctl.checks.result import Status
 from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
@@ -21,6 +20,7 @@ from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
+from labctl.diagnose.checks.result import Status
 
 STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
 

@@ -11,9 +11,9 @@ from typing import Any, Final
 from labctl.base import files
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
-from labctl.checks.result import CheckResult, failed, passed, skipped
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord, now
+from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 
 FORMAT: Final = 1
 # Exported under a key of their own, because older versions refuse unknown keys in an exercise's record.

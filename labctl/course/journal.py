@@ -16,10 +16,10 @@ from itertools import starmap
 
 from labctl.base.errors import LabError
 from labctl.base.threads import ThreadPool
-from labctl.checks.resource_state import short
 from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
+from labctl.diagnose.checks.resource_state import short
 from labctl.pacemaker.commands import JOURNAL
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,

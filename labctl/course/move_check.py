@@ -9,9 +9,9 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.checks.resource_state import short
 from labctl.course.environment import ExerciseEnv
 from labctl.course.resource_names import resource_of
+from labctl.diagnose.checks.resource_state import short
 from labctl.nodes.engine.base import Node
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle

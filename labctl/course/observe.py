@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
+from labctl.diagnose.probe import gather
 from labctl.nodes.facts import Facts
-from labctl.probe.gather import gather
 
 PROBE_SECONDS = 15.0
 

@@ -12,7 +12,6 @@ from labctl.base.errors import LabError, TimedOut
 from labctl.base.run import Result
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.checks.cluster import views
 from labctl.course import event_checks
 from labctl.course.check_types import (
     CibCheck,
@@ -30,6 +29,7 @@ from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
+from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
 from labctl.nodes.engine.base import TIMEOUT_CODES, Node
 

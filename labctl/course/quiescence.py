@@ -10,12 +10,12 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import TimedOut
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
-from labctl.checks.cluster import best_view, views
 from labctl.course.check_types import Check, Proof, TimeSourceCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.observe import observe, pause
+from labctl.diagnose.checks.cluster import best_view, views
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.pacemaker.idle import is_busy_state
 

@@ -15,7 +15,7 @@ from labctl.base.run import Result
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
-from labctl.checks.roster import Roster
+from labctl.diagnose.checks.roster import Roster
 from labctl.lab.observe import current_rosters
 from labctl.labfile.model import Lab
 from labctl.nodes.cluster import state

@@ -7,7 +7,7 @@ from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.faults.client import fault_lock
 from labctl.bubble.faults.record import active
-from labctl.checks.roster import Roster, rosters
+from labctl.diagnose.checks.roster import Roster, rosters
 from labctl.drills import cleanup
 from labctl.drills.members import Members
 from labctl.lab.examine import examine

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
-from labctl.checks.result import CheckResult, failed, judged, passed, skipped
+from labctl.diagnose.checks.result import CheckResult, failed, judged, passed, skipped
 from labctl.drills.ledger import Run
 from labctl.drills.rounds import Round
 from labctl.drills.watchlist import resource_of

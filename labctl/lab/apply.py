@@ -17,7 +17,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
-from labctl.checks.roster import rosters_from
+from labctl.diagnose.checks.roster import rosters_from
 from labctl.image.build import BuiltImage
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare

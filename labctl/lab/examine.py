@@ -10,10 +10,11 @@ from labctl.base.paths import lab_paths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble.faults import record
-from labctl.checks import lab_checks
-from labctl.checks.causes import Injected
-from labctl.checks.result import CheckResult
-from labctl.checks.roster import rosters
+from labctl.diagnose.checks import lab_checks
+from labctl.diagnose.checks.causes import Injected
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.probe import gather, why_no_outside
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import Lab
@@ -21,7 +22,6 @@ from labctl.nodes.engine.base import Engine, Machine
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.log_events import LogEvent, history
-from labctl.probe.gather import gather, why_no_outside
 
 PROBE_SECONDS = 10.0
 DNS_ANSWER_SECONDS = 0.05  # enough for most name servers
@@ -50,7 +50,7 @@ def examine(
 
     active_tests: also query an external DNS server, write to the shared disks, and try an unauthorised login.
     If a tool then times out, as on a busy host, everything is examined once more.
-    question, since: see labctl.probe.gather.
+    question, since: see labctl.diagnose.probe.
     """
     found = _examine(engine, known, active_tests, question, since)
     if active_tests and any(TIMED_OUT in result.message for result in found.failures):

@@ -15,10 +15,10 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.checks import fencing, pcs
-from labctl.checks.lab_checks import OF_MACHINE
-from labctl.checks.result import CheckResult
-from labctl.checks.roster import Roster
+from labctl.diagnose.checks import fencing, pcs
+from labctl.diagnose.checks.lab_checks import OF_MACHINE
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import Roster
 from labctl.lab.apply import Context, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters

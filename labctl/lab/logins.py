@@ -15,8 +15,8 @@ from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble.start import Bubble
-from labctl.checks.causes import of_machine
-from labctl.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
+from labctl.diagnose.checks.causes import of_machine
+from labctl.diagnose.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
 from labctl.lab.transport import root_at, ssh_options

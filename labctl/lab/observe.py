@@ -10,7 +10,7 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.checks.roster import Roster, rosters_from
+from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.labfile.model import Lab
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member

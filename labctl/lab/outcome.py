@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from labctl.checks.result import CheckResult
+from labctl.diagnose.checks.result import CheckResult
 from labctl.lab.plan import Action
 from labctl.labfile.model import Lab
 

@@ -13,7 +13,7 @@ from labctl.nodes.engine.base import State
 from labctl.nodes.storage.base import TARGET
 
 if TYPE_CHECKING:
-    from labctl.checks.roster import Roster
+    from labctl.diagnose.checks.roster import Roster
     from labctl.lab.observe import Observed, ObservedStorage
     from labctl.labfile.model import Lab, NodeSpec
     from labctl.nodes.cluster.state import Member

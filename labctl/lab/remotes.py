@@ -12,7 +12,7 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.checks.roster import Roster, roster_of
+from labctl.diagnose.checks.roster import Roster, roster_of
 from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, Do, Until

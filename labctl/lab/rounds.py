@@ -9,7 +9,7 @@ from pathlib import Path
 from labctl.base.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
-from labctl.checks.roster import Roster
+from labctl.diagnose.checks.roster import Roster
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import Observed, current_rosters, observe

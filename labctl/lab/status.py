@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Mapping, Sequence
 from typing import Any, Literal
 
-from labctl.checks.roster import Roster, roster_of, rosters
+from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.lab.clones import clone_documents
 from labctl.labfile.model import Lab, NodeSpec
 from labctl.nodes.engine.base import Machine, State
@@ -24,7 +24,7 @@ def status_document(
 ) -> dict[str, Any]:
     """The part of `status --json` that describes nodes and clusters; labctl.api.status has its schema.
 
-    machines: what the engine observes.  facts: from labctl.probe.gather.  storage: from labctl.lab.storage.
+    machines: what the engine observes.  facts: from labctl.diagnose.probe.  storage: from labctl.lab.storage.
     """
     gone = {node.name for node in lab.nodes if machine_state(machines, node.name) in GONE}
     found = rosters(lab, facts)

@@ -10,8 +10,8 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
-from labctl.checks.result import CheckResult
-from labctl.checks.roster import rosters
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import rosters
 from labctl.host.needs import require_podman
 from labctl.image.build import find_image
 from labctl.image.store import ImageStore

@@ -7,8 +7,8 @@ from contextlib import closing
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.bubble.start import Bubble
-from labctl.checks.causes import linked
-from labctl.checks.result import CheckResult
+from labctl.diagnose.checks.causes import linked
+from labctl.diagnose.checks.result import CheckResult
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import examine

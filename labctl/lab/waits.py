@@ -13,7 +13,7 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
-from labctl.checks.roster import Entry, Roster, roster_of, rosters_from
+from labctl.diagnose.checks.roster import Entry, Roster, roster_of, rosters_from
 from labctl.lab.apply import Context, together
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state

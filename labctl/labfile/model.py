@@ -126,7 +126,7 @@ class NodeSpec(Frozen):
 
     @property
     def member_name(self) -> str:
-        """The name that `up` gives it in its cluster; labctl.checks.roster knows the name that it has."""
+        """The name that `up` gives it in its cluster; labctl.diagnose.checks.roster knows the name that it has."""
         return self.node_name or self.hostname
 
     @property

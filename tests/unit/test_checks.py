@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from labctl.checks.lab_checks import validate
-from labctl.checks.result import CheckResult, Status
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.result import CheckResult, Status
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit

@@ -8,9 +8,9 @@ import pytest
 
 from labctl.api.result import Check
 from labctl.bubble.faults.registry import KINDS
-from labctl.checks.causes import FAILED_BY, ORDER, Injected
-from labctl.checks.lab_checks import validate
 from labctl.cli import console
+from labctl.diagnose.checks.causes import FAILED_BY, ORDER, Injected
+from labctl.diagnose.checks.lab_checks import validate
 from labctl.lab.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import ProbeFailure, Unit

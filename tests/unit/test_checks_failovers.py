@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from labctl.api.live_state import live_state
-from labctl.checks.failovers import failovers
-from labctl.checks.partitions import partitions
-from labctl.checks.roster import rosters_from
+from labctl.diagnose.checks.failovers import failovers
+from labctl.diagnose.checks.partitions import partitions
+from labctl.diagnose.checks.roster import rosters_from
 from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.feed import NodeReport

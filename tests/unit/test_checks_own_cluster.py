@@ -8,10 +8,10 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.checks.explain_node import of_node
-from labctl.checks.fencing import to_write
-from labctl.checks.lab_checks import validate
-from labctl.checks.roster import rosters
+from labctl.diagnose.checks.explain_node import of_node
+from labctl.diagnose.checks.fencing import to_write
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.roster import rosters
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do, Until
 from labctl.lab.status import status_document

@@ -11,10 +11,10 @@ from junitparser import JUnitXml
 
 from labctl.api.result import CheckReport
 from labctl.api.status import Status
-from labctl.checks.lab_checks import validate
-from labctl.checks.report import write_junit
-from labctl.checks.result import failed, passed, skipped
 from labctl.cli.status_text import headline, node_table, resource_table
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.report import write_junit
+from labctl.diagnose.checks.result import failed, passed, skipped
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from labctl.checks.placement import anywhere, first, on_node, why_stopped
-from labctl.checks.resource_state import find, stopped, unpromoted
-from labctl.checks.resources import moved, units_of
+from labctl.diagnose.checks.placement import anywhere, first, on_node, why_stopped
+from labctl.diagnose.checks.resource_state import find, stopped, unpromoted
+from labctl.diagnose.checks.resources import moved, units_of
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location, parse_configuration
 from labctl.pacemaker.status import ClusterView, authoritative_node, parse_crm_mon

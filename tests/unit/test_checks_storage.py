@@ -7,9 +7,9 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.checks.disks import OF_LAB, OF_NODE
-from labctl.checks.lab_checks import validate
-from labctl.checks.result import CheckResult, Status
+from labctl.diagnose.checks.disks import OF_LAB, OF_NODE
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.result import CheckResult, Status
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.labfile.sections import Chap

@@ -3,7 +3,7 @@
 import pytest
 
 from labctl.base.text import Text
-from labctl.checks.timeline import why_fenced
+from labctl.diagnose.checks.timeline import why_fenced
 
 
 @pytest.mark.parametrize("logged", ["web failed there", "web is thought to be active there"])

@@ -9,9 +9,10 @@ import pytest
 
 from labctl.api.status import Status
 from labctl.base.errors import BadFile, UsageError
-from labctl.checks.arbitration import qnetd
-from labctl.checks.lab_checks import validate
 from labctl.cli.status_text import cluster_lines, headline, node_table
+from labctl.diagnose.checks.arbitration import qnetd
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.probe import request
 from labctl.lab.observe import Observed
 from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
 from labctl.lab.status import status_document
@@ -24,7 +25,6 @@ from labctl.nodes.cluster.files import base_files
 from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Machine, State
 from labctl.nodes.facts import NodeFacts, Unit
-from labctl.probe.gather import request
 from tests.fakes import recorded
 from tests.fakes.recorded import Table
 from tests.rig.errors import raises_code

@@ -10,9 +10,9 @@ from interface import command_line
 
 from labctl.base import errors
 from labctl.bubble.faults.registry import KINDS
-from labctl.checks.lab_checks import validate
 from labctl.cli.main import run
 from labctl.course import catalog
+from labctl.diagnose.checks.lab_checks import validate
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
 from tests.fakes import recorded

@@ -15,7 +15,6 @@ from labctl.base.language import load
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
 from labctl.base.text import translate as in_language
-from labctl.checks.result import Status
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
@@ -23,6 +22,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
 from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
+from labctl.diagnose.checks.result import Status
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
 from labctl.nodes.engine.base import State

@@ -14,7 +14,6 @@ from labctl.base.errors import ActionFailed
 from labctl.base.language import load
 from labctl.base.run import Result, run
 from labctl.base.text import translate
-from labctl.checks.result import CheckResult, Status
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv, with_lab
 from labctl.course.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab, judge
@@ -22,12 +21,13 @@ from labctl.course.fingerprint import differences, fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
+from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.probe import NOT_ON
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit
 from labctl.pacemaker.status import Fencing
-from labctl.probe.gather import NOT_ON
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

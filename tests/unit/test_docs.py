@@ -14,7 +14,7 @@ from typer.core import TyperArgument, TyperOption
 from ci import reference
 from labctl.base import errors
 from labctl.base.run import run
-from labctl.checks.lab_checks import validate
+from labctl.diagnose.checks.lab_checks import validate
 from labctl.labfile.load import load_lab
 from labctl.labfile.parser.form import ComposeForm
 from tests.fakes import recorded

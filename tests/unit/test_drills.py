@@ -11,8 +11,8 @@ import pytest
 from junitparser import JUnitXml
 
 from labctl.api.drill_result import DrillFault, DrillResult
-from labctl.checks.report import write_junit
 from labctl.cli.drill import table
+from labctl.diagnose.checks.report import write_junit
 from labctl.drills import ledger, plan, power_restorer, rounds, trace
 from labctl.drills.instances import Promotion, PromotionExcess
 from labctl.drills.ledger import Answer, Gap, Run

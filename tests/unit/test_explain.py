@@ -10,14 +10,14 @@ from labctl.api.why import require_answers
 from labctl.api.why_result import account_fields
 from labctl.base.errors import TimedOut
 from labctl.base.run import Result
-from labctl.explain.answer import not_examined
-from labctl.explain.cluster import Cluster
-from labctl.explain.inquiry import BATCH_BYTES, Inquiry
-from labctl.explain.links import Links
-from labctl.explain.resource import Story, of_live
-from labctl.explain.search import MOST_PARTS, Goal, Search
-from labctl.explain.suspect import without
-from labctl.explain.suspects import Suspects
+from labctl.diagnose.why.answer import not_examined
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.inquiry import BATCH_BYTES, Inquiry
+from labctl.diagnose.why.links import Links
+from labctl.diagnose.why.resource import Story, of_live
+from labctl.diagnose.why.search import MOST_PARTS, Goal, Search
+from labctl.diagnose.why.suspect import without
+from labctl.diagnose.why.suspects import Suspects
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.scheduler.placement import Placement, after

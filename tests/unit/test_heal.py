@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.checks.lab_checks import validate
+from labctl.diagnose.checks.lab_checks import validate
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
 from labctl.labfile.load import load_lab

@@ -62,9 +62,9 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
         ("guest", "facts", "description", "engine.base", "host", *GROUND),
     ),
     "probe": (("labctl.probe",), ("facts", "guest", "description", "engine.base", *GROUND)),
-    "checks": (("labctl.checks",), ("facts", "text", "description", "paths")),
+    "checks": (("labctl.diagnose.checks",), ("facts", "text", "description", "paths")),
     "scheduler": (("labctl.pacemaker.scheduler",), ("cibfile", "facts", "text", "errors")),
-    "explain": (("labctl.explain",), ("scheduler", "cibfile", "checks", "facts", "text", "errors")),
+    "explain": (("labctl.diagnose.why",), ("scheduler", "cibfile", "checks", "facts", "text", "errors")),
     "lab": (
         ("labctl.lab",),
         ("description", "engine.base", "engine", "storage", "cluster", "bmc", "bubble",
@@ -243,7 +243,7 @@ def test_nothing_imports_the_command_line() -> None:
     ("module", "source"),
     [
         ("labctl.errors", "import labctl.base.run"),
-        ("labctl.checks.quorum", "from labctl import run"),
+        ("labctl.diagnose.checks.quorum", "from labctl import run"),
         ("labctl.labfile.model", "from labctl.nodes.engine.base import Node"),
         ("labctl.host.doctor", "def late() -> None:\n    from labctl.image import store"),
         ("labctl.bubble.bmc.board", "if TYPE_CHECKING:\n    from labctl.lab import apply"),

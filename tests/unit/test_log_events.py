@@ -13,6 +13,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.course import journal
+from labctl.diagnose.probe import request
 from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
@@ -27,7 +28,6 @@ from labctl.pacemaker.log_events import (
     read_transitions,
     shifted,
 )
-from labctl.probe.gather import request
 from tests.fakes.engine import FakeEngine
 
 CONTROLLER, SCHEDULER = "pacemaker-controld[1]:  notice: ", "pacemaker-schedulerd[1]:  notice: "

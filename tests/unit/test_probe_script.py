@@ -17,12 +17,12 @@ import pytest
 
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import Result
+from labctl.diagnose.probe import gather, request, script_source, why_no_outside
 from labctl.guest.scripts import probe as script
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import FORMAT, NodeFacts, ProbeFailure
-from labctl.probe.gather import gather, request, script_source, why_no_outside
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 

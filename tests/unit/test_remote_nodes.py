@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.checks.roster import Entry, Roster
+from labctl.diagnose.checks.roster import Entry, Roster
 from labctl.lab.plan import Do
 from labctl.lab.remotes import Remote, plan
 from labctl.labfile.load import load_lab

@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from labctl.checks.roster import find_machine, roster_of, rosters, rosters_from
+from labctl.diagnose.checks.roster import find_machine, roster_of, rosters, rosters_from
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import state
 from labctl.pacemaker.corosync_status import Corosync

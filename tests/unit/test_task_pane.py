@@ -7,7 +7,6 @@ import pytest
 from labctl.api.course import convert, marks
 from labctl.base.language import load
 from labctl.base.text import without_colours
-from labctl.checks.result import Status
 from labctl.cli import console
 from labctl.cli.task_pane import HINT_KEYS, PAGE_KEYS, TaskPane
 from labctl.cli.wrapping import cell_len
@@ -15,6 +14,7 @@ from labctl.course import catalog
 from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import PointResult
+from labctl.diagnose.checks.result import Status
 from labctl.labfile.load import load_lab
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from labctl.api.cluster_events import ClusterEvent
-from labctl.checks.explain_node import of_node
-from labctl.checks.lab_checks import validate
-from labctl.checks.timeline import concerning, last_fencing, sentence
 from labctl.cli.status_text import print_events
+from labctl.diagnose.checks.explain_node import of_node
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.timeline import concerning, last_fencing, sentence
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import Lab
 from labctl.nodes.facts import Event, NodeFacts, ProbeFailure

@@ -8,12 +8,12 @@ from typing import Any
 
 from labctl.api.course import results
 from labctl.base.text import InlineTranslation, Text
-from labctl.checks.result import CheckResult, Status
 from labctl.course import catalog, guide, needs
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
+from labctl.diagnose.checks.result import CheckResult, Status
 from labctl.labfile.model import Lab
 
 # The slide's Korean heading, in parentheses at the end of an exercise's `slide`.

@@ -11,7 +11,6 @@ from labctl.api.course.selection import load_record, require_active
 from labctl.api.handle import LabHandle
 from labctl.base.errors import is_full
 from labctl.base.text import Text
-from labctl.checks.result import Status
 from labctl.course import progress, record
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import PointResult
@@ -19,6 +18,7 @@ from labctl.course.grade import grade
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.scheduler_checks import ineffective_constraints_on
+from labctl.diagnose.checks.result import Status
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 from labctl.api.course import results
 from labctl.base.text import Joined
-from labctl.checks.result import Status
 from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import PointResult
+from labctl.diagnose.checks.result import Status
 
 PRECEDENCE: tuple[results.Status, ...] = ("failed", "skipped", "passed")
 

@@ -191,7 +191,7 @@ class Grade(CheckReport):
 
     def write_junit(self, path: Path, language: Code = "en") -> None:
         """Write a JUnit XML file with one test case for each check. Raises OSError."""
-        from labctl.checks import report, result
+        from labctl.diagnose.checks import report, result
 
         catalogue = load(language)
         cases = [

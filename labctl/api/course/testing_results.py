@@ -12,7 +12,7 @@ from labctl.api.result import Message, Result
 from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import Joined, Text, translate
-from labctl.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, Status
 
 
 class TestedStep(Result):
@@ -68,7 +68,7 @@ class ExerciseTestReport(Result):
 
     def write_junit(self, path: Path, language: Code = "en") -> None:
         """Write a JUnit XML file with one test case for each exercise. Raises OSError."""
-        from labctl.checks.report import write_junit
+        from labctl.diagnose.checks.report import write_junit
 
         catalogue = load(language)
         cases = [

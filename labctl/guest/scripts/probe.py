@@ -1,9 +1,9 @@
 """The probe: collects everything in a node that the checks need.
 
-labctl.probe.gather passes this file to the node's `python3 -I -S -c`, so its version is always that of
+labctl.diagnose.probe passes this file to the node's `python3 -I -S -c`, so its version is always that of
 labctl. It changes nothing; labctl.nodes.facts parses its output.
 
-Argument: a JSON document, see labctl.probe.gather.request. Output: a JSON document.
+Argument: a JSON document, see labctl.diagnose.probe.request. Output: a JSON document.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from labctl.checks.roster import Roster
+from labctl.diagnose.checks.roster import Roster
 from labctl.pacemaker.log_events import OF_NODES, LogEvent, history, read_transitions, shifted
 
 MAX_LINES = 500  # of each node

@@ -14,8 +14,8 @@ from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
-from labctl.checks.partitions import Partition, partitions
-from labctl.checks.roster import Roster, rosters_from
+from labctl.diagnose.checks.partitions import Partition, partitions
+from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.host import processes
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of

@@ -1,0 +1,54 @@
+"""Checks of the quorum device host, which is not a cluster member."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_machines, of_unit
+from labctl.diagnose.checks.result import CheckResult, Fix, Problem, in_node, judged, skipped
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts
+
+PORT = 5403  # corosync-qnetd(8)
+
+
+def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
+    """qnetd.answers: the corosync-qnetd of this machine answers every member that is running."""
+    check, address = "qnetd.answers", str(host.address(lab.cluster.links[0]))
+    answers = {
+        node.name: own.qnetd[address]
+        for node in lab.members
+        if isinstance(own := facts.get(node.name), NodeFacts) and address in own.qnetd
+    }
+    if not answers:
+        return skipped(
+            check, host.name, Text("No cluster node is running, so the quorum server cannot be tested.")
+        )
+    reasons: dict[str, list[str]] = {}
+    for node, reason in answers.items():
+        if reason:
+            reasons.setdefault(reason, []).append(node)
+    values = {"host": host.name, "port": PORT}
+    problems = [
+        Problem(
+            Text(
+                "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
+                **values,
+                nodes=", ".join(nodes),
+                reason=reason,
+            ),
+            QUORUM_DEVICE,
+            of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
+        )
+        for reason, nodes in reasons.items()
+    ]
+    own = facts.get(host.name)
+    daemon = own.unit("corosync-qnetd") if isinstance(own, NodeFacts) else None
+    hint: str | Fix = "labctl up"
+    if daemon and daemon.active == "active":
+        hint = in_node(host.name, "nft", "list", "ruleset")
+    good = Text(
+        "{count} cluster nodes can connect to corosync-qnetd on TCP port {port}.",
+        count=len(answers),
+        port=PORT,
+    )
+    return judged(check, host.name, problems, good=good, hint=hint)

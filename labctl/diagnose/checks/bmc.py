@@ -1,0 +1,55 @@
+"""The check `bmc.answers`: a machine's BMC answers another machine, with the true power state."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import of_link, of_machine
+from labctl.diagnose.checks.fencing import WITHOUT
+from labctl.diagnose.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
+
+CHECK = "bmc.answers"
+RESTART = "labctl down --keep && labctl up"  # the daemon that serves the BMCs starts again
+
+
+def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
+    """A BMC may report "on" for a machine that has not booted, but never "off" for one that runs.
+
+    The boot after a fencing is delayed, and the fault power-off prevents it (labctl.bubble.power).
+    """
+    if not lab.fencing.enabled:
+        return skipped(CHECK, node.name, WITHOUT)
+    askers = {
+        name: own for name, own in facts.items() if isinstance(own, NodeFacts) and node.name in own.power
+    }
+    if not askers:
+        return skipped(
+            CHECK, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
+        )
+    own = facts.get(node.name)
+    runs = own.state in ("on", "frozen") if isinstance(own, ProbeFailure) else own is not None
+    values = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
+    broken = of_machine(node.name, "bmc")
+    for asker, asking in askers.items():
+        answer = asking.power[node.name]
+        values |= {"asker": asker, "answer": answer}
+        if answer not in {"on", "off"}:
+            found = Text(
+                "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
+            )
+            hint = in_node(asker, "nft", "list", "ruleset") if asking.filters else RESTART
+            return failed(CHECK, node.name, Problem(found, broken, of_link(lab.fencing.network, asker)), hint)
+        if runs and answer == "off":
+            found = Text(
+                "The BMC of {node} at {address} reports that the power is {answer}, but the node is"
+                " actually {state}.",
+                **values,
+                state="on",
+            )
+            return failed(CHECK, node.name, Problem(found, broken), RESTART)
+    return passed(
+        CHECK,
+        node.name,
+        Text("The BMC at {address} responds to a query from {asker}: power is {answer}.", **values),
+    )

@@ -1,0 +1,187 @@
+"""Cluster-wide checks (DC, state of the nodes), and the choice of the reference node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
+from labctl.diagnose.checks.corosync import any_ring
+from labctl.diagnose.checks.placement import out_of_standby
+from labctl.diagnose.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
+from labctl.diagnose.checks.roster import Entry, Roster, rosters
+from labctl.labfile.model import Lab
+from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
+
+NO_CLUSTER = Text("Pacemaker is not responding on any node.")
+
+
+def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
+    """The cluster status as each node reports it, for the nodes on which Pacemaker responds."""
+    found = ((node.name, facts.get(node.name)) for node in lab.nodes)
+    return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
+
+
+def reference_node(lab: Lab, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
+    """The node whose view counts (labctl.nodes.facts.authoritative_node).
+
+    seen: node → its view.  names: node → its name in the cluster, if that is known.
+    """
+    by_host = {names.get(name) or lab.node(name).member_name: name for name in seen}
+    host = authoritative_node({host: seen[name] for host, name in by_host.items()})
+    return by_host[host] if host is not None else None
+
+
+def best(lab: Lab, seen: Mapping[str, ClusterView]) -> ClusterView | None:
+    """The authoritative one of these cluster statuses."""
+    name = reference_node(lab, seen, {})
+    return seen[name] if name is not None else None
+
+
+def best_view(lab: Lab, facts: Facts) -> ClusterView | None:
+    """The cluster status of the reference node."""
+    seen = reference_facts(lab, facts)
+    return seen[1].cluster if seen else None
+
+
+def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
+    """The reference node's name and facts; None if Pacemaker responds on no node."""
+    names = {one.machine: one.name for roster in rosters(lab, facts) for one in roster.members}
+    name = reference_node(lab, views(lab, facts), names)
+    own = facts.get(name) if name is not None else None
+    return (name, own) if name is not None and isinstance(own, NodeFacts) else None
+
+
+def trouble(node: ClusterNode) -> str:
+    """The abnormal states of a member, comma-separated; empty if it is simply online."""
+    states = {
+        Text("unclean"): node.unclean,
+        Text("pending"): node.pending,
+        Text("offline"): not node.online,
+        Text("standby"): node.standby,
+        Text("in maintenance"): node.maintenance,
+    }
+    return Joined(", ", [state for state, applies in states.items() if applies])
+
+
+def any_pacemaker(roster: Roster) -> frozenset[Part]:
+    """The parts of which one is broken if a member's Pacemaker does not take part."""
+    return any_ring(roster) | of_machines((one.machine for one in roster.members), "pacemaker")
+
+
+def coordinator(roster: Roster, facts: Facts) -> CheckResult:
+    """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
+    seen, anywhere = views(roster.lab, facts), any_pacemaker(roster)
+    if not seen:
+        return failed("dc", None, Problem(NO_CLUSTER, anywhere, anywhere), "labctl up")
+    named = {name: view.dc for name, view in seen.items()}
+    problems = [
+        Problem(
+            Text(
+                "Pacemaker is not responding on {node} ({said})",
+                node=node.name,
+                said=fact.silent.get("crm_mon", Text("crm_mon printed nothing")),
+            ),
+            of_machine(node.name, "pacemaker"),
+            of_machine(node.name, "pacemaker", "ring"),
+        )
+        for node in roster.lab.nodes
+        if isinstance(fact := facts.get(node.name), NodeFacts) and fact.cluster is None
+    ]
+    look = in_node(next(iter(seen)), "crmadmin", "-D")
+    hint = "labctl up" if problems else look  # it starts a Pacemaker that has stopped
+    if len({dc for dc in named.values() if dc}) > 1:
+        listed = Joined(
+            ", ",
+            [
+                Text("{node} reports {host} as DC", node=name, host=dc or Text("none"))
+                for name, dc in named.items()
+            ],
+        )
+        text = Text(
+            "the nodes disagree about which node is the DC (Designated Controller): {named}", named=listed
+        )
+        problems.append(Problem(text, after=anywhere))
+    else:
+        problems += [
+            Problem(
+                Text("{node} reports no DC (Designated Controller)", node=name),
+                of_machine(name, "pacemaker"),
+                anywhere,
+            )
+            for name, dc in named.items()
+            if not dc
+        ]
+    good = Text("{host} is the DC (Designated Controller).", host=next(iter(named.values())))
+    return judged("dc", None, problems, good=good, hint=hint, look=look)
+
+
+def online(roster: Roster, *, set_up: bool) -> CheckResult:
+    """nodes.online: each member and remote node is online, clean, and neither standby nor in maintenance.
+
+    set_up: the remote nodes of the lab file are expected, too.
+    """
+    asked, view = roster.reference, roster.view
+    if asked is None or view is None:
+        return failed("nodes.online", None, Problem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up")
+    known = {node.name: node for node in view.nodes}
+    expected = [one for one in roster.entries if one.kind != "guest"]  # a guest is judged as a resource
+    expected += [
+        Entry(node.member_name, node.name, "remote")
+        for node in (roster.lab.remotes if set_up else ())
+        if node.name not in roster.machines
+    ]
+    found = [
+        wrong for one in expected if (wrong := _not_online(roster, asked, view, one, known.get(one.name)))
+    ]
+    listed = {one.name for one in roster.members}
+    found += [
+        _stale(asked, node.name)
+        for node in view.nodes
+        if not (node.remote or node.online or node.name in listed)
+    ]
+    found.sort(key=lambda each: bool(each[0].after))  # the hint is for a problem that nothing else explains
+    if view.maintenance:
+        resting = Problem(
+            Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
+        )
+        found.insert(0, (resting, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
+    return judged(
+        "nodes.online",
+        None,
+        [problem for problem, _ in found],
+        good=Text("All {count} nodes are online.", count=len(expected)),
+        hint=found[0][1] if found else "",
+        look=in_node(asked, "pcs", "status", "--full"),
+    )
+
+
+def _not_online(
+    roster: Roster, asked: str, view: ClusterView, entry: Entry, node: ClusterNode | None
+) -> tuple[Problem, str | Fix] | None:
+    """A node's problem and its fix; None if it is online."""
+    own = of_name("node", entry.name)
+    down = own | of_machine(entry.machine, "ring", "pacemaker")
+    if node is None:
+        text = Text("{host} is not in the cluster's node list", host=entry.name)
+        return Problem(text, own, down), "labctl up"
+    if not (states := trouble(node)):
+        return None
+    text = Text("node {name} is {found} instead of online", name=entry.name, found=states)
+    if node.online and not (node.unclean or node.pending):
+        undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
+        return Problem(text, own), in_node(asked, *undo)
+    if entry.kind == "member":
+        return Problem(text, own, down), "labctl up"
+    if any(one.id == entry.name and one.disabled for one in view.resources):
+        return Problem(text, own), in_node(asked, "pcs", "resource", "enable", entry.name)
+    if view.has_failed(entry.name):
+        return Problem(text, own, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
+    return Problem(text, own, down | any_pacemaker(roster)), in_node(asked, "pcs", "status", "--full")
+
+
+def _stale(asked: str, name: str) -> tuple[Problem, str | Fix]:
+    """Pacemaker keeps a node that was taken out of corosync.conf until crm_node(8) removes it."""
+    text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
+    return Problem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)

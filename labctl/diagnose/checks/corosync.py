@@ -1,0 +1,206 @@
+"""Checks of corosync: its links, addresses, members and quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machines, of_name
+from labctl.diagnose.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
+from labctl.diagnose.checks.roster import Entry, Roster
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
+from labctl.pacemaker.corosync_status import Corosync
+
+PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
+
+
+def links(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts, *, labs_own: bool) -> CheckResult:
+    """corosync.links: every link of every other member is connected.
+
+    labs_own: the cluster is the one that the lab file describes, so it must have the file's links.
+    """
+    if own.corosync is None or not own.corosync.links:
+        return _not_responding("corosync.links", node)
+    hint = in_node(node.name, "corosync-cfgtool", "-s")
+    by_id = {one.id: one for one in roster.members}
+    problems: list[str | Problem] = []
+    for link in own.corosync.links:
+        for number, state in link.peers.items():
+            if state in {"connected", "localhost"}:
+                continue
+            peer = by_id.get(number, Entry(f"node {number}", ""))
+            values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
+            text = Text("corosync link {number} to {peer} is {state}", **values)
+            addresses = [_address(one, own) for one in peer.addresses[link.number : link.number + 1]]
+            if _is_filtered(facts.get(peer.machine), own, addresses):
+                hint = in_node(node.name if own.filters else peer.machine, "nft", "list", "ruleset")
+                text = Text(
+                    "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
+                    " runs corosync: a packet filter blocks UDP port {port}",
+                    **values,
+                )
+            problems.append(_apart(text, node, peer))
+    have, want = len(own.corosync.links), len(roster.lab.cluster.links)
+    if labs_own and have < want:
+        text = Text(
+            "the lab file defines {wanted} corosync links, but corosync has {found}", wanted=want, found=have
+        )
+        problems.append(text)
+    good = Text("corosync is connected to all peers (links: {count}).", count=have)
+    return judged("corosync.links", node.name, problems, good=good, hint=hint)
+
+
+def members(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:
+    """corosync.members: every node of the cluster's nodelist is present, and no other."""
+    if own.corosync is None:
+        return _not_responding("corosync.members", node)
+    present = own.corosync.members
+    absent = [one for one in roster.members if one.id not in present]
+    problems: list[str | Problem] = [_apart(_absence(one), node, one) for one in absent]
+    problems += [
+        Text("{host} is a corosync member, but is not in the cluster's nodelist", host=name)
+        for number, name in present.items()
+        if number not in {one.id for one in roster.members}
+    ]
+    hint = look = in_node(node.name, "corosync-quorumtool", "-s")
+    others = [facts.get(one.machine) for one in absent]
+    if gone := [one.name for one in absent if not one.machine]:
+        hint = in_node(node.name, "pcs", "cluster", "node", "remove", *gone, "--skip-offline", "--force")
+    elif not all(isinstance(other, NodeFacts) and other.corosync for other in others):
+        hint = "labctl up"
+    elif absent:  # corosync runs there, so the links tell more
+        hint = links(roster, facts, node, own, labs_own=False).hint or hint
+    good = Text("All {count} nodes are corosync members.", count=len(roster.members))
+    return judged("corosync.members", node.name, problems, good=good, hint=hint, look=look)
+
+
+def internal_only(roster: Roster, node: NodeSpec, own: NodeFacts, *, labs_own: bool) -> CheckResult:
+    """corosync.internal-only: the links that the lab file defines are on their networks.
+
+    A user's own cluster, and a link that a user has added, may use any address of the node.
+    """
+    check = "corosync.internal-only"
+    if own.corosync is None or not own.corosync.links:
+        return _not_responding(check, node)
+    wanted = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
+    networks = {str(nic.address): nic.network for nic in node.interfaces}
+    used = {link.number: _address(link.address, own) for link in own.corosync.links}
+    problems = [
+        Text(
+            "corosync link {number} uses address {found} instead of {right}",
+            number=number,
+            right=node.address(wanted.get(number, roster.lab.cluster.links[0])),
+            found=address,
+        )
+        for number, address in used.items()
+        if (networks.get(address) != wanted[number] if number in wanted else address.startswith("127."))
+    ]
+    names = ", ".join(dict.fromkeys(networks.get(address, address) for address in used.values()))
+    good = Text("corosync uses only these networks: {networks}.", networks=names)
+    hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
+    ring = of_machine(node.name, "ring")
+    return judged(check, node.name, [Problem(text, ring) for text in problems], good=good, hint=hint)
+
+
+def quorum(roster: Roster, facts: Facts) -> CheckResult:
+    """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
+    answers = {
+        node.name: own.corosync
+        for node in roster.lab.nodes
+        if isinstance(own := facts.get(node.name), NodeFacts) and own.corosync is not None
+    }
+    lost = of_cluster(roster.name, "quorum")
+    votes = any_ring(roster) | QUORUM_DEVICE
+    if not answers:
+        silent = Problem(Text("corosync is not responding on any node."), lost, votes)
+        return failed("quorum", None, silent, "labctl up")
+    problems: list[str | Problem] = []
+    hint: str | Fix = "labctl up"
+    alike: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
+    for name, found in answers.items():
+        same = (found.quorate, found.total_votes, found.expected_votes, found.flags, *found.members)
+        alike.setdefault(same, []).append(name)
+    for names in alike.values():
+        found = answers[names[0]]
+        values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
+        if found.waits_for_all:
+            problems.append(Problem(_waiting(roster, found, ", ".join(names)), lost, votes))
+        elif 0 < found.votes < found.expected_votes and not found.device:
+            text = Text(
+                "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
+                **values,
+                count=found.votes,
+            )
+            problems.append(Problem(text, lost))
+            hint = Fix(names[0], ("corosync-quorumtool", "-e", str(found.votes)))
+        elif not found.quorate:
+            text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
+            problems.append(Problem(text, lost, votes))
+    if _ignores_quorum(roster, facts) and roster.reference:
+        problems.append(
+            Text(
+                "no-quorum-policy is ignore: isolated nodes would run resources that are also active on"
+                " other nodes"
+            )
+        )
+        hint = in_node(roster.reference, "pcs", "property", "set", "no-quorum-policy=stop")
+    good = Text(
+        "The cluster has quorum ({votes} of {expected} votes).",
+        votes=max(found.total_votes for found in answers.values()),
+        expected=max(found.expected_votes for found in answers.values()),
+    )
+    look = in_node(next(iter(answers)), "corosync-quorumtool", "-s")
+    return judged("quorum", None, problems, good=good, hint=hint, look=look)
+
+
+def any_ring(roster: Roster) -> frozenset[Part]:
+    """The parts of which one is broken if a member is out of touch."""
+    parts = of_machines((one.machine for one in roster.members), "ring")
+    return parts.union(*(of_name("node", one.name) for one in roster.members))
+
+
+def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
+    """Whether no-quorum-policy is ignore although the lab file does not ask for it."""
+    own = facts.get(roster.reference or "")
+    have = own.configuration.properties if isinstance(own, NodeFacts) and own.configuration else {}
+    return have.get("no-quorum-policy") == "ignore" != roster.lab.cluster.properties.get("no-quorum-policy")
+
+
+def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:
+    return Text(
+        "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
+        " once; missing: {absent}",
+        node=nodes,
+        absent=", ".join(sorted(one.name for one in roster.members if one.id not in found.members)),
+    )
+
+
+def _absence(peer: Entry) -> str:
+    if peer.machine:
+        return Text("{host} is not a corosync member", host=peer.name)
+    return Text("{host} is in the cluster's nodelist, but is no machine of this lab", host=peer.name)
+
+
+def _apart(text: str, node: NodeSpec, peer: Entry) -> Problem:
+    """Both ends report it, and so does every other node if the peer is gone."""
+    parts = of_machines([node.name, peer.machine], "ring") if peer.machine else of_name("node", peer.name)
+    return Problem(text, parts, parts)
+
+
+def _not_responding(check: str, node: NodeSpec) -> CheckResult:
+    ring = of_machine(node.name, "ring")
+    return failed(
+        check, node.name, Problem(Text("corosync is not responding."), ring, ring), f"labctl logs {node.name}"
+    )
+
+
+def _address(name: str, own: NodeFacts) -> str:
+    return own.hosts.get(name.lower(), name)
+
+
+def _is_filtered(other: NodeFacts | ProbeFailure | None, own: NodeFacts, addresses: Sequence[str]) -> bool:
+    """Whether a peer with a failed link responds to ping, and either side has a packet filter."""
+    if not isinstance(other, NodeFacts) or other.corosync is None or not (own.filters or other.filters):
+        return False
+    return any(own.reach.get(address, False) for address in addresses)

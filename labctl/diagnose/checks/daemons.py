@@ -1,0 +1,131 @@
+"""The check `daemons`: each machine runs the services that its part in a cluster needs."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_unit
+from labctl.diagnose.checks.nodes import ENABLED, QDEVICE
+from labctl.diagnose.checks.result import (
+    CheckResult,
+    Fix,
+    Part,
+    Problem,
+    failed,
+    in_node,
+    in_order,
+    judged,
+    skipped,
+)
+from labctl.diagnose.checks.roster import Roster
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, Unit
+
+CHECK = "daemons"
+REMOTE = "pacemaker_remote"
+OF_EVERY_NODE = (("sshd", "ssh"), ("chronyd", "chrony"))  # families differ in these names
+# Many administrators start these by hand, so that a fenced node stays out until they have looked at it.
+OF_CLUSTER = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
+
+
+def daemons(
+    node: NodeSpec, facts: Facts, own: NodeFacts, roster: Roster | None, *, set_up: bool
+) -> CheckResult:
+    """daemons: all are active or starting, and enabled at boot.
+
+    roster: the machine's cluster.  set_up: the lab was brought up beyond bare nodes.
+    """
+    if reason := own.silent.get("units"):
+        found = Text("systemd is not responding: {reason}", reason=reason)
+        return failed(CHECK, node.name, found, f"labctl logs {node.name}")
+    if roster and _is_member(node, roster) and not own.corosync_conf and own.corosync is None:
+        return failed(CHECK, node.name, _without_conf(node, roster), "labctl up")
+    wanted = [*OF_EVERY_NODE, *((name,) for name in _of_role(node, own, roster, set_up=set_up))]
+    labs_own = set_up and (roster is None or roster.is_as_described)
+    all_stopped = roster is not None and _is_member(node, roster) and _is_stopped(roster, facts)
+    problems, starting = [], []
+    commands: dict[tuple[str, ...], list[str]] = {("unmask",): [], ("enable", "--now"): [], ("start",): []}
+    for names in wanted:
+        unit, at_boot = own.unit(*names), labs_own or names[0] not in OF_CLUSTER
+        if unit and own.is_starting(unit.name):
+            starting.append(unit.name)
+        elif text := _trouble(names[0], unit, at_boot=at_boot):
+            name = unit.name if unit else names[0]
+            breaks = frozenset() if unit and unit.active == "active" else _needing(node.name, name)
+            with_all = of_cluster(roster.name, "stopped") if roster and all_stopped else frozenset()
+            shared = with_all if name in OF_CLUSTER else frozenset()
+            problems.append(Problem(text, breaks | shared, shared))
+            commands[("enable", "--now") if at_boot else ("start",)].append(name)
+            if unit and unit.enabled.startswith("masked"):
+                commands["unmask",].append(name)
+    if starting and not problems:
+        early = Text("These services are still starting: {units}.", units=", ".join(starting))
+        return skipped(CHECK, node.name, early)
+    names_ = ", ".join(names[0] for names in wanted)
+    good = (
+        Text("These services are active and enabled: {units}.", units=names_)
+        if labs_own
+        else Text("These services are active: {units}.", units=names_)
+    )
+    hint: str | Fix = Fix(
+        node.name, in_order(("systemctl", *verb, *units) for verb, units in commands.items() if units)
+    )
+    if isinstance(hint, Fix) and not set_up and OF_CLUSTER & {*commands["start",]}:
+        hint = in_node(node.name, *hint.argv)  # `up --until nodes` leaves the cluster to its user
+    if roster and problems and all(problem.after for problem in problems):
+        with_pcs = {one.name for one in roster.members} <= {*(own.pcs_hosts or ())}
+        hint = in_node(node.name, "pcs", "cluster", "start", "--all") if with_pcs else "labctl up"
+    return judged(CHECK, node.name, problems, good=good, hint=hint)
+
+
+def _is_member(node: NodeSpec, roster: Roster) -> bool:
+    return any(one.machine == node.name for one in roster.members)
+
+
+def _of_role(node: NodeSpec, own: NodeFacts, roster: Roster | None, *, set_up: bool) -> list[str]:
+    wanted = ["corosync-qnetd"] if set_up and node.role == "qnetd" else []
+    if roster and _is_member(node, roster):
+        wanted += ["corosync", "pacemaker", *([QDEVICE] if own.corosync and own.corosync.device else [])]
+    elif roster or (set_up and node.is_remote):
+        wanted.append(REMOTE)
+    return [*wanted, *(["pcsd"] if set_up else [])]
+
+
+def _without_conf(node: NodeSpec, roster: Roster) -> Problem:
+    parts = _needing(node.name, "corosync") | _needing(node.name, "pacemaker")
+    if roster.found:
+        text = Text("Cluster {name} lists this node, but the node has no corosync.conf.", name=roster.name)
+        return Problem(text, parts)
+    gone = of_cluster(roster.name, "stopped")
+    return Problem(Text("There is no cluster: no node has a corosync.conf."), parts | gone, gone)
+
+
+def _is_stopped(roster: Roster, facts: Facts) -> bool:
+    """Whether the whole cluster was stopped, as by `pcs cluster stop --all`."""
+    answers = [own for one in roster.members if isinstance(own := facts.get(one.machine), NodeFacts)]
+    units = [own.unit("corosync") for own in answers]
+    return len(units) > 1 and all(
+        unit and unit.active == "inactive" and not unit.enabled.startswith("masked") for unit in units
+    )
+
+
+def _trouble(name: str, unit: Unit | None, *, at_boot: bool) -> str:
+    if unit is None:
+        return Text("systemd unit {unit} is not installed", unit=name)
+    if unit.active != "active":
+        return Text("systemd unit {unit} is {state} instead of active", unit=unit.name, state=unit.active)
+    if at_boot and unit.enabled not in ENABLED:
+        state = unit.enabled or "disabled"
+        return Text("{unit} is running, but will not start at boot ({state})", unit=unit.name, state=state)
+    return ""
+
+
+def _needing(machine: str, unit: str) -> frozenset[Part]:
+    """The unit, and what does not work without it."""
+    more = {
+        "corosync": of_machine(machine, "ring"),
+        "pacemaker": of_machine(machine, "pacemaker"),
+        REMOTE: of_machine(machine, "pacemaker"),
+        QDEVICE: QUORUM_DEVICE,
+        **dict.fromkeys(("chrony", "chronyd"), of_machine(machine, "time")),
+    }
+    return of_unit(machine, unit) | more.get(unit, frozenset())

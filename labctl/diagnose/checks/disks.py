@@ -1,0 +1,275 @@
+"""Checks of the shared disks: target, ACLs, sessions, block devices, and a write read back elsewhere."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.causes import TARGET, of_machine, of_machines
+from labctl.diagnose.checks.result import CheckResult, Problem, judged, skipped
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import DiskFacts, Facts, NodeFacts, StorageFacts
+
+OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
+OF_NODE = ("storage.session", "storage.disks")
+MIB = 1024 * 1024
+TARGET_LOG = "labctl logs target"
+
+
+def target(lab: Lab, storage: StorageFacts) -> CheckResult:
+    """storage.target: the iSCSI target responds and exports every disk with the correct size."""
+    check, problems = "storage.target", []
+    if storage.target.trouble:
+        problems.append(Text("the iSCSI target is not responding: {reason}", reason=storage.target.trouble))
+    else:
+        served = storage.target.luns or {}
+        for disk in lab.storage.disks:
+            size = served.get(disk.name)
+            if size is None:
+                problems.append(Text("the iSCSI target does not provide disk {disk}", disk=disk.name))
+            elif size != disk.size * MIB:
+                problems.append(
+                    Text(
+                        "the size of disk {disk} is {found:.0f} MiB instead of {right} MiB",
+                        disk=disk.name,
+                        right=disk.size,
+                        found=size / MIB,
+                    )
+                )
+    good = Text(
+        "The iSCSI target {target} provides these disks: {disks}.",
+        target=lab.storage.target,
+        disks=", ".join(disk.name for disk in lab.storage.disks),
+    )
+    return judged(check, None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG)
+
+
+def access(lab: Lab, storage: StorageFacts) -> CheckResult:
+    """storage.access: the ACLs list exactly the nodes' initiators, and CHAP matches the lab file."""
+    problems = []
+    wanted = {node.initiator: node.name for node in lab.members}
+    seen = set(storage.target.acls)
+    problems += [
+        Text(
+            "the iSCSI target's ACL lacks initiator {initiator} of {node}", initiator=name, node=wanted[name]
+        )
+        for name in sorted(set(wanted) - seen)
+    ]
+    problems += [
+        Text("the iSCSI target's ACL allows initiator {initiator}, which belongs to no node", initiator=name)
+        for name in sorted(seen - set(wanted))
+    ]
+    if storage.target.chap != bool(lab.storage.chap):
+        problems.append(
+            Text("CHAP authentication is disabled on the iSCSI target, but the lab file requires it")
+            if lab.storage.chap
+            else Text("CHAP authentication is enabled on the iSCSI target, but the lab file does not use it")
+        )
+    good = (
+        Text("The iSCSI target's ACL allows {count} initiators and requires CHAP.", count=len(wanted))
+        if lab.storage.chap
+        else Text("The iSCSI target's ACL allows {count} initiators.", count=len(wanted))
+    )
+    return judged(
+        "storage.access", None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG
+    )
+
+
+def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[Problem]:
+    own = of_machine(node.name, "disks")
+    return [Problem(text, own, own | TARGET) for text in texts]
+
+
+def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
+    """storage.session: the target sees the node under its own name, from its own address."""
+    own = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
+    found = {address for name, address in storage.target.sessions if name == node.initiator}
+    problems = []
+    if not found:
+        problems.append(
+            Text("initiator {initiator} is not logged in to the iSCSI target", initiator=node.initiator)
+        )
+    elif storage.driver == "userspace" and not found <= own:
+        problems.append(
+            Text(
+                "initiator {initiator} is logged in from unexpected addresses: {addresses}",
+                initiator=node.initiator,
+                addresses=", ".join(sorted(found - own)),
+            )
+        )
+    hint = f"labctl exec {node.name} -- iscsiadm -m session"
+    return judged(
+        "storage.session",
+        node.name,
+        _of_node(node, problems),
+        good=Text("Logged in to the iSCSI target as {initiator}.", initiator=node.initiator),
+        hint=hint,
+    )
+
+
+def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """storage.disks: the node has every disk by its name, in its size, and can read it now."""
+    problems = []
+    right = {disk.name: disk.size * MIB for disk in lab.storage.disks}
+    if node.mode == "vm" and sorted(right.values()) == sorted(seen.size for seen in facts.disks.values()):
+        right = {name: seen.size for name, seen in facts.disks.items()}  # its kernel chose the names
+    for disk in lab.storage.disks:
+        seen = facts.disks.get(disk.name)
+        if seen is None:
+            problems.append(Text("/dev/{disk} does not exist", disk=disk.name))
+        elif seen.size != right[disk.name]:
+            problems.append(
+                Text(
+                    "the size of /dev/{disk} is {found:.0f} MiB instead of {right} MiB",
+                    disk=disk.name,
+                    right=disk.size,
+                    found=seen.size / MIB,
+                )
+            )
+        elif seen.trouble:
+            problems.append(Text("/dev/{disk} cannot be read: {reason}", disk=disk.name, reason=seen.trouble))
+    good = Text(
+        "These disks are present and readable: {disks}.",
+        disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks),
+    )
+    hint = f"labctl exec {node.name} -- iscsiadm -m session -P 3"
+    return judged("storage.disks", node.name, _of_node(node, problems), good=good, hint=hint)
+
+
+def same(lab: Lab, facts: Facts) -> CheckResult:
+    """storage.same: a name leads to the same disk on every node, by its world-wide name.
+
+    The kernel of a virtual machine names disks in the order of finding them (sd(4) is asynchronous);
+    there it is enough that the same disks are there.
+    """
+    seen = {disk.name: _seen(lab, facts, disk.name) for disk in lab.storage.disks}
+    if not any(len(found) > 1 for found in seen.values()):
+        return skipped(
+            "storage.same",
+            None,
+            Text(
+                "No shared disk is visible on two nodes, so none can be compared; see the result of check"
+                " `storage.disks`."
+            ),
+        )
+    nodes = {node for found in seen.values() for node, _ in found}
+    disks_of = [{disk.wwn for found in seen.values() for own, disk in found if own == node} for node in nodes]
+    same_disks = all(wwns == disks_of[0] for wwns in disks_of)
+    containers = {node.name for node in lab.members if node.mode == "container"}
+    problems: list[str] = []
+    otherwise: list[str] = []
+    for name, found in seen.items():
+        nodes_of = {
+            wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
+            for wwn in sorted({disk.wwn for _, disk in found})
+        }
+        where = Joined(
+            "; ", [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items()]
+        )
+        containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
+        if "" in nodes_of:
+            values = {"disk": name, "nodes": nodes_of[""]}
+            problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
+        elif len(nodes_of) > 1 and same_disks and containers_agree:
+            otherwise.append(Joined(": ", [name, where]))
+        elif len(nodes_of) > 1:
+            problems.append(
+                Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
+            )
+    hint = f"labctl exec {lab.nodes[0].name} -- ls -l /dev/disk/by-id"
+    good = Text("Each device name refers to the same shared disk on all nodes.")
+    if otherwise:
+        good = Text(
+            "All nodes have the same disks, but under different device names ({whereabouts}); use"
+            " /dev/disk/by-id.",
+            whereabouts=Joined("; ", otherwise),
+        )
+    return judged("storage.same", None, problems, good=good, hint=hint)
+
+
+def stranger(storage: StorageFacts) -> CheckResult:
+    """storage.stranger: an initiator without an ACL cannot log in."""
+    trial = storage.trial
+    if trial.untried:
+        return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
+    problems = [Problem(trial.stranger, after=TARGET)] if trial.stranger else []
+    good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
+    return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
+
+
+def data(storage: StorageFacts) -> CheckResult:
+    """storage.data: one node reads back what another wrote to the lab's test disk."""
+    trial = storage.trial
+    if trial.untried:
+        return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
+    problems = []
+    if trial.written:
+        problems.append(
+            Text(
+                "{writer} cannot write to the shared test disk: {reason}",
+                writer=trial.writer,
+                reason=trial.written,
+            )
+        )
+    elif trial.read:
+        problems.append(
+            Text(
+                "{reader} cannot read back the data that {writer} wrote to the shared test disk: {reason}",
+                reader=trial.reader,
+                writer=trial.writer,
+                reason=trial.read,
+            )
+        )
+    good = Text(
+        "{reader} read back the data that {writer} wrote to the shared test disk.",
+        reader=trial.reader,
+        writer=trial.writer,
+    )
+    after = TARGET | of_machines([trial.writer, trial.reader], "disks")
+    return judged(
+        "storage.data", None, [Problem(text, after=after) for text in problems], good=good, hint=TARGET_LOG
+    )
+
+
+def none(lab: Lab, reason: str) -> list[CheckResult]:
+    """All storage checks, skipped for the same reason."""
+    results = [skipped(check, node.name, reason) for check in OF_NODE for node in lab.members]
+    return results + [skipped(check, None, reason) for check in OF_LAB]
+
+
+def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
+    """All checks of the shared disks."""
+    results = (
+        [target(lab, storage), access(lab, storage)]
+        if not storage.target.trouble
+        else [
+            target(lab, storage),
+            skipped(
+                "storage.access",
+                None,
+                Text("The iSCSI target is not responding; see the result of check `storage.target`."),
+            ),
+        ]
+    )
+    for node in lab.members:
+        own = facts.get(node.name)
+        if not isinstance(own, NodeFacts):
+            why = Text(
+                "No data was collected from {node}; see the result of check `node.running`.", node=node.name
+            )
+            results += [skipped(check, node.name, why) for check in OF_NODE]
+            continue
+        if storage.target.trouble:
+            why = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
+            results.append(skipped("storage.session", node.name, why))
+        else:
+            results.append(session(lab, storage, node))
+        results.append(disks(lab, node, own))
+    return [*results, same(lab, facts), stranger(storage), data(storage)]
+
+
+def _seen(lab: Lab, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
+    found = [(node.name, facts.get(node.name)) for node in lab.members]
+    return [
+        (name, own.disks[disk]) for name, own in found if isinstance(own, NodeFacts) and disk in own.disks
+    ]

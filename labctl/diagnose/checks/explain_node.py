@@ -1,0 +1,87 @@
+"""Explains the state of a node, for `labctl why`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.resource_state import short
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import roster_of, rosters
+from labctl.diagnose.checks.timeline import concerning, last_fencing
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, ProbeFailure
+from labctl.pacemaker.log_events import LogEvent
+
+# Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
+BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})
+
+
+@dataclass(frozen=True)
+class Answer:
+    """runs_on: the resources on the node.  lines: sentences, each with the command that changes it, or ""."""
+
+    name: str
+    runs_on: tuple[str, ...]
+    lines: tuple[tuple[str, str], ...]
+    events: tuple[LogEvent, ...] = ()
+
+
+def of_node(
+    lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[LogEvent]
+) -> Answer:
+    """Explain a machine's state in its cluster, the root causes of its problems, and its last fencing."""
+    roster, own = roster_of(rosters(lab, facts), node.name), facts.get(node.name)
+    entry, view = (roster.entry(node.name), roster.view) if roster else (None, None)
+    name = entry.name if entry else node.member_name
+    known = next((one for one in view.nodes if one.name == name), None) if view else None
+    roots = list(
+        dict.fromkeys(one.cause or one for one in results if one.failed and _is_about(one, node, name))
+    )
+    lines: list[tuple[str, str]] = []
+    if isinstance(own, ProbeFailure):
+        off = next((one for one in roots if (one.id, one.node) == ("node.running", node.name)), None)
+        roots = [one for one in roots if one is not off]
+        text = Text("{node} is not running: {reason}.", node=node.name, reason=own.reason)
+        lines.append((text, off.hint if off else ""))
+    elif entry is None and node.is_member:
+        lines.append((Text("{node} is in no cluster: no nodelist of corosync has it.", node=node.name), ""))
+    elif entry is None:
+        text = Text("{node} is not a cluster member; its role is {role}.", node=node.name, role=node.role)
+        lines.append((text, ""))
+    elif state := trouble(known) if known else Text("unknown to the cluster"):
+        lines.append((Text("{node} is {state}.", node=node.name, state=state), ""))
+    else:
+        lines.append((Text("{node} is online.", node=node.name), ""))
+    if entry and entry.kind != "member":
+        lines.append((Text("It is the Pacemaker Remote node {name}.", name=name), ""))
+    elif entry and short(name) != node.name:
+        lines.append((Text("Its name in the cluster is {name}.", name=name), ""))
+    lines += [(_with_node(one, node), one.hint) for one in roots]
+    if last := last_fencing(events, name):
+        lines.append((Text("The node was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
+    there = view.resources if view and name not in view.lost else ()
+    running = tuple(dict.fromkeys(one.id for one in there if one.runs and name in one.nodes))
+    if known and known.online and not running:
+        lines.append((Text("No resources are running on this node."), ""))
+    return Answer(node.name, running, tuple(lines), tuple(concerning(events, name)))
+
+
+def _is_about(result: CheckResult, node: NodeSpec, name: str) -> bool:
+    """name: the node's name in its cluster."""
+    if result.node is not None:
+        return result.node == node.name
+    words = {name, node.name, short(name)} if result.id in BY_SHORT_NAME else {name}
+    return result.id == "fencing.enabled" or any(
+        re.search(rf"(?<!\w){re.escape(word)}(?!\w)", result.message) for word in words
+    )
+
+
+def _with_node(result: CheckResult, node: NodeSpec) -> str:
+    """A root cause may be on another node."""
+    if result.node in (None, node.name) or result.id == "node.running":
+        return result.message
+    return Text("{node}: {message}", node=result.node, message=result.message)

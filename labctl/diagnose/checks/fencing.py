@@ -1,0 +1,250 @@
+"""Checks of fencing: enabled, a started device for each node, BMCs that answer."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
+from labctl.diagnose.checks.cluster import any_pacemaker
+from labctl.diagnose.checks.placement import BUSY, first, on_node
+from labctl.diagnose.checks.result import (
+    CheckResult,
+    Fix,
+    Part,
+    Problem,
+    failed,
+    in_node,
+    in_order,
+    judged,
+    passed,
+    skipped,
+)
+from labctl.diagnose.checks.roster import Entry, Roster
+from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.cib.policy import FenceDevice, FenceSetup, is_fencing_on
+from labctl.pacemaker.status import ClusterView, Resource
+
+WITHOUT = Text("Fencing is disabled in the lab file.")
+NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")
+
+
+def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
+    """The node name and fencing configuration of the reference node, or of the first node that has one."""
+    for name in (roster.reference or "", *(node.name for node in roster.lab.nodes)):
+        if isinstance(own := facts.get(name), NodeFacts) and own.fencing is not None:
+            return name, own.fencing
+    return None
+
+
+def is_labs(device: FenceDevice, machine: str) -> bool:
+    """Whether labctl.nodes.cluster.cib wrote this device for the machine; a user may choose the same id."""
+    return device.id == f"fence-{machine}" and device.options.get("power_wait") == "0"
+
+
+def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
+    """The machines whose fence device is the lab's or is missing, with their names in the cluster."""
+    return {one.machine: one.name for one in roster.entries if one.machine and _is_labs_task(one, cib)}
+
+
+def _is_labs_task(node: Entry, cib: FenceSetup) -> bool:
+    if any(is_labs(device, node.machine) for device in cib.devices):
+        return True
+    if levels := cib.topology.get(cib.target_of(node.name) or ""):  # Pacemaker then uses no other device
+        return levels[0] == (f"fence-{node.machine}",) and all(one.id != levels[0][0] for one in cib.devices)
+    return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
+
+
+def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[Entry]:
+    """The nodes that a device fences."""
+    devices = [one for one in (cib.devices if cib else ()) if one.id == device.partition(":")[0]]
+    return [node for node in roster.entries if any(one.covers(node.name) for one in devices)]
+
+
+def enabled(roster: Roster, facts: Facts) -> CheckResult:
+    """fencing.enabled: the cluster property stonith-enabled is true, unless the lab file says otherwise."""
+    check, lab = "fencing.enabled", roster.lab
+    if not lab.fencing.enabled or not is_fencing_on(lab.cluster.properties):
+        return skipped(check, None, WITHOUT)
+    have = setup(roster, facts)
+    if have is None:
+        return failed(check, None, Problem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
+    node, cib = have
+    off = Text("the cluster property {name} is false, but must be true", name=cib.switch)
+    fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
+    good = Text("The cluster property {name} is true.", name=cib.switch)
+    return judged(check, None, [] if cib.enabled else [off], good=good, hint=fix)
+
+
+def devices(roster: Roster, facts: Facts, node: Entry) -> CheckResult:
+    """fencing.devices: a device covers the node, and so does each that its topology levels name.
+
+    The lab's own device must also have its level, and be banned from the node.
+    """
+    check = "fencing.devices"
+    if not roster.lab.fencing.enabled:
+        return skipped(check, node.machine, WITHOUT)
+    have = setup(roster, facts)
+    if have is None:
+        return skipped(check, node.machine, NO_CIB)
+    asked, cib = have
+    known = {device.id: device for device in cib.devices}
+    target = cib.target_of(node.name)
+    listed = [name for level in cib.topology.get(target or "", ()) for name in level]
+    usable = listed or [device.id for device in cib.devices if device.covers(node.name)]
+    if not usable and cib.watchdog:
+        return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
+    problems: list[str | Problem] = [
+        text for name in usable if (text := _device_problem(node, name, known.get(name), listed=bool(listed)))
+    ]
+    if not usable:
+        none = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
+        text = Text("no fence device is configured to fence {host}", host=node.name)
+        problems.append(Problem(text, none, none))
+    hint, restorable = "labctl up", _is_labs_task(node, cib)
+    if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
+        create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
+        hint, restorable = in_node(asked, "pcs", "stonith", *create), False
+    if target and not restorable:
+        hint = in_node(asked, "pcs", "stonith", "level", "clear", "target", target)
+    good = Text("Fence devices for this node: {devices}.", devices=", ".join(usable))
+    look = in_node(asked, "pcs", "stonith", "config")
+    result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
+    return replace(result, restorable=restorable)
+
+
+def _device_problem(node: Entry, name: str, device: FenceDevice | None, *, listed: bool) -> str:
+    """listed: the node has topology levels."""
+    if device is None:
+        if name == "watchdog":  # pacemaker-fenced's own device for SBD
+            return ""
+        return Text("the fencing topology refers to {device}, which does not exist", device=name)
+    if not device.covers(node.name):
+        return Text("fence device {device} is not configured to fence {host}", device=name, host=node.name)
+    if is_labs(device, node.machine) and not listed:
+        return Text("the fencing topology has no level for {host}", host=node.name)
+    if is_labs(device, node.machine) and node.kind == "member" and node.name not in device.banned:
+        return Text(
+            "fence device {device} is allowed to run on {node}, the node that it fences",
+            device=name,
+            node=node.machine,
+        )
+    return ""
+
+
+def running(roster: Roster, facts: Facts) -> CheckResult:
+    """fencing.running: each device that the cluster needs is started.
+
+    In standby a node runs none, and pacemaker-fenced still uses them there: it looks at the constraints alone
+    (Pacemaker, daemons/fenced). A device that these keep from every node fences nobody.
+    """
+    check = "fencing.running"
+    if not roster.lab.fencing.enabled:
+        return skipped(check, None, WITHOUT)
+    view, have = roster.view, setup(roster, facts)
+    if view is None or have is None:
+        return skipped(check, None, Text("Pacemaker is not responding on any node."))
+    asked, cib = have
+    # Of a clone, a started instance counts.
+    state = {one.id.partition(":")[0]: one for one in sorted(view.resources, key=lambda one: one.is_started)}
+    awake = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
+    problems: list[Problem] = []
+    repairs: list[Sequence[str]] = []
+    hint: str | Fix = "labctl up"
+    look = in_node(asked, "pcs", "stonith", "status")
+    restorable = False
+    needed = [one for one in cib.devices if _is_needed(roster, cib, one, state)]
+    for device in needed:
+        found = state.get(device.id)
+        labs = any(is_labs(device, machine) for machine in roster.machines)
+        if found and (away := _banned_everywhere(asked, facts, found, device)):
+            problems.append(Problem(away[0], after=of_name("constraint", device.id)))
+            hint = away[1] or hint
+        elif found and not found.runs and not found.disabled and awake <= {*device.banned}:
+            continue
+        elif text := _trouble(device, found, labs=labs):
+            after = _explaining(roster, cib, view, found) if found and not found.disabled else frozenset()
+            problems.append(Problem(text, after=after))
+            look, restorable = f"labctl why {device.id}", restorable or labs
+            repair = _repair(view, found) if found else ()
+            if found and found.disabled and not labs:  # the user's decision
+                hint = in_node(asked, *repair)
+            elif repair:
+                repairs.append(repair)
+            else:
+                hint = hint if labs else look
+    if repairs:
+        hint = Fix(asked, in_order(repairs))
+    if not cib.devices and not cib.watchdog:
+        problems.append(
+            Problem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
+        )
+    for target in view.being_fenced:
+        problems.append(Problem(Text("{host} is being fenced", host=target), after=of_name("node", target)))
+        hint = in_node(asked, "pcs", "stonith", "history")
+    good = Text("{count} fence devices are started.", count=len(needed))
+    return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)
+
+
+def _is_needed(roster: Roster, cib: FenceSetup, device: FenceDevice, state: dict[str, Resource]) -> bool:
+    """Not a device for nodes that have left the cluster, nor a disabled one that others stand in for."""
+    nodes = [one.name for one in targets(roster, cib, device.id)]
+    if device.id in state and state[device.id].disabled:
+        others = [one for one in cib.devices if one.id in state and not state[one.id].disabled]
+        nodes = [node for node in nodes if not any(one.covers(node) for one in others)]
+    return bool(nodes)
+
+
+def _trouble(device: FenceDevice, found: Resource | None, *, labs: bool) -> str:
+    """A device's problem; "" if it is healthy. labs: it is one of the lab's own."""
+    if found is None or found.role != "Started" or not found.nodes:
+        role: str = found.role if found else Text("unknown to Pacemaker")
+        if found and found.disabled:
+            role = Text("disabled")
+        return Text("fence device {device} is {role} instead of started", device=device.id, role=role)
+    if found.failed:
+        return Text("{name} has failed", name=device.id)
+    if labs and len(device.hosts) == 1 and device.hosts[0] in found.nodes:
+        values = {"device": device.id, "host": device.hosts[0]}
+        return Text("fence device {device} is running on {host}, the node that it fences", **values)
+    return ""
+
+
+def _repair(view: ClusterView, device: Resource) -> Sequence[str]:
+    if device.disabled:
+        return ("pcs", "stonith", "enable", device.id)
+    if device.failed or view.has_failed(device.id):
+        return ("pcs", "stonith", "cleanup", device.id)
+    return BUSY.argv if view.busy else ()
+
+
+def _explaining(roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource) -> frozenset[Part]:
+    """The parts whose failure stops a device."""
+    bmcs = of_machines((one.machine for one in targets(roster, cib, device.id)), "bmc")
+    lost = (of_name("node", name) for name in view.lost)  # nothing starts until they are fenced
+    of_all = of_cluster(roster.name, "quorum") | of_cluster(roster.name, "maintenance")
+    return of_name("resource", device.id).union(bmcs, of_all, *lost)
+
+
+def _banned_everywhere(
+    asked: str, facts: Facts, found: Resource, device: FenceDevice
+) -> tuple[str, str] | None:
+    """The reason why a device may run on no node, and the command that fixes it."""
+    own = facts.get(asked)
+    if found.runs or not (isinstance(own, NodeFacts) and own.cluster and own.configuration):
+        return None
+    if own.configuration.is_opt_in and not own.configuration.allows([device.id, *found.parents]):
+        again = in_node(asked, "pcs", "property", "set", "symmetric-cluster=true")
+        return Text(
+            "symmetric-cluster is false, and no location constraint allows fence device {device} to run",
+            device=device.id,
+        ), again
+    known = [node.name for node in own.cluster.nodes if not node.remote]  # a remote node runs no device
+    if not known or not {*known} <= {*device.banned}:
+        return None
+    hosts = [host for host in known if host not in device.hosts]
+    reasons = [one for host in hosts for one in on_node(own.cluster, own.configuration, found, host)]
+    remedy = first(one for one in reasons if one.code in ("ban", "constraint"))
+    text = Text("location constraints ban fence device {device} from every node", device=device.id)
+    return text, in_node(asked, *remedy.argv) if remedy else ""

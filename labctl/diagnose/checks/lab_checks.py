@@ -1,0 +1,229 @@
+"""All checks of `labctl validate`, as a pure function from facts to results."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Literal
+
+from labctl.base.paths import for_lab
+from labctl.base.text import Text
+from labctl.diagnose.checks import (
+    arbitration,
+    causes,
+    cluster,
+    corosync,
+    disks,
+    fencing,
+    network,
+    nodes,
+    pcs,
+    resources,
+    settings,
+)
+from labctl.diagnose.checks.bmc import bmc
+from labctl.diagnose.checks.daemons import daemons
+from labctl.diagnose.checks.result import CheckResult, in_node, skipped
+from labctl.diagnose.checks.roster import Roster, roster_of, rosters
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
+
+Stage = Literal["nodes", "cluster", "storage", "all"]
+OfNode = Callable[[NodeFacts], CheckResult]
+
+OF_MACHINE = (
+    "node.units", "daemons", "names.hostname", "names.resolve", "time.source", "time.agree", "disk.room",
+    "network.addresses", "network.reachable", "network.outside",
+)  # fmt: skip
+OF_MEMBER = ("corosync.links", "corosync.members", "corosync.internal-only", "corosync.conf")
+CLUSTER_OF_NODE = (*OF_MEMBER, "pcs.hosts", "pcs.reach")
+CLUSTER_OF_LAB = (
+    "quorum", "dc", "nodes.online", "cluster.properties", *resources.OF_LAB,
+    "fencing.enabled", "fencing.running",
+)  # fmt: skip
+FENCING_OF_NODE = ("fencing.devices", "bmc.answers")
+NO_CLUSTER_YET = Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
+
+
+def validate(
+    lab: Lab,
+    facts: Facts,
+    *,
+    stage: Stage = "all",
+    no_outside: str = Text("external connectivity was not tested"),
+    storage: StorageFacts | None = None,
+    faults: Sequence[causes.Injected] = (),
+    tolerated_units: Collection[str] = (),
+) -> list[CheckResult]:
+    """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
+
+    facts: of labctl.diagnose.probe.gather; a lab's node without an entry is skipped.
+    stage: how far the lab was brought up; what comes later is skipped, except a cluster that a user built.
+    storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
+    no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
+    tolerated_units: see labctl.diagnose.checks.nodes.units.
+    """
+    results = [
+        *_every(lab, facts, no_outside, tolerated_units, set_up=stage != "nodes"),
+        *_storage(lab, facts, stage, storage),
+    ]
+    return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
+
+
+def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
+    """The result with --lab added to its commands, which would otherwise address the default lab."""
+    if not result.failed:
+        return result
+    look = result.look or f"labctl logs {result.node or lab.nodes[0].name}"
+    return replace(result, hint=for_lab(lab.name, result.hint), look=for_lab(lab.name, look))
+
+
+def _every(
+    lab: Lab, facts: Facts, no_outside: str, tolerated_units: Collection[str], *, set_up: bool
+) -> list[CheckResult]:
+    """set_up: the lab was brought up beyond bare nodes."""
+    clusters = [one for one in rosters(lab, facts) if one.found or set_up]
+    results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
+    checks = {
+        node.name: _of_machine(
+            lab,
+            facts,
+            node,
+            roster_of(clusters, node.name),
+            no_outside,
+            tolerated_units=tolerated_units,
+            set_up=set_up,
+        )
+        | _of_cluster_node(lab, facts, node, clusters, set_up=set_up)
+        for node in lab.nodes
+    }
+    for name in (*OF_MACHINE, *CLUSTER_OF_NODE):
+        for node in lab.nodes:
+            if check := checks[node.name].get(name):
+                results.append(_apply(name, check, node, facts))
+            elif node.is_member:
+                results.append(skipped(name, node.name, _outside(lab, clusters, node)))
+    for roster in clusters:
+        name = roster.name if len(clusters) > 1 else ""
+        found = _of(lab, roster, facts, set_up=set_up)
+        results += [result if result.node else replace(result, cluster=name) for result in found]
+    results += [
+        skipped(name, node.name, _outside(lab, clusters, node))
+        for name in FENCING_OF_NODE
+        for node in lab.members
+        if roster_of(clusters, node.name) is None
+    ]
+    if not clusters:
+        results += [skipped(name, None, NO_CLUSTER_YET) for name in CLUSTER_OF_LAB]
+    return results + [
+        arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"
+    ]
+
+
+def _outside(lab: Lab, clusters: Sequence[Roster], node: NodeSpec) -> str:
+    """Why the checks of a member do not apply to a machine that the lab file describes as one."""
+    if not clusters:
+        return NO_CLUSTER_YET
+    if roster_of(clusters, node.name):
+        return Text("{node} is a Pacemaker Remote node.", node=node.name)
+    near = next((one for one in clusters if one.lab.nodes[0].cluster == node.cluster), clusters[0])
+    add = ("pcs", "cluster", "node", "add", node.hostname, "--start", "--enable")
+    return Text(
+        "{node} is in no cluster. To add it: {command}",
+        node=node.name,
+        command=for_lab(lab.name, in_node(near.reference or near.lab.nodes[0].name, *add)),
+    )
+
+
+def _of(lab: Lab, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckResult]:
+    """The checks of one whole cluster."""
+    fenced = [one for one in roster.entries if one.machine and one.kind != "guest"]
+    return [
+        corosync.quorum(roster, facts),
+        cluster.coordinator(roster, facts),
+        cluster.online(roster, set_up=set_up),
+        settings.properties(roster, facts),
+        *resources.every(roster, facts),
+        fencing.enabled(roster, facts),
+        *(fencing.devices(roster, facts, one) for one in fenced),
+        fencing.running(roster, facts),
+        *(bmc(lab, facts, lab.node(one.machine)) for one in fenced),
+    ]
+
+
+def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
+    if stage in ("nodes", "cluster"):
+        why = Text(
+            "The lab was started with --until {stage}, so labctl has not set up shared disks.", stage=stage
+        )
+        return disks.none(lab, why)
+    if storage is None or storage.driver == "none":
+        why = Text(
+            "The lab has no shared disks: {reason}.",
+            reason=storage.reason if storage else Text("storage was not examined"),
+        )
+        return disks.none(lab, why)
+    return disks.every(lab, facts, storage)
+
+
+def _of_machine(
+    lab: Lab,
+    facts: Facts,
+    node: NodeSpec,
+    roster: Roster | None,
+    no_outside: str,
+    *,
+    tolerated_units: Collection[str],
+    set_up: bool,
+) -> dict[str, OfNode]:
+    """Check id → the check of a machine that answered its probe. roster: the machine's cluster."""
+    return {
+        "node.units": lambda own: nodes.units(
+            node, own, resources.started_by(roster) if roster else (), tolerated_units
+        ),
+        "daemons": lambda own: daemons(node, facts, own, roster, set_up=set_up),
+        "names.hostname": lambda own: nodes.hostname(
+            node, own, roster.name_of(node.name) if roster else None
+        ),
+        "names.resolve": partial(nodes.resolve, lab, node),
+        "time.source": partial(nodes.time_source, lab, node),
+        "time.agree": partial(nodes.time_agree, lab, facts, node),
+        "disk.room": partial(nodes.disk_space, node),
+        "network.addresses": partial(network.addresses, lab, node),
+        "network.reachable": partial(network.reachable, facts, lab, node),
+        "network.outside": lambda own: network.outside(lab, node, own, no_outside),
+    }
+
+
+def _of_cluster_node(
+    lab: Lab, facts: Facts, node: NodeSpec, clusters: Sequence[Roster], *, set_up: bool
+) -> dict[str, OfNode]:
+    """The same for the checks of corosync and pcs that apply to the machine."""
+    roster = next((one for one in clusters if any(each.machine == node.name for each in one.members)), None)
+    labs_own = set_up and all(one.is_as_described for one in ([roster] if roster else clusters))
+    found: dict[str, OfNode] = {}
+    if roster:
+        found |= {
+            "corosync.links": partial(corosync.links, roster, facts, node, labs_own=labs_own),
+            "corosync.members": partial(corosync.members, roster, facts, node),
+            "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
+            "corosync.conf": lambda _: settings.corosync_conf(roster.lab, facts, node),
+        }
+    if wanted := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
+        found |= {
+            "pcs.hosts": lambda own: pcs.hosts(lab, node, own, wanted),
+            "pcs.reach": lambda own: pcs.reach(lab, facts, node, own, wanted),
+        }
+    return found
+
+
+def _apply(name: str, check: OfNode, node: NodeSpec, facts: Facts) -> CheckResult:
+    own = facts.get(node.name)
+    if isinstance(own, NodeFacts):
+        return check(own)
+    return skipped(
+        name,
+        node.name,
+        Text("No data was collected from {node}; see the result of check `node.running`.", node=node.name),
+    )

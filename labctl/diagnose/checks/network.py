@@ -1,0 +1,169 @@
+"""Network checks: addresses, reachability and external connectivity."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import of_link, of_machine, of_machines
+from labctl.diagnose.checks.result import (
+    CheckResult,
+    Fix,
+    Part,
+    Problem,
+    failed,
+    in_node,
+    judged,
+    passed,
+    skipped,
+)
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts
+
+
+def address_problems(
+    lab: Lab, node: NodeSpec, facts: NodeFacts, networks: Collection[str] | None = None
+) -> list[str]:
+    """The problems of a node's interfaces in these networks; in all networks if None."""
+    problems: list[str] = []
+    for wanted in node.interfaces:
+        if networks is not None and wanted.network not in networks:
+            continue
+        right = f"{wanted.address}/{lab.network(wanted.network).subnet.prefixlen}"
+        nic = facts.nics.get(wanted.name)
+        if nic is None:
+            problems.append(
+                Text(
+                    "interface {name} (network {network}) is missing",
+                    name=wanted.name,
+                    network=wanted.network,
+                )
+            )
+        elif not nic.up:
+            problems.append(
+                Text("interface {name} (network {network}) is down", name=wanted.name, network=wanted.network)
+            )
+        elif right not in nic.addresses:
+            found = ", ".join(nic.addresses) or Text("no address")
+            problems.append(
+                Text(
+                    "interface {name} (network {network}) should have address {right}, but has {found}",
+                    name=wanted.name,
+                    network=wanted.network,
+                    right=right,
+                    found=found,
+                )
+            )
+    return problems
+
+
+def addresses(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """network.addresses: each interface is up and has its address with the subnet's prefix."""
+    good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
+    problems = [
+        Problem(text, _carried(lab, nic.network, node.name))
+        for nic in node.interfaces
+        for text in address_problems(lab, node, facts, [nic.network])
+    ]
+    return judged("network.addresses", node.name, problems, good=good, hint=_interface_fix(lab, node, facts))
+
+
+def _carried(lab: Lab, network: str, *machines: str) -> frozenset[Part]:
+    """What these machines lose with a network. A user's own cluster may use any but that of the disks."""
+    parts = of_link(network, *machines)
+    if network == lab.storage.network:
+        parts |= of_machines(machines, "disks")
+    if network != lab.storage.network or network in lab.cluster.links:
+        parts |= of_machines(machines, "reach", "ring")
+    return parts
+
+
+def _interface_fix(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
+    """The fix for the first misconfigured interface. A missing interface returns after a reboot."""
+    for wanted in node.interfaces:
+        nic, length = facts.nics.get(wanted.name), lab.network(wanted.network).subnet.prefixlen
+        if nic is None:
+            return in_node(node.name, "reboot")
+        if not nic.up:
+            return Fix(node.name, ("ip", "link", "set", wanted.name, "up"))
+        if (right := f"{wanted.address}/{length}") not in nic.addresses:
+            return Fix(node.name, ("ip", "address", "replace", right, "dev", wanted.name))
+    return ""
+
+
+def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckResult:
+    """network.reachable: every running peer answers in every shared network.
+
+    A node that is not running fails node.running; it is not counted here again.
+    """
+    shared = {nic.network for nic in node.interfaces}
+    peers = [other for other in lab.nodes if other.name != node.name]
+    running = [other for other in peers if isinstance(facts.get(other.name), NodeFacts)]
+    targets = [(other, nic) for other in running for nic in other.interfaces if nic.network in shared]
+    if not targets:
+        return skipped("network.reachable", node.name, Text("No other node is running."))
+    if not own.reach:
+        return skipped(
+            "network.reachable",
+            node.name,
+            Text("The node is not permitted to send pings (ICMP echo requests)."),
+        )
+    mute = [
+        Problem(
+            Text(
+                "{node} does not respond to ping on network {network} ({address})",
+                node=other.name,
+                network=nic.network,
+                address=nic.address,
+            ),
+            _carried(lab, nic.network, node.name, other.name),
+            of_link(nic.network, node.name, other.name),
+        )
+        for other, nic in targets
+        if not own.reach.get(str(nic.address), False)
+    ]
+    first = next((nic.address for _, nic in targets if not own.reach.get(str(nic.address), False)), "")
+    good = Text(
+        "All running peers respond to ping (peers: {count}, networks: {networks}).",
+        count=len(running),
+        networks=len(shared),
+    )
+    hint = f"labctl exec {node.name} -- ping -c1 {first}"
+    return judged("network.reachable", node.name, mute, good=good, hint=hint)
+
+
+def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
+    """network.outside: the node has external connectivity if the host has. why_not: why the host has none."""
+    check = "network.outside"
+    if why_not:
+        return skipped(
+            check, node.name, Text("External connectivity is not expected: {reason}.", reason=why_not)
+        )
+    if all(lab.network(nic.network).internal for nic in node.interfaces):
+        return skipped(
+            check,
+            node.name,
+            Text("All networks of this node are internal, so it has no external connectivity."),
+        )
+    hint = f"labctl exec {node.name} -- ip route"
+    if not facts.gateway:
+        found = Text("The node has no default route, although the host has one.")
+        return failed(check, node.name, Problem(found, after=of_machine(node.name, "reach")), hint)
+    if facts.outside is None:
+        return skipped(
+            check,
+            node.name,
+            Text(
+                "External connectivity was not tested; the default gateway is {gateway}.",
+                gateway=facts.gateway,
+            ),
+        )
+    if facts.outside:
+        return passed(
+            check,
+            node.name,
+            Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
+        )
+    found = Text("The host can reach a DNS server, but the node cannot.")
+    problem = Problem(found, after=of_machine(node.name, "reach"))
+    return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")

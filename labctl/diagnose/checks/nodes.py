@@ -1,0 +1,198 @@
+"""Checks of each node by itself: whether it is running, its units, names, time and disk."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.causes import of_machine, of_unit
+from labctl.diagnose.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
+from labctl.labfile.model import Lab, NodeSpec
+from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
+
+QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
+# These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is
+# gone by then, and "linked" makes a unit known, no more.
+ENABLED = frozenset({"enabled", "alias", "static", "generated"})
+MIN_FREE_BYTES = 512 * 1024 * 1024
+# Nodes' and BMCs' logs are compared by the second.
+MOST_APART = 1.0
+# chronyd's iburst needs a few seconds, four exchanges two seconds apart, after the server's own start.
+CHRONY_STARTS = 20.0
+
+
+def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResult:
+    """node.running: the node answered its probe."""
+    if isinstance(facts, NodeFacts):
+        return passed(
+            "node.running",
+            node.name,
+            Text("{host} has been up for {seconds:.0f} s.", host=node.hostname, seconds=facts.uptime),
+        )
+    if facts is None:
+        return skipped("node.running", node.name, Text("No data was collected from {node}.", node=node.name))
+    hint = f"labctl logs {node.name}" if facts.state == "on" else "labctl up"
+    found = Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason)
+    everything = of_machine(node.name, "reach", "ring", "pacemaker", "time")
+    return failed("node.running", node.name, Problem(found, everything), hint)
+
+
+def units(
+    node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = (), tolerated: Collection[str] = ()
+) -> CheckResult:
+    """node.units: no systemd unit has failed.
+
+    of_cluster: what the cluster starts, where it wants it: it may be running on another node.
+    tolerated: units that fail in every node on this host; they count only if the cluster starts them.
+    """
+    counted = [
+        unit
+        for unit in facts.failed_units
+        if unit not in tolerated or unit.removesuffix(".service") in of_cluster
+    ]
+    if facts.failed_units and not counted:
+        message = Text(
+            "Only systemd units that the lab does not need have failed: {units}.",
+            units=", ".join(facts.failed_units),
+        )
+        return passed("node.units", node.name, message)
+    broken = [
+        Problem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
+    ]
+    # systemd starts it again and again while `pcs quorum device remove` takes the device away.
+    left = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
+    unwanted = left.union(of_cluster)
+    own = [unit for unit in counted if unit.removesuffix(".service") not in unwanted]
+    again = ("restart", *own) if own else ("reset-failed", *counted)
+    fix = Fix(node.name, ("systemctl", *again))
+    return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
+
+
+def hostname(node: NodeSpec, facts: NodeFacts, in_cluster: str | None) -> CheckResult:
+    """names.hostname: the node has the host name from the lab file, or its name in the cluster."""
+    problems = []
+    if facts.hostname not in (node.hostname, in_cluster):
+        problems.append(
+            Text("the hostname is {found} instead of {right}", right=node.hostname, found=facts.hostname)
+        )
+    fix = Fix(node.name, ("hostnamectl", "set-hostname", node.hostname))
+    good = Text("The hostname is {host}.", host=facts.hostname)
+    return judged("names.hostname", node.name, problems, good=good, hint=fix)
+
+
+def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list[str]:
+    """Which names of these nodes a node resolves wrongly."""
+    problems: list[str] = []
+    for other in nodes:
+        right = str(other.address(lab.cluster.links[0]))
+        for name in (other.hostname, other.name, *other.aliases):
+            found = facts.names.get(name, ())
+            if found != (right,):
+                values = {"name": name, "right": right, "found": ", ".join(found)}
+                problems.append(
+                    Text("the name {name} resolves to {found} instead of {right}", **values)
+                    if found
+                    else Text("{name} does not resolve on this node (expected {right})", **values)
+                )
+    return problems
+
+
+def resolve(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
+    problems = [
+        Problem(text, of_machine(node.name, "names")) for text in name_problems(lab, lab.nodes, facts)
+    ]
+    count = sum(2 + len(other.aliases) for other in lab.nodes)
+    good = Text("All {count} hostnames resolve correctly.", count=count)
+    return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
+
+
+def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """time.source: the time server uses its local clock, and every other node synchronises with it."""
+    check, hint = "time.source", f"labctl exec {node.name} -- chronyc sources"
+    daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
+    stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
+    if stopped or facts.stratum is None:
+        own = of_machine(node.name, "time")
+        silent = Problem(Text("chronyd is not responding."), own, own)
+        return failed(check, node.name, silent, f"labctl logs {node.name}")
+    if node.name == server.name:
+        if 0 < facts.stratum < 16:
+            serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
+            return passed(check, node.name, serves)
+        found = Text("This node is the lab's time server, but its own clock is not synchronised.")
+        return failed(check, node.name, Problem(found, of_machine(node.name, "time")), hint)
+    addresses = {str(nic.address) for nic in server.interfaces}
+    source = next((source for source in facts.sources if source.address in addresses), None)
+    values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
+    if source is not None and source.reach > 0:
+        selected = Text("The clock is synchronised with {server}.", **values)
+        known = Text(
+            "The time server {server} is reachable, but chronyd has not selected it yet (state {state}).",
+            **values,
+        )
+        return passed(check, node.name, selected if source.state == "*" else known)
+    if daemon and daemon.age < CHRONY_STARTS:
+        early = Text(
+            "chronyd started only {seconds:.0f} s ago; it is too early to check synchronisation.",
+            seconds=daemon.age,
+        )
+        return skipped(check, node.name, early)
+    mute = Text("chronyd gets no response from the time server {server}.", **values)
+    unknown = Text(
+        "The time server {server} is not among the {count} sources configured in chronyd.", **values
+    )
+    path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
+    return failed(check, node.name, Problem(mute if source else unknown, after=path), hint)
+
+
+def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:
+    """time.agree: the clock is not more than a second from the time server's.
+
+    Each clock is known to be within an interval (NodeFacts.clock); only what is outside any
+    doubt counts.  Without the server's, labctl's own clock is the measure.
+    """
+    server = facts.get(lab.time.server)
+    base, whose = (server.clock, lab.time.server) if isinstance(server, NodeFacts) else ((0.0, 0.0), "labctl")
+    ahead, behind = own.clock[0] - base[1], base[0] - own.clock[1]
+    apart = max(ahead, behind, 0.0)
+    doubt = (own.clock[1] - own.clock[0] + base[1] - base[0]) / 2
+    problems = []
+    if apart > MOST_APART:
+        problems.append(
+            Text(
+                "the clock is at least {seconds:.1f} s ahead of the clock of {whose}",
+                seconds=apart,
+                whose=whose,
+            )
+            if ahead > behind
+            else Text(
+                "the clock is at least {seconds:.1f} s behind the clock of {whose}",
+                seconds=apart,
+                whose=whose,
+            )
+        )
+    good = Text(
+        "The node's clock matches the clock of {whose} to within {seconds:.2f} s.",
+        whose=whose,
+        seconds=max(apart, doubt),
+    )
+    hint = f"labctl exec {node.name} -- chronyc makestep"
+    return judged("time.agree", node.name, problems, good=good, hint=hint)
+
+
+def disk_space(node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """disk.room: 0.5 GiB is free on /, and no other file system that the daemons write to is full."""
+    free = f"{facts.disk_free / 2**30:.1f} GiB"
+    problems: list[str] = [Text("the file system {path} is full", path=path) for path in facts.full]
+    hint = f"labctl exec {node.name} -- df -h {' '.join(['/', *facts.full])}"
+    if facts.disk_free < MIN_FREE_BYTES:
+        problems.append(Text("the root file system has only {free} free; 0.5 GiB is required", free=free))
+        hint = "labctl doctor" if node.mode == "container" else hint
+    return judged(
+        "disk.room",
+        node.name,
+        problems,
+        good=Text("The root file system has {free} free.", free=free),
+        hint=hint,
+    )

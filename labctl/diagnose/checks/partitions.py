@@ -1,0 +1,45 @@
+"""The partitions of a cluster: the groups of nodes that share one view. Pure: no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from labctl.diagnose.checks.roster import Roster
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView, authoritative_node
+
+
+@dataclass(frozen=True)
+class Partition:
+    """machines: those that run Pacemaker.  reference: the machine whose view this is, preferably the DC."""
+
+    machines: tuple[str, ...]
+    reference: str
+    view: ClusterView
+
+
+def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partition, ...]:
+    """The partitions in which Pacemaker runs, the authoritative one first. known: by machine.
+
+    Two nodes are together if each has the other in its corosync membership. Their memberships need not be
+    equal: after a change, one node reports a moment before the other.
+    """
+    ids = {one.machine: one.id for one in roster.members}
+    views = {name: view for name in ids if name in known and (view := known[name].view)}
+
+    def sees(machine: str, other: str) -> bool:
+        corosync = known[machine].corosync
+        if corosync and corosync.members and ids[other]:
+            return ids[other] in corosync.members
+        return roster.name_of(other) in views[machine].online
+
+    found, left = [], dict(views)
+    while name := authoritative_node({roster.name_of(one) or one: view for one, view in left.items()}):
+        reference = roster.machine_of(name) or name
+        together = [
+            one for one in left if one == reference or (sees(one, reference) and sees(reference, one))
+        ]
+        found.append(Partition(tuple(together), reference, views[reference]))
+        left = {one: view for one, view in left.items() if one not in together}
+    return tuple(found)

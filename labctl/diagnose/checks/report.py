@@ -1,0 +1,56 @@
+"""Writes check results as JUnit XML, for CI systems."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from junitparser import Failure, JUnitXml, Skipped, TestCase, TestSuite
+
+from labctl.base.text import without_colours
+from labctl.diagnose.checks.result import CheckResult, Status
+
+
+def write_junit(
+    results: Sequence[CheckResult],
+    path: Path,
+    suite: str,
+    *,
+    class_name: str = "",
+    seconds: Mapping[str, float] | None = None,
+) -> None:
+    """Write a JUnit file; a case per result. Raises OSError.
+
+    class_name: of all cases, where the node is chance; else the node, the cluster or "lab".
+    seconds: by a result's id.
+
+    CI systems know a case again by its class and its name. GitLab shows the text of an element, Jenkins its
+    message too: https://docs.gitlab.com/ci/testing/unit_test_reports,
+    https://github.com/jenkinsci/junit-plugin (CaseResult).
+    """
+    written = TestSuite(_xml(suite))
+    for result in results:
+        name = _xml(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
+        took = (seconds or {}).get(result.id)
+        case = TestCase(result.id, classname=name, time=None if took is None else round(took, 3))
+        message = _xml(result.message)
+        if result.failed:
+            failure = Failure(message, type_=result.id)
+            failure.text = f"{message}\n{_xml(result.hint)}"
+            case.result = [failure]
+        elif result.status is Status.SKIPPED:
+            reason = Skipped(message)
+            reason.text = message
+            case.result = [reason]
+        written.add_testcase(case)
+    document = JUnitXml()
+    document.add_testsuite(written)
+    document.write(str(path), pretty=True)
+
+
+def _xml(text: str) -> str:
+    """The text without a terminal's colours and other characters that XML may not have (XML 1.0, 2.2)."""
+    return re.sub(
+        "[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U0010ffff]", "\ufffd", without_colours(text)
+    )

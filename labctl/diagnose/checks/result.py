@@ -1,0 +1,120 @@
+"""A check's result: frozen data with a stable id, so that tools and tests need not read prose."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from typing import TypeAlias
+
+from labctl.base.text import Joined
+
+Part: TypeAlias = tuple[
+    str, str, str
+]  # an aspect, its machine, a name; made by labctl.diagnose.checks.causes
+
+
+class Status(StrEnum):
+    """The outcome of a check. A skipped check could not be evaluated, and its message says why."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    SKIPPED = "skipped"
+
+
+@dataclass(frozen=True)
+class Fix:
+    """A harmless command in a node that fixes a failed check, so that `up` may run it."""
+
+    node: str
+    argv: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Problem:
+    """One finding. breaks: the parts that do not work.  after: any of these, if broken, explains it."""
+
+    text: str
+    breaks: frozenset[Part] = frozenset()
+    after: frozenset[Part] = frozenset()
+
+
+@dataclass(frozen=True)
+class CheckResult:
+    """One check of one node, or of the lab as a whole (node is None).
+
+    id: stable, such as "names.resolve".  message: what was found, and what was expected when
+    that differs.  hint: a command that fixes it, or shows more; empty unless failed.
+    fix: the same as `up` runs it; None where that would undo what somebody wanted, or would not help.
+    cluster: whose it is, of a result that is no node's, in a lab of several clusters.
+    look: a command that shows more, for when the hint has been tried.
+    restorable: False if it concerns what a user made, which `up` cannot write again from the lab file.
+    cause: the failed check that explains all of its problems (labctl.diagnose.checks.causes).
+    expected, found: of an exercise's check, its point and, if it failed, its problems.
+    """
+
+    id: str
+    node: str | None
+    status: Status
+    message: str
+    hint: str = ""
+    fix: Fix | None = None
+    cluster: str = ""
+    look: str = ""
+    restorable: bool = True
+    problems: tuple[Problem, ...] = ()
+    cause: CheckResult | None = None
+    expected: str = ""
+    found: tuple[str, ...] = ()
+
+    @property
+    def failed(self) -> bool:
+        return self.status is Status.FAILED
+
+
+def passed(check: str, node: str | None, message: str) -> CheckResult:
+    return CheckResult(check, node, Status.PASSED, message)
+
+
+def failed(check: str, node: str | None, found: str | Problem, hint: str | Fix) -> CheckResult:
+    """found: a whole sentence."""
+    problem = _problem(found)
+    fix, command = (hint, in_node(hint.node, *hint.argv)) if isinstance(hint, Fix) else (None, hint)
+    return CheckResult(check, node, Status.FAILED, problem.text, command, fix, problems=(problem,))
+
+
+def skipped(check: str, node: str | None, reason: str) -> CheckResult:
+    return CheckResult(check, node, Status.SKIPPED, reason)
+
+
+def judged(
+    check: str,
+    node: str | None,
+    problems: Sequence[str | Problem],
+    *,
+    good: str,
+    hint: str | Fix,
+    look: str = "",
+) -> CheckResult:
+    """Failed with all the problems in one message, passed when there are none."""
+    if not problems:
+        return passed(check, node, good)
+    found = tuple(map(_problem, problems))
+    message = Joined("; ", [problem.text for problem in found], end=".")
+    return replace(failed(check, node, message, hint), look=look, problems=found)
+
+
+def _problem(found: str | Problem) -> Problem:
+    return found if isinstance(found, Problem) else Problem(found)
+
+
+def in_order(commands: Iterable[Sequence[str]]) -> tuple[str, ...]:
+    """One argv that runs these commands, each once, until one fails."""
+    distinct = list(dict.fromkeys(map(tuple, commands)))
+    return distinct[0] if len(distinct) == 1 else ("sh", "-ec", "; ".join(map(shlex.join, distinct)))
+
+
+def in_node(node: str, *argv: str) -> str:
+    """The hint to run a command in a node."""
+    return f"labctl exec {node} -- {shlex.join(argv)}"

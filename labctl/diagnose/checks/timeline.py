@@ -1,0 +1,79 @@
+"""The cluster's history in sentences."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.resource_state import short
+from labctl.pacemaker.log_events import OF_NODES, LogEvent
+
+# Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
+REASONS = {
+    "peer is no longer part of the cluster": Text("the other nodes lost contact with the node"),
+    "peer process is no longer available": Text("Pacemaker exited on the node"),
+    "peer has not been seen by the cluster": Text("the node has not been seen since the cluster started"),
+    "peer is unexpectedly down": Text("the node went down without leaving the cluster cleanly"),
+    "cluster does not have quorum": Text("the cluster has no quorum"),
+    "termination was requested": Text("fencing was requested"),
+    "fencing was requested": Text("fencing was requested"),  # Pacemaker 3
+}
+
+
+def sentence(event: LogEvent) -> str:
+    """Describe an event in one sentence."""
+    values = {
+        "about": short(event.about) if event.kind in OF_NODES else event.about,
+        "node": short(event.node),
+        "task": event.task,
+        "reason": why_fenced(event.reason) if event.kind == "to-fence" else event.reason,
+    }
+    if event.kind == "fenced" and event.reason:
+        return Text("node {about} was fenced by {node} (action: {task}) on request ({reason})", **values)
+    return {
+        "started": Text("{about} started on {node}", **values),
+        "stopped": Text("{about} stopped on {node}", **values),
+        "promoted": Text("{about} was promoted on {node}", **values),
+        "demoted": Text("{about} was demoted on {node}", **values),
+        "failed": Text("the {task} operation of {about} failed on {node}: {reason}", **values),
+        "joined": Text("{about} joined the cluster", **values),
+        "left": Text("{about} left the cluster", **values),
+        "quorum-lost": Text("{about} lost quorum", **values),
+        "to-fence": Text("{about} is scheduled for fencing: {reason}", **values),
+        "fenced": Text("node {about} was fenced by {node} (action: {task})", **values),
+        "not-fenced": Text("node {about} could not be fenced (action: {task}): {reason}", **values),
+    }[event.kind]
+
+
+def why_fenced(reason: str) -> str:
+    """Pacemaker's reason for a fencing, in plain words."""
+    if found := re.fullmatch(r"(.+) failed there", reason):
+        return Text("{resource} failed on the node", resource=found[1])
+    if found := re.fullmatch(r"(.+) is thought to be active there", reason):
+        return Text("{resource} may still be active on the node", resource=found[1])
+    return REASONS.get(reason, reason)
+
+
+def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) -> list[LogEvent]:
+    """The events that concern a resource or node. also: further names of it."""
+    wanted = {name, *also}
+    return [
+        event
+        for event in events
+        if event.about in wanted or (event.node in wanted and event.kind in OF_NODES)
+    ]
+
+
+def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] | None:
+    """When a node was last fenced, and why: the decision before it, or who asked for it."""
+    fenced = [event for event in events if (event.kind, event.about) == ("fenced", host)]
+    if not fenced:
+        return None
+    last = fenced[-1]
+    decided = [one for one in events if (one.kind, one.about) == ("to-fence", host) and one.at <= last.at]
+    if last.reason:
+        return last, Text("fencing was requested by {client}", client=last.reason)
+    return last, why_fenced(decided[-1].reason) if decided else Text(
+        "the cluster scheduled the fencing automatically"
+    )

@@ -1,0 +1,130 @@
+"""The explanation of a resource, and how causes are put into words."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import groupby
+from typing import Literal
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.why.links import Step, describe_link
+from labctl.diagnose.why.search import Cause, Goal
+from labctl.diagnose.why.suspect import Suspect
+from labctl.diagnose.why.suspects_constraints import listed
+
+MOST_STEPS = 6
+Effect = Literal["stopped", "unpromoted", "moved", "missing"]
+
+
+@dataclass(frozen=True)
+class Line:
+    """A sentence, and the command in a node that changes what it says."""
+
+    text: str
+    argv: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Finding:
+    """The causes that keep a goal from being reached; none if they are unknown.
+
+    error: why the scheduler could not be asked. The missing causes then say nothing about the cluster.
+    """
+
+    effect: Effect
+    goal: Goal
+    causes: tuple[Cause, ...]
+    is_complete: bool = True
+    error: str = ""
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """A node as a candidate for running a resource.
+
+    label: its short name.  score: the scheduler's, None if it has none.
+    """
+
+    node: str
+    label: str
+    runs: bool
+    text: str
+    codes: tuple[str, ...] = ()
+    score: int | None = None
+
+
+@dataclass(frozen=True)
+class Account:
+    """runs, promoted: the nodes, now.  will_run, will_promote: after the scheduler's transition."""
+
+    lines: tuple[Line, ...]
+    runs: tuple[str, ...]
+    promoted: tuple[str, ...] = ()
+    will_run: tuple[str, ...] = ()
+    will_promote: tuple[str, ...] = ()
+    places: tuple[Candidate, ...] = ()
+    findings: tuple[Finding, ...] = ()
+
+
+def reason(text: str, argv: tuple[str, ...] = ()) -> Line:
+    return Line(Text("Reason: {reason}.", reason=text), argv)
+
+
+def not_examined(error: str) -> str:
+    return Text("labctl could not examine the cause: {error}", error=error)
+
+
+def finding_lines(finding: Finding) -> Iterator[Line]:
+    """Each cause, after the links that lead to it."""
+    if not finding.causes:
+        yield Line(Text("The cause is unknown."))
+    named: set[tuple[str, str, str]] = set()
+    for path, causes in groupby(finding.causes, key=lambda one: one.path):
+        new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
+        named.update((step.link.id, step.dependent, step.primary) for step in new)
+        yield from _path_lines(new)
+        yield from (reason(one.text, one.argv) for one in merged(cause.suspect for cause in causes))
+    if not finding.is_complete:
+        yield Line(Text("There may be more causes."))
+
+
+def _path_lines(path: Sequence[Step]) -> Iterator[Line]:
+    clauses: list[str] = []
+    for (kind, _), same in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
+        steps = list(same)
+        # The members of a group depend on all earlier ones.
+        for first, last in [(steps[0], steps[-1])] if kind == "group" else zip(steps, steps, strict=True):
+            dependent, primary = (first, last) if first.forward else (last, first)
+            clauses.append(describe_link(first.link, dependent.dependent, primary.primary))
+    if len(clauses) > MOST_STEPS:
+        left_out = Text("{count} more dependencies lead on from there", count=len(clauses) - MOST_STEPS + 2)
+        clauses[MOST_STEPS - 3 : -1] = [left_out]
+    return (Line(Joined("", [clause, "."])) for clause in clauses)
+
+
+def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
+    """One for all whose texts differ only in their nodes, with the command of the first."""
+    similar: dict[object, list[Suspect]] = {}
+    for one in suspects:
+        similar.setdefault(_without_nodes(one.text), []).append(one)
+    return [replace(same[0], text=_with_nodes([one.text for one in same])) for same in similar.values()]
+
+
+def _without_nodes(text: str) -> object:
+    if isinstance(text, Joined):
+        return tuple(map(_without_nodes, text.parts))
+    if isinstance(text, Text):
+        return text.template, *(value for name, value in text.values.items() if name != "nodes")
+    return text
+
+
+def _with_nodes(texts: Sequence[str]) -> str:
+    first = texts[0]
+    if isinstance(first, Joined):
+        columns = zip(*(one.parts for one in texts if isinstance(one, Joined)), strict=True)
+        return Joined(first.between, map(_with_nodes, columns))
+    if not isinstance(first, Text) or "nodes" not in first.values:
+        return first
+    nodes = listed([one.values["nodes"] for one in texts if isinstance(one, Text)], 8)
+    return first.with_values(nodes=nodes)

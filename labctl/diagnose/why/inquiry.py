@@ -1,0 +1,67 @@
+"""Asks the scheduler about one cluster, and remembers its answers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.why.answer import Effect, Finding
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.search import Goal, Search, Trial
+from labctl.diagnose.why.suspect import Suspect, without
+from labctl.diagnose.why.suspects import Suspects
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.decision import Change, Decision, placements
+from labctl.pacemaker.scheduler.placement import Placement
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import ClusterView
+
+BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored in the node's small /run
+
+
+class Inquiry:
+    """Without a runner, no cause is found. error: why there is none."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        scores: Scores,
+        runner: Runner | None = None,
+        changes: Sequence[Change] = (),
+        *,
+        error: str = "",
+    ) -> None:
+        self.cluster, self.scores, self.changes = cluster, scores, changes
+        self.suspects = Suspects(cluster)
+        self._runner, self.error = runner, error
+        self._placements: dict[frozenset[Suspect], Placement | None] = {}
+
+    @classmethod
+    def of(cls, decision: Decision, runner: Runner, view: ClusterView | None = None) -> Inquiry:
+        """view: that of the running cluster, which also knows its pending actions and fencing history."""
+        cluster = Cluster(decision.cib, view or decision.view, decision.after)
+        return cls(cluster, decision.scores, runner, decision.changes)
+
+    def find(self, effect: Effect, goal: Goal) -> Finding:
+        """If the primitives cannot all reach the goal, the causes for the first. Raises LabError."""
+        search = Search(self.suspects, goal, self._schedule, self._placements)
+        causes = search.causes() if self._runner else []
+        if not causes and goal.primitives[1:]:
+            first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
+            return replace(first, is_complete=not first.causes)
+        error = self.error
+        if not causes and search.has_failed:
+            error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")
+        return Finding(effect, goal, tuple(causes), search.is_complete, error)
+
+    def without(self, trial: Trial) -> ET.Element:
+        return without(self.cluster.cib, trial)
+
+    def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
+        if self._runner is None:
+            return [None] * len(trials)
+        size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))
+        batches = (trials[start : start + size] for start in range(0, len(trials), size))
+        return [one for batch in batches for one in placements(self._runner, list(map(self.without, batch)))]

@@ -1,0 +1,133 @@
+"""How resources depend on each other: constraints, sets, groups, and the resources behind remote nodes."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from itertools import pairwise
+
+from labctl.base.text import Text
+from labctl.diagnose.why.cluster import Cluster
+from labctl.pacemaker.cib import constraints
+from labctl.pacemaker.cib.configuration import META
+from labctl.pacemaker.cib.constraints import ResourceLink
+
+
+def describe_link(link: ResourceLink, name: str, other: str) -> Text:
+    """The link between a dependent and a primary, as a clause."""
+    values = {"name": name, "other": other, "id": link.id}
+    if link.kind == "group":
+        return Text("{name} comes after {other} in the group {id}", **values)
+    if link.kind == "container":
+        return Text("{name} runs inside {other}", name=name, other=other)
+    if link.kind == "node":
+        return Text("{name} could run on the node {id}, which the resource {other} provides", **values)
+    if link.to_promote:
+        values["name"] = Text("the promoted instance of {name}", name=name)
+    if link.promoted:
+        values["other"] = Text("the promoted instance of {name}", name=other)
+    if link.kind == "after":
+        if link.starts:
+            return Text("{name} must start after {other} (constraint {id})", **values)
+        return Text("an action of {name} must wait for one of {other} (constraint {id})", **values)
+    if link.score < 0:
+        return Text("{name} is kept apart from {other} (constraint {id})", **values)
+    return Text("{name} is colocated with {other} (constraint {id})", **values)
+
+
+@dataclass(frozen=True)
+class Step:
+    """One link on the way from a resource to a cause. source: the primitive at which the step begins."""
+
+    link: ResourceLink
+    dependent: str
+    primary: str
+    source: str
+    forward: bool = True
+
+    @property
+    def target(self) -> str:
+        return self.primary if self.forward else self.dependent
+
+
+class Links:
+    """All links of a cluster, by the names at their ends."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self.all = [*_groups(cluster), *constraints.links(cluster.configuration)]
+        self._from: dict[str, list[ResourceLink]] = {}
+        self._to: dict[str, list[ResourceLink]] = {}
+        for link in self.all:
+            for index, names in ((self._from, link.dependents), (self._to, link.primaries)):
+                for name in names:
+                    index.setdefault(name, []).append(link)
+
+    def primaries(self, primitive: str) -> Iterator[Step]:
+        """The steps to the resources that a primitive depends on."""
+        names = self._cluster.names(primitive)
+        for name in names:
+            for link in self._from.get(name, ()):
+                yield from (Step(link, name, one, primitive) for one in link.primaries if one not in names)
+
+    def dependents(self, primitive: str) -> Iterator[Step]:
+        names = self._cluster.names(primitive)
+        for name in names:
+            for link in self._to.get(name, ()):
+                others = (one for one in link.dependents if one not in names)
+                yield from (Step(link, one, name, primitive, forward=False) for one in others)
+
+    def providers(self, primitive: str, only: str = "") -> Iterator[Step]:
+        """The steps to the resources behind the remote and guest nodes that might run a primitive."""
+        if self._cluster.is_connection(primitive):
+            return
+        cluster, top = self._cluster, self._cluster.top(primitive)
+        for name, node in cluster.nodes.items():
+            guest = cluster.guests.get(name, "")
+            if node.remote and only in ("", name) and not cluster.is_bundle(guest):
+                for other in filter(None, (name, guest)):
+                    yield Step(ResourceLink("node", name, (top,), (other,)), top, other, primitive)
+
+
+class Reach:
+    """The primitives that are linked with some, nearest first, and the step that led to each."""
+
+    def __init__(self, cluster: Cluster, start: Iterable[str]) -> None:
+        self._cluster = cluster
+        self.found: dict[str, Step | None] = dict.fromkeys(start)
+        self.promoted: set[str] = set()  # those that another one needs to be promoted
+
+    def extend(self, steps: Callable[[str], Iterable[Step]]) -> None:
+        cluster, waiting = self._cluster, deque(self.found)
+        while waiting:
+            current = waiting.popleft()
+            reached: dict[str, Step | None] = dict.fromkeys(cluster.inseparable(current), self.found[current])
+            for step in steps(current):
+                members = cluster.members(step.target)
+                reached.update((name, step) for name in members if name not in reached)
+                if step.forward and step.link.promoted:
+                    self.promoted.update(members)
+            for name, via in reached.items():
+                if name not in self.found:
+                    self.found[name] = via
+                    waiting.append(name)
+
+    def path(self, name: str) -> tuple[Step, ...]:
+        """The shortest way to a resource; empty if it is one of the first, or was not reached."""
+        members = set(self._cluster.members(name))
+        step = next((via for one, via in self.found.items() if one in members), None)
+        steps = []
+        while step:
+            steps.append(step)
+            step = self.found[step.source]
+        return tuple(reversed(steps))
+
+
+def _groups(cluster: Cluster) -> Iterator[ResourceLink]:
+    for name, element in cluster.elements.items():
+        if container := cluster.configuration.declared(element, META).get("container"):
+            yield ResourceLink("container", name, (name,), (container,))
+        if element.tag == "group":
+            for before, after in pairwise(cluster.members(name)):
+                yield ResourceLink("group", name, (after,), (before,), element=element)

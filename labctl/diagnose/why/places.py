@@ -1,0 +1,264 @@
+"""What the configuration and the scores say about each node, without running the scheduler again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.placement import by_utilization
+from labctl.diagnose.why.answer import Candidate, Finding, Line, reason
+from labctl.diagnose.why.links import Reach, Step, describe_link
+from labctl.diagnose.why.suspects import Suspects
+from labctl.diagnose.why.suspects_constraints import describe, listed, points
+from labctl.diagnose.why.suspects_resources import promotion_score
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.policy import configuration_of
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import Resource
+
+MOST_PREFERENCES = 6
+Obstacle = tuple[str, str]  # code and clause
+
+
+class Places:
+    """The nodes as candidates for `name`, which `resource` represents."""
+
+    def __init__(self, suspects: Suspects, scores: Scores, name: str, resource: Resource) -> None:
+        self._suspects, self._cluster, self._resource = suspects, suspects.cluster, resource
+        self._primitive = primitive_of(resource.id)
+        self._scores = scores.get(self._primitive, {})
+        cluster = suspects.cluster
+        parts = cluster.members(name) or [name]
+        self._now, self._after = cluster.now.any_nodes(parts), cluster.after.any_nodes(parts)
+        self._top = cluster.top(self._primitive)
+        foreign = {
+            node for node, top in cluster.guests.items() if cluster.is_bundle(top) and top != self._top
+        }
+        self.nodes = [node for node in cluster.nodes if node not in foreign]
+        self._own = [*suspects.general, *suspects.of([self._primitive])]
+
+    def candidates(self, findings: Sequence[Finding]) -> tuple[Candidate, ...]:
+        return tuple(self._candidate(node, findings) for node in self.nodes)
+
+    def _candidate(self, node: str, findings: Sequence[Finding]) -> Candidate:
+        label, score, runs = self._cluster.short(node), self._scores.get(node), node in self._now
+        if node in self._after:
+            text = (
+                Text("the resource is running on this node")
+                if runs
+                else Text("the scheduler starts the resource on this node")
+            )
+            return Candidate(node, label, runs, text, (), score)
+        relevant = [one for one in findings if not one.goal.promoted and one.goal.node in ("", node)]
+        if self._after:  # the causes of stopped members say nothing about the running ones
+            relevant = [one for one in relevant if one.goal.node]
+        confirmed = [
+            (cause.suspect.code, cause.suspect.text)
+            for one in relevant
+            for cause in one.causes
+            if one.goal.node or node in cause.suspect.nodes
+        ]
+        found = list(dict.fromkeys([*confirmed, *self.obstacles(node)]))
+        everywhere = {
+            cause.suspect.text
+            for one in relevant
+            for cause in one.causes
+            if {*cause.suspect.nodes} >= {*self.nodes}
+        }
+        if self.nodes[1:] and found and everywhere.issuperset(clause for _, clause in found):
+            text = Text("same reason as above")
+        elif found:
+            text = Joined("; ", [clause for _, clause in found])
+        elif any(one.causes for one in relevant):
+            text = Text("same reason as above")
+        elif any(one.error for one in relevant):
+            text = Text("not examined")
+        elif relevant or not self._after or (score or 0) < 0:
+            text = Text("the scheduler does not use this node; the cause is unknown")
+        else:
+            text = Text("the resource could run on this node")
+        return Candidate(node, label, runs, text, tuple(dict.fromkeys(code for code, _ in found)), score)
+
+    def obstacles(self, node: str) -> list[Obstacle]:
+        """Why the resource cannot run on a node. A constraint only counts if the node's score agrees."""
+        cluster, is_excluded = self._cluster, self._scores.get(node, -1) < 0
+        found = [
+            (one.code, one.text)
+            for one in self._own
+            if one.bars
+            and node in one.nodes
+            and (is_excluded or (not one.resources and one.code not in ("health", "node-score")))
+        ]
+        if is_excluded:
+            found += self._by_primaries(node)
+        if not self._after or (found and is_excluded):
+            return found
+        if cluster.properties.get("placement-strategy", "default") != "default":
+            config = configuration_of(cluster.configuration)
+            found += [
+                (one.code, one.text) for one in by_utilization(cluster.view, config, self._resource, node)
+            ]
+        if len(self._after) >= cluster.number(self._top, "clone-max", default=INFINITY):
+            found += [(one.code, one.text) for one in self._own if one.id == "clone-max" and not found]
+        return found or (list(self._by_role(node)) if is_excluded else [])
+
+    def _by_primaries(self, node: str) -> Iterator[Obstacle]:
+        for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
+            there = self._cluster.where(step.primary, promoted=step.link.promoted)
+            is_guest = self._cluster.guests.get(node) == step.primary
+            if step.link.score >= INFINITY and there and node not in there and not is_guest:
+                link, where = describe_link(step.link, step.dependent, step.primary), self._names(there)
+                yield "with", Text("{link}, which runs on {where}", link=link, where=where)
+
+    def _by_role(self, node: str) -> Iterator[Obstacle]:
+        """Obstacles in what the resource is for: other resources depend on it, or it needs a full node."""
+        cluster = self._cluster
+        if cluster.nodes[node].remote and (self._resource.fences or cluster.is_connection(self._primitive)):
+            yield "node-type", Text("the resource cannot run on a remote or guest node")
+            return
+        if self._resource.blocked or not self._resource.managed:
+            yield "unmanaged", Text("the cluster does not move a resource that is unmanaged or blocked")
+            return
+        if cluster.is_bundle(self._top):
+            yield "limit", Text("each replica of the bundle {name} has its own nodes", name=self._top)
+            return
+        if guest := cluster.guests.get(self._primitive):
+            yield "with", Text("the connection to a guest node runs where {name} does", name=guest)
+            return
+        for one in self._suspects.of(name for name in self._dependents.found if name != self._primitive):
+            if one.bars and node in one.nodes:
+                yield (
+                    "dependent",
+                    Text("a resource that must run with it cannot run here: {reason}", reason=one.text),
+                )
+                return
+
+    @cached_property
+    def _dependents(self) -> Reach:
+        reach = Reach(self._cluster, [self._primitive])
+        reach.extend(lambda name: filter(_is_together, self._suspects.links.dependents(name)))
+        return reach
+
+    # -- why it runs where it does ------------------------------------------------------------------
+
+    def preferences(self, places: Sequence[Candidate]) -> list[Line]:
+        cluster, mine = self._cluster, set(self._after)
+        met, unmet = self._wishes(places)
+        for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
+            if mine.intersection(cluster.where(step.primary, promoted=step.link.promoted)):
+                met.append(reason(describe_link(step.link, step.dependent, step.primary)))
+        able = [one for one in places if one.node in mine or not (one.codes or (one.score or 0) < 0)]
+        stickiness = cluster.number(self._primitive, "resource-stickiness", default=0)
+        if len(mine) == len(places):
+            met = [Line(Text("The resource is running on every node."))] if mine == set(self._now) else []
+        elif met:
+            pass
+        elif len(able) == len(mine):
+            met = [Line(Text("No other node is currently allowed to run this resource."))]
+        elif stickiness > 0 and mine <= set(self._now):
+            met = [reason(Text("resource-stickiness={value} keeps it on its node", value=points(stickiness)))]
+        elif len({one.score for one in able}) > 1:
+            met = [Line(Text("Of the nodes that can run the resource, this one has the highest score."))]
+        else:
+            met = [
+                Line(
+                    Text(
+                        "The nodes that can run the resource have the same score, so the cluster balances"
+                        " resources across them."
+                    )
+                )
+            ]
+        return [*unmet[:MOST_PREFERENCES], *met[:MOST_PREFERENCES]]
+
+    def _wishes(self, places: Sequence[Candidate]) -> tuple[list[Line], list[Line]]:
+        """The location preferences of all that runs with the resource: fulfilled ones, and its own others."""
+        cluster, links, met, unmet = self._cluster, self._suspects.links, [], []
+
+        def companions(name: str) -> Iterator[Step]:
+            steps = filter(_is_together, (*links.primaries(name), *links.dependents(name)))
+            return (one for one in steps if set(cluster.where(one.target)) == set(self._after))
+
+        reach = Reach(cluster, [self._primitive])
+        reach.extend(companions)
+        own, names = (
+            cluster.names(self._primitive),
+            {name for one in reach.found for name in cluster.names(one)},
+        )
+        for location in self._suspects.locations:
+            wanted = [node for node, score in location.scores.items() if score > 0]
+            concerned = [name for name in location.resources if name in names]
+            if location.role or not (location.is_certain and wanted and concerned):
+                continue
+            is_own = any(name in own for name in concerned)
+            if here := [node for node in wanted if node in self._after]:
+                text: str = describe(cluster, location, here)
+                if not is_own:
+                    text = Text(
+                        "{preference}, and {other} runs with this resource",
+                        preference=text,
+                        other=concerned[0],
+                    )
+                met.append(reason(text))
+            elif is_own:
+                barred = [one.text for one in places if one.node in wanted and one.codes]
+                why = (
+                    Joined("; ", dict.fromkeys(barred))
+                    if len(barred) == len(wanted)
+                    else Text("its total score there is not higher")
+                )
+                text = describe(cluster, location, wanted)
+                unmet.append(
+                    Line(
+                        Text(
+                            "Although {preference}, it does not run there: {reason}.",
+                            preference=text,
+                            reason=why,
+                        )
+                    )
+                )
+        return met, unmet
+
+    def promotion(self, promoted: Sequence[str]) -> Iterator[Line]:
+        """The scores and constraints that choose the promoted instances."""
+        cluster = self._cluster
+        scores = {node: promotion_score(cluster, self._top, node) for node in self._after}
+        if known := [
+            f"{cluster.short(node)}={points(one)}" for node, one in scores.items() if one is not None
+        ]:
+            yield Line(Text("The agent's promotion scores are {scores}.", scores=listed(known, 8)))
+        for location in self._suspects.locations:
+            if (
+                location.role == "promoted"
+                and location.is_certain
+                and self._top in map(cluster.top, location.resources)
+            ):
+                here = [node for node, score in location.scores.items() if score > 0 and node in promoted]
+                barred = [
+                    node for node, score in location.scores.items() if score < 0 and node not in promoted
+                ]
+                yield from (reason(describe(cluster, location, nodes)) for nodes in (here, barred) if nodes)
+        for step in self._suspects.links.primaries(self._primitive):
+            link = step.link
+            if (
+                link.kind == "with"
+                and link.to_promote
+                and link.score > 0
+                and set(promoted) & set(cluster.where(step.primary))
+            ):
+                yield reason(describe_link(link, step.dependent, step.primary))
+
+    def _names(self, nodes: Sequence[str]) -> str:
+        return listed([self._cluster.short(node) for node in nodes])
+
+
+def _is_together(step: Step) -> bool:
+    """Whether a link draws two resources to the same node."""
+    link = step.link
+    by_attribute = link.element is not None and "node-attribute" in link.element.attrib
+    return (
+        link.kind in ("with", "group", "container")
+        and link.score > 0
+        and not (link.to_promote or by_attribute)
+    )

@@ -1,0 +1,236 @@
+"""Explains one resource, group, clone or bundle: the same way for a running cluster and a saved CIB."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.placement import BUSY, anywhere
+from labctl.diagnose.checks.resource_state import find, is_held
+from labctl.diagnose.checks.timeline import why_fenced
+from labctl.diagnose.why.answer import Account, Effect, Finding, Line, finding_lines, not_examined, reason
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.links import Reach
+from labctl.diagnose.why.places import Places
+from labctl.diagnose.why.search import Goal
+from labctl.diagnose.why.suspects_constraints import listed
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.decision import decide
+from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.status import ClusterView
+
+MOST_NODES = 3  # for which a move or a missing instance is examined
+HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails
+
+
+def of_live(cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: Runner) -> Account:
+    """The scheduler runs only if something is amiss, or the scores are missing. name: must be in the view."""
+    cluster = Cluster(cib, view)
+    story = Story(Inquiry(cluster, scores), name, is_live=True)
+    if scores and not any(story.questions()):
+        return story.account()
+    try:
+        return Story(Inquiry.of(decide(runner, cib), runner, view), name, is_live=True).account()
+    except ActionFailed as error:
+        failure = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
+        return Story(Inquiry(cluster, scores, error=failure), name, is_live=True).account()
+
+
+class Story:
+    """What there is to say about one name."""
+
+    def __init__(self, inquiry: Inquiry, name: str, *, is_live: bool = False) -> None:
+        self._inquiry, self._name, self._is_live = inquiry, name, is_live
+        self._cluster = cluster = inquiry.cluster
+        self._found = find(cluster.view, name)
+        self._parts = cluster.members(name) or [name]
+        self._top = cluster.top(primitive_of(name))
+        if cluster.is_unique(self._top):
+            self._parts = list(dict.fromkeys(one.id for one in self._found))
+        self._now, self._after = cluster.now.any_nodes(self._parts), cluster.after.any_nodes(self._parts)
+        self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
+        self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
+        self._stopped = [one for one in self._parts if not cluster.after.nodes(one)]
+        # A bundle also has containers, addresses and connections.
+        self._configured = [one for one in self._parts if primitive_of(one) in cluster.elements]
+        self._most_promoted = cluster.most_promoted(self._top) if self._configured else None
+        self._resource = next((one for one in self._found if cluster.after.nodes(one.id)), self._found[0])
+        self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
+
+    def questions(self) -> Iterator[tuple[Effect, Goal]]:
+        """What the scheduler has to be asked about."""
+        cluster, first = self._cluster, (primitive_of(self._resource.id),)
+        if self._stopped and self._top in {*cluster.elements, *cluster.guests}:
+            yield "stopped", Goal(tuple(self._stopped))
+        if not self._after:
+            return
+        left = [node for node in self._now if node not in self._after]
+        for node in () if self._is_multiply_active else left[:MOST_NODES]:
+            there = [one for one in self._parts if node in cluster.now.nodes(one)]
+            yield "moved", Goal(tuple(there[:1]), node=node)
+        running = tuple(one for one in self._configured if cluster.after.nodes(one))[:1]
+        if self._most_promoted is not None and running:
+            count = len(self._will_promote)
+            demoted = [
+                node for node in self._promoted if node in self._after and node not in self._will_promote
+            ]
+            whole = running[0] == primitive_of(running[0])
+            if count < min(max(1, self._most_promoted), len(cluster.after.nodes(running[0]))):
+                yield "unpromoted", Goal(running, promoted=True, count=count + 1 if whole else 1)
+            elif demoted:
+                yield "moved", Goal(running, promoted=True, node=demoted[0])
+        if cluster.is_clone(self._top) and self._parts == cluster.members(self._name):
+            missing = [node for node in self._places.nodes if node not in (*self._after, *left)]
+            for node in [node for node in missing if not self._places.obstacles(node)][:MOST_NODES]:
+                yield "missing", Goal(first, node=node)
+
+    def account(self) -> Account:
+        findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
+        places = self._places.candidates(findings)
+        lines = [*self._state(), *self._plan()]
+        examined = (one for one in findings if not one.error)
+        causes = [line for one in examined for line in (*self._introduction(one), *finding_lines(one))]
+        errors = dict.fromkeys([self._inquiry.error, *(one.error for one in findings)])
+        causes += [Line(not_examined(error)) for error in errors if error]
+        if self._after and (self._inquiry.scores or not self._inquiry.error):
+            promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
+            named = {line.text for line in causes}
+            lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in named]
+        lines += [*causes, *self._remarks(findings), *self._dependents()]
+        return Account(
+            tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings
+        )
+
+    def _state(self) -> Iterator[Line]:
+        agent = self._resource.agent if self._is_primitive else Text("a group or clone")
+        if self._cluster.is_bundle(self._name):
+            agent = Text("a bundle")
+        values = {"name": self._name, "agent": agent, "nodes": self._names(self._now)}
+        if self._now:
+            yield Line(Text("{name} ({agent}) is running on {nodes}.", **values))
+        elif any(is_held(self._cluster.view, one) for one in self._found):
+            yield Line(Text("{name} ({agent}) is not running on any reachable node.", **values))
+        else:
+            yield Line(Text("{name} ({agent}) is stopped.", **values))
+        if self._promoted:
+            yield Line(Text("It is promoted on {nodes}.", nodes=self._names(self._promoted)))
+        elif self._now and self._most_promoted is not None:
+            yield Line(Text("No instance is promoted."))
+
+    @property
+    def _is_primitive(self) -> bool:
+        return self._name not in self._resource.parents
+
+    @property
+    def _is_multiply_active(self) -> bool:
+        return any(one.nodes[1:] for one in self._found)
+
+    def _plan(self) -> Iterator[Line]:
+        """What the transition changes."""
+        cluster = self._cluster
+        hosts = {node for one in self._found for node in one.nodes}
+        for change in self._inquiry.changes:
+            if change.action == "fence" and change.subject in hosts:
+                values = {"node": cluster.short(change.subject), "reason": why_fenced(change.reason)}
+                yield Line(Text("The scheduler decides to fence {node}: {reason}.", **values))
+        if set(self._after) - set(self._now):
+            yield Line(Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after)))
+        elif left := [node for node in self._now if node not in self._after]:
+            yield Line(Text("The scheduler decides to stop it on {nodes}.", nodes=self._names(left)))
+        if set(self._will_promote) - set(self._promoted):
+            nodes = self._names(self._will_promote)
+            yield Line(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
+        elif demoted := [
+            node for node in self._promoted if node in self._after and node not in self._will_promote
+        ]:
+            yield Line(Text("The scheduler decides to demote it on {nodes}.", nodes=self._names(demoted)))
+
+        def stays(name: str) -> bool:
+            return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
+
+        own = {primitive_of(one) for one in self._parts}
+        restarts = (one for one in self._inquiry.changes if one.action in ("restart", "recover"))
+        if restart := next((one for one in restarts if one.subject in own and stays(one.subject)), None):
+            why = restart.reason or Text("it has failed, or its node has")
+            yield Line(
+                Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
+            )
+
+    def _introduction(self, finding: Finding) -> Iterator[Line]:
+        goal = finding.goal
+        node = self._cluster.short(goal.node)
+        if finding.effect == "stopped" and self._after:
+            yield Line(Text("However, the scheduler does not run {names}.", names=listed(self._stopped)))
+        elif finding.effect == "moved":
+            yield Line(
+                Text("The promoted role leaves {node}.", node=node)
+                if goal.promoted
+                else Text("It leaves {node}.", node=node)
+            )
+        elif finding.effect == "missing":
+            yield Line(Text("However, it has no instance on {node}.", node=node))
+        elif finding.effect == "unpromoted":
+            yield Line(
+                Text(
+                    "However, promoted-max={count} allows more promoted instances.", count=self._most_promoted
+                )
+                if self._will_promote
+                else Text("The scheduler promotes no instance.")
+            )
+
+    def _remarks(self, findings: Sequence[Finding]) -> Iterator[Line]:
+        """States that the scheduler reports itself."""
+        cluster = self._cluster
+        if self._top not in {*cluster.elements, *cluster.guests}:
+            yield reason(Text("the resource has been removed from the configuration"))
+        if self._is_multiply_active and set(self._now) != set(self._after):
+            yield Line(Text("One instance is active on several nodes, which Pacemaker does not allow."))
+        states = {
+            one.code: one
+            for resource in self._found
+            if resource.blocked or is_held(cluster.view, resource)
+            for one in anywhere(cluster.view, ClusterPolicy(), resource)
+        }
+        if "lost" in states:
+            yield reason(states["lost"].text)
+        elif self._is_live and any(
+            cluster.after.nodes(one) and not cluster.now.nodes(one) for one in self._parts
+        ):
+            yield reason(BUSY.text, BUSY.argv)
+        if not set(self._now) & set(self._after):
+            return
+        if "blocked" in states:
+            yield Line(Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv)
+        if any(not (one.managed or one.blocked) for one in self._found):
+            named = {cause.suspect for one in findings for cause in one.causes}
+            suspects = self._inquiry.suspects
+            for one in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
+                if one.code in HELD and one not in named and (not one.nodes or one.nodes[0] in self._now):
+                    yield Line(Text("However, {reason}.", reason=one.text), one.argv)
+
+    def _dependents(self) -> Iterator[Line]:
+        """The stopped resources that cannot run without this one."""
+        cluster, links = self._cluster, self._inquiry.suspects.links
+        reach = Reach(cluster, map(primitive_of, self._parts))
+        reach.extend(
+            lambda name: (
+                step
+                for step in links.dependents(name)
+                if step.link.is_needed
+                and not step.link.to_promote
+                and not cluster.runs(step.primary, promoted=step.link.promoted)
+                and not cluster.where(step.dependent)
+            )
+        )
+        if names := list(dict.fromkeys(step.dependent for step in reach.found.values() if step)):
+            yield Line(
+                Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
+            )
+
+    def _names(self, nodes: Sequence[str]) -> str:
+        return ", ".join(map(self._cluster.short, nodes))

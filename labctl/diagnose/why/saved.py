@@ -1,0 +1,91 @@
+"""Explains a resource or a node of a saved CIB."""
+
+from __future__ import annotations
+
+import re
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.timeline import why_fenced
+from labctl.diagnose.why.answer import Account, Line, reason
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.resource import Story
+from labctl.diagnose.why.suspects_constraints import listed
+from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
+
+
+class SavedCluster:
+    """notes: the assumptions that apply to every answer. Raises BadFile if Pacemaker rejects the CIB.
+
+    feature_set: the newest that the runner's Pacemaker supports.
+    """
+
+    def __init__(self, cib: ET.Element, path: str, runner: Runner, feature_set: tuple[int, ...]) -> None:
+        self.notes: list[str] = []
+        if assume_online(cib):
+            self.notes.append(
+                Text(
+                    "The file has no status, so all cluster nodes are taken to be online, with nothing"
+                    " started yet."
+                )
+            )
+        written = cib.get("crm_feature_set", "")
+        if tuple(map(int, re.findall(r"[0-9]{1,9}", written))) > feature_set:
+            # The scheduler would refuse a newer one, and ignore the fail counts without any.
+            cib.set("crm_feature_set", ".".join(map(str, feature_set)))
+            self.notes.append(
+                Text(
+                    "A newer Pacemaker wrote the file (feature set {version}), and may decide differently.",
+                    version=written,
+                )
+            )
+        use_old_words(cib)
+        self.cib = cib
+        self.inquiry = Inquiry.of(decide_saved(runner, cib, path), runner)
+
+    def names(self) -> list[str]:
+        cluster = self.inquiry.cluster
+        resources = (name for one in cluster.parents for name in reversed(cluster.names(one)))
+        return list(dict.fromkeys([*resources, *cluster.nodes]))
+
+    def of_resource(self, name: str) -> Account | None:
+        return Story(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
+
+    def of_node(self, name: str) -> Account | None:
+        """The account's `runs` and `will_run` are resources."""
+        cluster = self.inquiry.cluster
+        same = (one for one in cluster.nodes if name.lower() in (one.lower(), cluster.short(one).lower()))
+        if (node := next(same, None)) is None:
+            return None
+        state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)
+        values = {"node": name, "state": state}
+        lines = [
+            Line(Text("{node} is {state}.", **values) if state else Text("{node} is online.", node=name))
+        ]
+        lines += [
+            Line(
+                Text(
+                    "The scheduler decides to fence {node}: {reason}.",
+                    node=name,
+                    reason=why_fenced(one.reason),
+                )
+            )
+            for one in self.inquiry.changes
+            if (one.action, one.subject) == ("fence", node)
+        ]
+        obstacles = (one for one in self.inquiry.suspects.general if one.bars and node in one.nodes)
+        lines += [reason(one.text, one.argv) for one in obstacles if one.code != "offline"]
+        if now:
+            lines.append(Line(Text("It runs {names}.", names=listed(now, 20))))
+        if leaving := [one for one in now if one not in after]:
+            lines.append(
+                Line(Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20)))
+            )
+        if coming := [one for one in after if one not in now]:
+            lines.append(
+                Line(Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20)))
+            )
+        return Account(tuple(lines), now, will_run=after)

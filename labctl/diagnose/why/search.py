@@ -1,0 +1,199 @@
+"""Finds the suspects that matter, by asking the scheduler what happens without them.
+
+A remedy is a set of suspects whose removal reaches the goal. A suspect is a confirmed cause if the same
+remedy without it does not.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import chain
+
+from labctl.diagnose.why.links import Reach, Step
+from labctl.diagnose.why.suspect import Rank, Suspect
+from labctl.diagnose.why.suspects import Suspects
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.scheduler.placement import Placement
+
+MOST_PARTS = 8  # a remedy with more causes is not reduced further, and only its first ones are confirmed
+MOST_RUNS = 120  # per goal; checked between rounds
+Trial = Sequence[Suspect]
+Scheduler = Callable[[Sequence[Trial]], Sequence[Placement | None]]
+"""The placement without each trial's suspects."""
+
+
+@dataclass(frozen=True)
+class Goal:
+    """Each of the primitives runs, or is promoted: on `node`, or else on `count` nodes."""
+
+    primitives: tuple[str, ...]
+    promoted: bool = False
+    node: str = ""
+    count: int = 1
+
+    def is_reached(self, placement: Placement) -> bool:
+        found = (placement.nodes(name, promoted=self.promoted) for name in self.primitives)
+        return all(self.node in nodes if self.node else len(nodes) >= self.count for nodes in found)
+
+
+@dataclass(frozen=True)
+class Cause:
+    """A confirmed suspect. path: from the goal's resource to `resource`, to which it applies."""
+
+    suspect: Suspect
+    remedy: Trial
+    resource: str = ""
+    path: tuple[Step, ...] = ()
+
+
+class Search:
+    """One goal's search. `placements` holds the scheduler's answers, and can be shared between searches."""
+
+    def __init__(
+        self,
+        suspects: Suspects,
+        goal: Goal,
+        scheduler: Scheduler,
+        placements: dict[frozenset[Suspect], Placement | None],
+    ) -> None:
+        self._suspects, self._goal, self._scheduler, self._placements = suspects, goal, scheduler, placements
+        placements.setdefault(frozenset(), suspects.cluster.after)
+        self._runs = 0
+        self._reach = Reach(suspects.cluster, map(primitive_of, goal.primitives))
+        self.is_complete = True
+        self.has_failed = False  # the scheduler gave no answer for a trial
+
+    def causes(self) -> list[Cause]:
+        """The causes, nearest first; empty if no remedy was found."""
+        for candidates in self._circles():
+            if found := self._among(candidates):
+                break
+        else:
+            return []
+        named = {
+            one: remedy
+            for one, remedy in found.items()
+            if not one.follows or all(other.follows or other not in found for other in remedy)
+        }
+        return [self._cause(one, named[one]) for one in candidates if one in named]
+
+    def _circles(self) -> Iterator[list[Suspect]]:
+        """Ever larger sets of candidates. Small ones come first: removing too much can create obstacles."""
+        suspects, cluster, links, reach = (
+            self._suspects,
+            self._suspects.cluster,
+            self._suspects.links,
+            self._reach,
+        )
+        if self._goal.promoted:
+            reach.promoted.update(reach.found)
+
+        def needs(name: str) -> Iterator[Step]:
+            steps = (one for one in links.primaries(name) if one.link.is_needed)
+            return (one for one in steps if name in reach.promoted or not one.link.to_promote)
+
+        def unmet(steps: Iterable[Step]) -> Iterator[Step]:
+            return (one for one in steps if not cluster.runs(one.primary, promoted=one.link.promoted))
+
+        def candidates(rank: Rank) -> list[Suspect]:
+            promoted = set(suspects.of(reach.promoted))
+            own = [one for one in suspects.of(reach.found) if not one.promotion or one in promoted]
+            found = dict.fromkeys([*own, *suspects.general])
+            # The last ones are dropped first, and the farthest link is the nearest to the cause.
+            ranked = [[one for one in found if one.rank == each] for each in Rank if each <= rank]
+            return [*chain(*ranked[: Rank.LINK]), *reversed([*chain(*ranked[Rank.LINK :])])]
+
+        reach.extend(lambda name: unmet(needs(name)))
+        yield candidates(Rank.OBSTACLE)
+        reach.extend(lambda name: chain(needs(name), unmet(links.providers(name, self._goal.node))))
+        yield candidates(Rank.OBSTACLE)
+        yield candidates(Rank.PREFERENCE)
+        reach.extend(
+            lambda name: chain(
+                links.primaries(name), links.dependents(name), links.providers(name, self._goal.node)
+            )
+        )
+        yield from map(candidates, Rank)
+        yield [one for one in suspects.all if one.rank is Rank.OBSTACLE]
+        yield sorted(suspects.all, key=lambda one: one.rank)
+
+    def _among(self, candidates: list[Suspect]) -> dict[Suspect, Trial]:
+        """Causes that apply everywhere; else those of each node; else those of several nodes together."""
+        if self._runs >= MOST_RUNS:
+            return {}
+        everywhere = [one for one in candidates if not one.nodes]
+        if self._works(everywhere):
+            return self._confirmed(everywhere)
+        nodes, wanted = self._suspects.cluster.nodes, self._goal.node
+        # A remote node also needs a cluster node for its connection.
+        others = [wanted] if wanted and not nodes[wanted].remote else nodes
+        trials = [
+            [one for one in candidates if not one.nodes or node in one.nodes or wanted in one.nodes]
+            for node in others
+        ]
+        self._ask(trials)
+        trials = list(filter(self._works, trials))
+        if not trials:
+            return self._confirmed(candidates) if self._works(candidates) else {}
+        found = self._confirmed(trials[0])
+        # What the first node did not need is rarely needed for the others.
+        trials = [[one for one in trial if one.nodes or one in found] for trial in trials[1:]]
+        trials = [trial for trial in trials if not found.keys() >= set(trial)]
+        self._ask(trials)
+        for trial in filter(self._works, trials):
+            if self._runs >= MOST_RUNS:
+                self.is_complete = False
+                break
+            found = self._confirmed(trial) | found
+        return found
+
+    def _confirmed(self, remedy: list[Suspect]) -> dict[Suspect, Trial]:
+        """Reduce a remedy by delta debugging (Zeller and Hildebrandt, 2002), and return its causes."""
+        count = 2
+        while True:
+            count = len(remedy) if len(remedy) <= 4 else min(count, len(remedy))
+            parts = [remedy[len(remedy) * n // count : len(remedy) * (n + 1) // count] for n in range(count)]
+            self._ask([_less(remedy, part) for part in parts])
+            spare = [part for part in parts if self._works(_less(remedy, part))]
+            if spare:
+                smallest = _less(remedy, chain(*spare))
+                remedy = smallest if self._works(smallest) else _less(remedy, spare[-1])
+                count = max(2, count - len(spare))
+            elif count == len(remedy) or count >= MOST_PARTS:
+                break
+            else:
+                count = min(2 * count, MOST_PARTS)
+        tested = remedy[:MOST_PARTS]
+        self.is_complete &= tested == remedy
+        self._ask([_less(remedy, [one]) for one in tested])
+        return {one: remedy for one in tested if self._verdict(_less(remedy, [one])) is False}
+
+    def _works(self, trial: Trial) -> bool:
+        return bool(self._verdict(trial))
+
+    def _verdict(self, trial: Trial) -> bool | None:
+        """None if the scheduler failed."""
+        self._ask([trial])
+        placement = self._placements[frozenset(trial)]
+        self.has_failed |= placement is None
+        return None if placement is None else self._goal.is_reached(placement)
+
+    def _ask(self, trials: Iterable[Trial]) -> None:
+        new = {frozenset(trial): trial for trial in trials if frozenset(trial) not in self._placements}
+        if new:
+            self._runs += len(new)
+            self._placements.update(zip(new, self._scheduler(list(new.values())), strict=True))
+
+    def _cause(self, suspect: Suspect, remedy: Trial) -> Cause:
+        cluster = self._suspects.cluster
+        reached = (
+            name for one in self._reach.found for name in cluster.names(one) if name in suspect.resources
+        )
+        resource = next(chain(reached, suspect.resources), "")
+        return Cause(suspect, remedy, resource, self._reach.path(resource))
+
+
+def _less(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:
+    left_out = set(part)
+    return [one for one in remedy if one not in left_out]

@@ -1,0 +1,53 @@
+"""All suspects of a cluster, by the resources that they apply to."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from labctl.diagnose.why import suspects_constraints
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.links import Links
+from labctl.diagnose.why.suspect import Suspect
+from labctl.diagnose.why.suspects_cluster import of_cluster, of_node
+from labctl.diagnose.why.suspects_history import of_history
+from labctl.diagnose.why.suspects_resources import of_resources
+
+
+class Suspects:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.links = Links(cluster)
+        self.locations = list(cluster.locations())
+        self.all = [
+            *of_cluster(cluster),
+            *of_resources(cluster),
+            *(
+                one
+                for location in self.locations
+                for one in suspects_constraints.of_location(cluster, location)
+            ),
+            *(one for node in cluster.nodes for one in of_history(cluster, node)),
+            *(one for node in cluster.nodes.values() for one in of_node(cluster, node)),
+            *suspects_constraints.of_opt_in(cluster, self.locations),
+            *(one for link in self.links.all for one in suspects_constraints.of_link(cluster, link)),
+        ]
+        self._by_resource: dict[str, list[Suspect]] = {}
+        for suspect in self.all:
+            for name in suspect.resources or [""]:
+                self._by_resource.setdefault(name, []).append(suspect)
+
+    @property
+    def general(self) -> list[Suspect]:
+        """Those that apply to every resource, including failures that took a whole node out of service."""
+        out = {
+            name
+            for name, node in self.cluster.nodes.items()
+            if node.failed_there or (node.unclean and node.online)
+        }
+        failures = [one for one in self.all if one.code == "failed" and one.bars and one.nodes[0] in out]
+        return [*failures, *self._by_resource.get("", ())]
+
+    def of(self, primitives: Iterable[str]) -> list[Suspect]:
+        """Those of the primitives and of the resources around them, in this order."""
+        names = dict.fromkeys(name for one in primitives for name in self.cluster.names(one))
+        return list(dict.fromkeys(one for name in names for one in self._by_resource.get(name, ())))

@@ -1,0 +1,123 @@
+"""Suspects in the state and the properties of the cluster and its nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.suspect import Edit, Suspect, option
+from labctl.pacemaker.cib.constraints import constrained
+from labctl.pacemaker.cib.elements import ONLINE, is_true, score
+from labctl.pacemaker.cib.policy import is_fencing_on
+from labctl.pacemaker.cib.status import ticket_states
+from labctl.pacemaker.status import ClusterNode
+
+
+def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
+    properties = cluster.properties
+
+    def by_property(code: str, text: str, name: str, value: str, *, advise: bool = True) -> Suspect:
+        section = cluster.configuration.section("crm_config")
+        edits = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
+        argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
+        added = option(section, "cluster_property_set", {name: value})
+        return Suspect(code, text, (*edits, added), id=name, argv=argv)
+
+    policy = properties.get("no-quorum-policy", "stop")
+    if not is_true(cluster.cib.get("have-quorum")) and policy != "ignore":
+        text = Text("the cluster has no quorum (no-quorum-policy={policy})", policy=policy)
+        yield Suspect("quorum", text, (Edit(cluster.cib, {"have-quorum": "1"}),), id="no-quorum-policy")
+    if is_true(properties.get("stop-all-resources")):
+        text = Text("the cluster property stop-all-resources is true")
+        yield by_property("stop-all", text, "stop-all-resources", "false")
+    if is_true(properties.get("maintenance-mode")):
+        text = Text("the cluster is in maintenance mode, so it starts no resources")
+        yield by_property("maintenance", text, "maintenance-mode", "false")
+    if is_fencing_on(properties) and not any(resource.fences for resource in cluster.view.resources):
+        text = Text("fencing is enabled, but no fence device is configured")
+        name = "fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled"
+        yield by_property("no-fencing", text, name, "false", advise=False)
+    if not cluster.nodes:
+        node = ET.Element("node", id="1", uname="node")
+        state = ET.Element("node_state", {**node.attrib, **ONLINE})
+        edits = (Edit(cluster.configuration.section("nodes"), child=node), Edit(cluster.status, child=state))
+        yield Suspect("offline", Text("the cluster has no nodes"), edits)
+    yield from _tickets(cluster)
+
+
+def _tickets(cluster: Cluster) -> Iterator[Suspect]:
+    states = ticket_states(cluster.cib)
+    needed: dict[str, list[str]] = {}
+    for item in cluster.configuration.constraints("rsc_ticket"):
+        needed.setdefault(item.get("ticket", ""), []).extend(constrained(cluster.configuration, item))
+    for ticket, resources in needed.items():
+        state, granted = states.get(ticket), {"granted": "true", "standby": "false"}
+        text = Text("ticket {ticket} is not granted to this cluster", ticket=ticket)
+        if state is None:
+            state = ET.Element("ticket_state", {"id": ticket, **granted})
+            tickets = ET.Element("tickets")
+            tickets.append(state)
+            edit = Edit(cluster.status, child=tickets)
+        elif not is_true(state.get("granted")):
+            edit = Edit(state, granted)
+        elif is_true(state.get("standby")):
+            edit, text = Edit(state, granted), Text("ticket {ticket} is in standby", ticket=ticket)
+        else:
+            continue
+        yield Suspect("ticket", text, (edit,), tuple(resources), id=ticket)
+
+
+def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
+    name, pairs = cluster.short(node.name), cluster.attribute_pairs(node.name)
+    suspect = partial(Suspect, nodes=(node.name,), bars=True)
+
+    def removal(*names: str) -> tuple[Edit, ...]:
+        return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
+
+    values = cluster.attributes(node.name)
+    leaving = removal("shutdown", "terminate")
+    if not node.online or node.pending or node.unclean:
+        text = (
+            Text("{node} is unclean and must be fenced first", node=name)
+            if node.unclean
+            else Text("{node} is offline or has not joined the cluster", node=name)
+        )
+        yield suspect("offline", text, (_online(cluster, node), *leaving))
+    elif values.get("shutdown", "0") != "0":
+        yield suspect(
+            "shutdown", Text("{node} is shutting down", node=name), (_online(cluster, node), *leaving)
+        )
+    if is_true(values.get("standby")):
+        argv = ("pcs", "node", "unstandby", node.name)
+        yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
+    if is_true(values.get("maintenance")):
+        text, argv = (
+            Text("{node} is in maintenance mode", node=name),
+            ("pcs", "node", "unmaintenance", node.name),
+        )
+        yield suspect("node-maintenance", text, removal("maintenance"), argv=argv)
+    element = cluster.node_element(node.name)
+    if element is not None and score(element.get("score", "0")) < 0:
+        text = Text("{node} has the base score {score}", node=name, score=element.get("score"))
+        yield suspect("node-score", text, (Edit(element, {"score": "0"}),))
+    if element is not None and element.get("type") == "ping":
+        text = Text("{node} only counts for quorum (its type is ping)", node=name)
+        yield suspect("node-type", text, (Edit(element, {"type": "member"}),))
+    strategy = cluster.properties.get("node-health-strategy", "none").lower()
+    for attribute, value in values.items():
+        is_bad = value.lower() in ("red", "yellow") or score(value) < 0
+        if strategy != "none" and attribute.startswith("#health") and is_bad:
+            text = Text(
+                "the health attribute {name} is {value} on {nodes}", name=attribute, value=value, nodes=name
+            )
+            bars = value.lower() == "red" or strategy != "migrate-on-red"
+            yield suspect("health", text, removal(attribute), id=attribute, bars=bars)
+
+
+def _online(cluster: Cluster, node: ClusterNode) -> Edit:
+    if record := cluster.node_record(node.name):
+        return Edit(record.element, {**ONLINE, "node_fenced": "0"})
+    return Edit(cluster.status, child=ET.Element("node_state", {"id": node.id, "uname": node.name, **ONLINE}))

@@ -1,0 +1,164 @@
+"""Suspects among the constraints."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.links import describe_link
+from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
+from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
+from labctl.pacemaker.cib.elements import INFINITY, is_true
+
+MOST_NAMES = 5
+
+
+def points(score: int) -> str:
+    """A score as Pacemaker writes it."""
+    return "INFINITY" if score >= INFINITY else "-INFINITY" if score <= -INFINITY else str(score)
+
+
+def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
+    if len(names) <= most:
+        return ", ".join(names)
+    return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
+
+
+def of_location(cluster: Cluster, location: LocationScores) -> Iterator[Suspect]:
+    if not location.resources:
+        return
+    by_command = location.id.startswith(BY_COMMAND)
+    argv = ("pcs", "constraint", "delete", location.id)
+    if by_command:
+        argv = ("pcs", "resource", "clear", location.resources[0])
+    edits, promotion = (Edit(location.element),), location.role == "promoted"
+    if banned := [node for node, score in location.scores.items() if score < 0]:
+        yield Suspect(
+            "ban" if by_command else "constraint",
+            describe(cluster, location, banned),
+            edits,
+            location.resources,
+            tuple(banned),
+            location.id,
+            argv,
+            bars=location.is_certain and not location.role,
+            promotion=promotion,
+        )
+    elif preferred := [node for node, score in location.scores.items() if score > 0]:
+        yield Suspect(
+            "preference",
+            describe(cluster, location, preferred),
+            edits,
+            location.resources,
+            (),
+            location.id,
+            argv,
+            Rank.PREFERENCE,
+            promotion=promotion,
+        )
+    others = tuple(node for node in cluster.nodes if node not in location.scores)
+    if location.constraint.get("resource-discovery") == "exclusive" and others:
+        text = Text(
+            "location constraint {id} has resource-discovery=exclusive, which keeps {name} off the nodes"
+            " that no such constraint selects",
+            id=location.id,
+            name=listed(location.resources),
+        )
+        edits = (Edit(location.constraint, {"resource-discovery": "always"}),)
+        yield Suspect(
+            "exclusive", text, edits, location.resources, others, location.id, bars=location.is_certain
+        )
+
+
+def describe(cluster: Cluster, location: LocationScores, nodes: list[str]) -> Text:
+    """What a location constraint says about these nodes, whose scores have the same sign."""
+    scores = [location.scores[node] for node in nodes]
+    values = {
+        "id": location.id,
+        "name": listed(location.resources),
+        "where": listed([cluster.short(node) for node in nodes], 8),
+        "score": "/".join(map(points, dict.fromkeys(scores))),
+        "rule": condition(cluster, location, nodes),
+    }
+    if location.role == "promoted":
+        values["name"] = Text("the promoted instance of {name}", name=values["name"])
+    if scores[0] > 0:
+        return Text("location constraint {id} prefers {where} for {name} with score {score}{rule}", **values)
+    if location.id.startswith(BY_COMMAND):
+        return Text(
+            "constraint {id}, left by `pcs resource ban` or `move`, bans {name} from {where}{rule}", **values
+        )
+    if max(scores) > -INFINITY:
+        return Text(
+            "location constraint {id} gives {name} the negative score {score} on {where}{rule}", **values
+        )
+    return Text("location constraint {id} bans {name} from {where}{rule}", **values)
+
+
+def condition(cluster: Cluster, location: LocationScores, nodes: list[str]) -> str:
+    """The rule and the values that it sees on these nodes, to be appended to a clause."""
+    if not location.rule:
+        return ""
+    parts: list[str] = [Text("rule: {rule}", rule=location.rule)]
+    for name in location.attributes:
+        values = dict.fromkeys(cluster.attributes(node).get(name) for node in nodes)
+        if list(values) == [None]:
+            parts.append(Text("the node attribute {name} is not set", name=name))
+        else:
+            shown = Joined(", ", [Text("not set") if each is None else each for each in values])
+            parts.append(Text("the node attribute {name} is {value}", name=name, value=shown))
+    return Joined("", [" (", Joined("; ", parts), ")"])
+
+
+def of_opt_in(cluster: Cluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
+    """With symmetric-cluster=false, one suspect per resource for the nodes that no constraint selects."""
+    if is_true(cluster.properties.get("symmetric-cluster", "true")):
+        return
+    allowed: dict[str, set[str]] = {}
+    for location in locations:
+        for name in location.resources if location.is_certain else ():
+            allowed.setdefault(cluster.top(name), set()).update(location.scores)
+    section = cluster.configuration.section("constraints")
+    hosts = [node for node in cluster.nodes if not cluster.is_bundle(cluster.guests.get(node, ""))]
+    for top in dict.fromkeys(map(cluster.top, cluster.parents)):
+        for node in (node for node in hosts if node not in allowed.get(top, ())):
+            text = Text(
+                "symmetric-cluster is false, and no location constraint allows {name} on {nodes}",
+                name=top,
+                nodes=cluster.short(node),
+            )
+            edit = Edit(
+                section, child=ET.Element("rsc_location", id="labctl-why", rsc=top, node=node, score="0")
+            )
+            argv = ("pcs", "constraint", "location", top, "prefers", f"{node}=0")
+            yield Suspect("opt-in", text, (edit,), (top,), (node,), "symmetric-cluster", argv, bars=True)
+
+
+def of_link(cluster: Cluster, link: ResourceLink) -> Iterator[Suspect]:
+    if link.element is None or not (link.score and link.dependents and link.primaries):
+        return
+    text = describe_link(link, listed(link.dependents), listed(link.primaries))
+    if link.kind == "group":
+        edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
+        if link.primaries[0] == cluster.members(link.id)[0]:
+            text = Text("the members of the group {id} must start in order on one node", id=link.id)
+            yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
+        return
+    edits, argv = (Edit(link.element),), ("pcs", "constraint", "delete", link.id)
+    nodes = tuple(
+        dict.fromkeys(node for one in link.primaries for node in cluster.where(one, promoted=link.promoted))
+    )
+    if link.score < 0 and nodes:
+        text = Text(
+            "{link}, which runs on {where}", link=text, where=listed([cluster.short(node) for node in nodes])
+        )
+        bars = link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib
+        yield Suspect(
+            "apart", text, edits, link.dependents, nodes, link.id, argv, bars=bars, promotion=link.to_promote
+        )
+    else:
+        rank = Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE
+        code = "apart" if link.score < 0 else link.kind
+        yield Suspect(code, text, edits, link.dependents, id=link.id, rank=rank, promotion=link.to_promote)

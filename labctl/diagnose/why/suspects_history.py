@@ -1,0 +1,117 @@
+"""Suspects in the operation history: failures, unfinished operations and shutdown locks.
+
+Pacemaker Explained, "Handling Resource Failure" and "How OCF return codes are interpreted".
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.suspect import Edit, Suspect
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import CibPair
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.status import PENDING, OperationRecord, ResourceRecord
+
+FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#:]+)")
+# Pacemaker's own words for rc-code and op-status (include/crm/common/results.h).
+RESULTS = {
+    "1": "error", "2": "invalid parameter", "3": "unimplemented feature", "4": "insufficient privileges",
+    "5": "not installed", "6": "not configured", "7": "not running", "8": "promoted",
+    "9": "promoted (failed)",
+}  # fmt: skip
+STATUSES = {"2": "timed out", "3": "not supported", "7": "not installed"}
+HARD = ("invalid parameter", "insufficient privileges", "not installed", "not supported")
+FATAL = "not configured"
+
+
+def of_history(cluster: Cluster, node: str) -> Iterator[Suspect]:
+    record = cluster.node_record(node)
+    if record is None:
+        return
+    histories: dict[str, list[ResourceRecord]] = {}
+    counters: dict[str, list[CibPair]] = {}
+    for instance in record.resources:
+        histories.setdefault(primitive_of(instance.id), []).append(instance)
+    for pair in cluster.attribute_pairs(node):
+        if match := FAILURE_ATTRIBUTE.match(pair.name):
+            counters.setdefault(match[2], []).append(pair)
+    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
+    for name in {**histories, **counters}:
+        history, pairs = histories.get(name, []), counters.get(name, [])
+        operations = [op for instance in history for op in instance.operations]
+        failed = sorted((op for op in operations if op.has_failed), key=lambda op: op.call)
+        count = sum(score(pair.value) for pair in pairs if pair.name.startswith("fail"))
+        kind = "stonith" if name in devices else "resource"
+        values = {"name": name, "nodes": cluster.short(node)}
+        if failed or count:
+            text, bars = _failure(cluster, name, node, failed, count)
+            edits, cleanup = _removal([*history, *pairs]), ("pcs", kind, "cleanup", name)
+            yield Suspect("failed", text, edits, (name,), (node,), argv=cleanup, bars=bars)
+        if pending := [op for op in operations if op.status == PENDING]:
+            text = Text(
+                "the {task} operation of {name} has not finished on {nodes}", task=pending[0].task, **values
+            )
+            yield Suspect("busy", text, _removal(pending), (name,), (node,), argv=("crm_resource", "--wait"))
+        locks = [instance for instance in history if instance.is_locked]
+        if locks and is_true(cluster.properties.get("shutdown-lock")):
+            text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
+            argv = ("pcs", "resource", "refresh", name, f"node={node}")
+            yield Suspect("locked", text, _removal(locks), (name,), id="shutdown-lock", argv=argv)
+
+
+def _removal(records: Sequence[ResourceRecord | OperationRecord | CibPair]) -> tuple[Edit, ...]:
+    return tuple(Edit(record.element) for record in records)
+
+
+def _result(operation: OperationRecord) -> str:
+    return STATUSES.get(operation.status) or RESULTS.get(operation.code, "error")
+
+
+def _failure(
+    cluster: Cluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
+) -> tuple[str, bool]:
+    """What failed and how Pacemaker responds; and whether that keeps the resource off the node."""
+    values = {"name": name, "nodes": cluster.short(node)}
+    what, response = Text("{name} failed on {nodes}", **values), ""
+    if failed:
+        last = failed[-1]
+        reason = ": ".join(filter(None, (_result(last), last.element.get("exit-reason"))))
+        what = Text(
+            "the {task} operation of {name} failed on {nodes} ({reason})",
+            task=last.task,
+            reason=reason,
+            **values,
+        )
+        response = _response(cluster, name, last, count)
+    threshold = cluster.number(name, "migration-threshold", default=INFINITY)
+    if not response and 0 < threshold <= count:
+        response = Text(
+            "its fail count {count} has reached migration-threshold={threshold}",
+            count="INFINITY" if count >= INFINITY else count,
+            threshold="INFINITY" if threshold >= INFINITY else threshold,
+        )
+    return Joined("; ", filter(None, (what, response))), bool(response)
+
+
+def _response(cluster: Cluster, name: str, operation: OperationRecord, count: int) -> str:
+    task, result, element = operation.task, _result(operation), cluster.element_of(name)
+    policy = cluster.configuration.operation(element, operation.name, operation.interval).get("on-fail")
+    if policy == "ignore":
+        return ""
+    if result == FATAL:
+        return Text("this error keeps the resource off all nodes")
+    if policy in ("stop", "block", "standby", "fence"):
+        return Text("the operation has on-fail={policy}", policy=policy)
+    if delay := cluster.configuration.parameters(element).get("reconnect_interval"):
+        return Text("the cluster waits before it reconnects (reconnect_interval={delay})", delay=delay)
+    if task == "stop":
+        return Text("the resource may still be active there")
+    if result in HARD:
+        return Text("this error keeps the resource off the node")
+    if task == "start" and count >= INFINITY:
+        return Text("a failed start is not repeated on the same node (start-failure-is-fatal)")
+    return ""

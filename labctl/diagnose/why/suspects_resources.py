@@ -1,0 +1,213 @@
+"""Suspects in the options of resources, and in promotion scores."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
+from labctl.pacemaker.cib.building import option_set
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import META, CibPair
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.parsing import UNPROMOTED
+
+
+def of_resources(cluster: Cluster) -> Iterator[Suspect]:
+    devices = {primitive_of(one.id) for one in cluster.view.resources if one.fences}
+    for pair in cluster.configuration.defaults():
+        yield from _by_option(pair, "", "resource")
+    for name, element in cluster.elements.items():
+        own = set(element.iter())
+        for pair in cluster.configuration.pairs(element, META):
+            kind = "stonith" if name in devices else "resource"
+            yield from _by_option(pair, name, kind, is_shared=pair.element not in own)
+        yield from _utilization(cluster, name, element)
+        if cluster.is_clone(name):
+            yield from _clone_limits(cluster, name, element)
+        elif element.tag == "bundle":
+            yield from _bundle_limits(cluster, name, element)
+        if cluster.top(name) == name:
+            yield from _stickiness(cluster, name, element)
+            if cluster.most_promoted(name) is not None:
+                yield from _promotion_scores(cluster, name, element)
+    yield from _multiple_active(cluster)
+
+
+def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
+    """name: empty for a resource default.  is_shared: the pair is a template's, or in a referenced set."""
+    key, value = pair.name, pair.value
+    argv: tuple[str, ...]
+    if key == "target-role" and value.lower() == "stopped":
+        code, wanted, argv = "disabled", "Started", ("pcs", kind, "enable", name)
+        text = Text("{name} is disabled (target-role=Stopped)", name=name)
+    elif key == "target-role" and value.capitalize() in UNPROMOTED:
+        code, wanted, argv = "target-role", "Started", ("pcs", kind, "meta", name, "target-role=")
+        text = Text("{name} may not be promoted (target-role={role})", name=name, role=value)
+    elif key == "is-managed" and not is_true(value) and "default" not in value:
+        code, wanted, argv = "unmanaged", "true", ("pcs", "resource", "manage", name)
+        text = Text("{name} is unmanaged (is-managed=false)", name=name)
+    elif key == "maintenance" and is_true(value):
+        code, wanted, argv = "unmanaged", "false", ("pcs", "resource", "meta", name, "maintenance=")
+        text = Text("{name} is in maintenance mode (maintenance=true)", name=name)
+    else:
+        return
+    if not name:
+        text = Text("the resource defaults set {option}={value}", option=key, value=value)
+        argv = ("pcs", "resource", "defaults", "update", f"{key}=")
+    elif is_shared:  # `enable` and `manage` only remove the resource's own pair
+        argv = ("pcs", kind, "meta", name, f"{key}={wanted}")
+    edits, resources = (Edit(pair.element, {"value": wanted}),), (name,) if name else ()
+    yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
+
+
+def _utilization(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    values = cluster.configuration.values(element, "utilization")
+    used = [key for key, value in values.items() if score(value) > 0]
+    if used and cluster.properties.get("placement-strategy", "default") != "default":
+        needs = ", ".join(f"{key}={values[key]}" for key in used)
+        text = Text(
+            "the nodes' free capacity is too small for the utilization of {name} ({needs})",
+            name=name,
+            needs=needs,
+        )
+        edit = option(element, "utilization", dict.fromkeys(used, "0"))
+        yield Suspect("room", text, (edit,), (name,), id="placement-strategy")
+
+
+def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTACLE) -> Suspect:
+    text = Text("{name} is limited by {option}={value}", name=name, option=key, value=value)
+    return Suspect("limit", text, (edit,), (name,), id=key, rank=rank, promotion=key.startswith("promoted"))
+
+
+def _clone_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    nodes = len(cluster.nodes)
+    most, per_node = (
+        cluster.number(name, "clone-max", default=nodes),
+        cluster.number(name, "clone-node-max", default=1),
+    )
+    if most < nodes:
+        rank = Rank.PREFERENCE if most else Rank.OBSTACLE
+        yield _limit(name, "clone-max", most, option(element, META, {"clone-max": str(nodes)}), rank)
+    if not per_node or (per_node < most and cluster.is_unique(name)):
+        edit = option(element, META, {"clone-node-max": str(most if per_node else 1)})
+        yield _limit(name, "clone-node-max", per_node, edit, Rank.LINK if per_node else Rank.OBSTACLE)
+    for key, former in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
+        if not cluster.number(name, key, former, default=1):
+            yield _limit(name, key, 0, option(element, META, {key: "1"}))
+    promoted = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
+    if 0 < (allowed := cluster.most_promoted(name) or 0) < promoted:
+        yield _limit(name, "promoted-max", allowed, option(element, META, {"promoted-max": str(promoted)}))
+    if (least := cluster.number(name, "clone-min", default=0)) > len(cluster.where(name)):
+        text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=least)
+        edits = (option(element, META, {"clone-min": "0"}),)
+        yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
+
+
+def _bundle_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    for container in element:
+        replicas, per_host = (
+            score(container.get("replicas", "1")),
+            score(container.get("replicas-per-host", "1")),
+        )
+        if per_host < replicas and not cluster.runs(name):
+            edit = Edit(container, {"replicas-per-host": str(replicas)})
+            yield _limit(name, "replicas-per-host", per_host, edit, Rank.LINK)
+
+
+def _stickiness(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Only for a resource that the transition moves."""
+    members = cluster.members(name)
+    if cluster.runs(name) and not set(cluster.now.any_nodes(members)) <= set(cluster.where(name)):
+        value = cluster.number(name, "resource-stickiness", default=int(cluster.is_clone(name)))
+        text = Text(
+            "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
+        )
+        owners = [one for one in element.iter() if one.tag == "primitive" or one is element]
+        edits = [option(one, META, {"resource-stickiness": "INFINITY"}) for one in owners]
+        # A cleanup also removes the record of where it runs, so its nodes get a preference instead.
+        section = cluster.configuration.section("constraints")
+        for node in cluster.now.any_nodes(members):
+            wish = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
+            edits.append(Edit(section, child=wish))
+        yield Suspect(
+            "stickiness", text, tuple(edits), (name,), id="resource-stickiness", rank=Rank.LINK, follows=True
+        )
+
+
+def promotion_score(cluster: Cluster, name: str, node: str) -> int | None:
+    """The sum of the scores that the agents in a clone have set on a node (crm_attribute --promotion)."""
+    attributes = {f"master-{member}" for member in cluster.members(cluster.top(name))}
+    if node in cluster.guests and _uses_host(cluster, name):
+        node = _host(cluster, node)
+    known = cluster.attributes(node) if node in cluster.nodes else {}
+    values = [value for key, value in known.items() if primitive_of(key) in attributes]
+    return max(-INFINITY, min(INFINITY, sum(map(score, values)))) if values else None
+
+
+def _uses_host(cluster: Cluster, name: str) -> bool:
+    """Whether an instance on a guest node keeps its attributes on the node that runs the guest."""
+    members = cluster.members(cluster.top(name))
+    return any(cluster.meta(one, "container-attribute-target") == "host" for one in members)
+
+
+def _host(cluster: Cluster, guest: str) -> str:
+    """The node that runs a guest node; the containers of a bundle are called BUNDLE-RUNTIME-NUMBER."""
+    provider, number = cluster.guests[guest], guest.rpartition("-")[2]
+    containers = [provider, *(f"{provider}-{runtime}-{number}" for runtime in ("podman", "docker", "rkt"))]
+    return next(iter(cluster.now.any_nodes(containers)), "")
+
+
+def _promotion_scores(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    primitives = cluster.configuration.members(element)
+    instances = {one.id for one in cluster.view.resources if primitive_of(one.id) in primitives}
+    keys = [f"master-{each}" for each in dict.fromkeys([*primitives, *sorted(instances)])]
+    own = [node for node, provider in cluster.guests.items() if provider == name]
+    for node in (own if element.tag == "bundle" else cluster.nodes) if keys else ():
+        value, attribute = promotion_score(cluster, name, node), keys[0]
+        values = {"name": name, "nodes": cluster.short(node), "attribute": attribute, "score": value}
+        text = (
+            Text(
+                "the agent of {name} has set no promotion score on {nodes} (attribute {attribute})", **values
+            )
+            if value is None
+            else Text(
+                "the promotion score of {name} is only {score} on {nodes} (attribute {attribute})", **values
+            )
+        )
+        holder, edits = node, []
+        if node in cluster.guests and _uses_host(cluster, name) and not (holder := _host(cluster, node)):
+            # The guest has no host yet, so the score can only be tried on the guest itself.
+            target = {"container-attribute-target": "guest"}
+            holder, edits = node, [option(cluster.elements[one], META, target) for one in primitives]
+        edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in keys]
+        edits.append(_attributes(cluster, holder, dict.fromkeys(keys, "INFINITY")))
+        yield Suspect(
+            "promotion", text, tuple(edits), (name,), (node,), attribute,
+            rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
+            promotion=True, follows=node not in cluster.now.any_nodes(primitives),
+        )  # fmt: skip
+
+
+def _attributes(cluster: Cluster, node: str, values: dict[str, str]) -> Edit:
+    """Set permanent attributes: Pacemaker ignores the transient ones of a guest node that is not running."""
+    if (element := cluster.node_element(node)) is not None:
+        return option(element, "instance_attributes", values)
+    element = ET.Element("node", id=node, uname=node, type="remote")
+    element.append(option_set("instance_attributes", "labctl-why", values))
+    return Edit(cluster.configuration.section("nodes"), child=element)
+
+
+def _multiple_active(cluster: Cluster) -> Iterator[Suspect]:
+    several = dict.fromkeys(primitive_of(one.id) for one in cluster.view.resources if one.nodes[1:])
+    for name in filter(cluster.elements.__contains__, several):
+        if (policy := cluster.meta(name, "multiple-active")) in ("block", "stop_only"):
+            text = Text(
+                "{name} is active on several nodes, and has multiple-active={policy}",
+                name=name,
+                policy=policy,
+            )
+            edits = (option(cluster.elements[name], META, {"multiple-active": "stop_start"}),)
+            yield Suspect("multiple-active", text, edits, (cluster.top(name),), id="multiple-active")

@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from labctl.agents.agent import type_name
-from labctl.agents.resource import Mode, Request
-from labctl.agents.tester import AgentTest
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import CheckReport
 from labctl.base.errors import UsageError
@@ -15,6 +12,9 @@ from labctl.base.paths import require_output_path
 from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
+from labctl.trials.agents.agent import type_name
+from labctl.trials.agents.resource import Mode, Request
+from labctl.trials.agents.tester import AgentTest
 
 
 class AgentResult(CheckReport):

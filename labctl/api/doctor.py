@@ -122,10 +122,10 @@ def _acceptance(
     context: Context, family: str | None, storage: Storage | None, mode: Mode | None
 ) -> list[Finding]:
     """Return a warning for each rejected candidate, and the finding `acceptance`."""
-    from labctl.acceptance.selection import Selection
-    from labctl.acceptance.temporary_lab import NAME
     from labctl.lab.progress import Progress
     from labctl.lab.request import Request
+    from labctl.trials.acceptance.selection import Selection
+    from labctl.trials.acceptance.temporary_lab import NAME
 
     lab = LabOptions(family=family, storage=storage, mode=mode).describe(NAME)
     progress = Progress(context.say, context.stage)
@@ -143,8 +143,8 @@ def _acceptance(
 
 
 def _tolerated_units() -> list[Finding]:
-    from labctl.acceptance import units
     from labctl.lab import verdicts
+    from labctl.trials.acceptance import units
 
     return [
         Finding("failed-units", None, units.warning(verdict), required=False)
@@ -154,6 +154,6 @@ def _tolerated_units() -> list[Finding]:
 
 
 def _write_report(path: Path, findings: list[Finding]) -> None:
-    from labctl.acceptance.report import bug_report
+    from labctl.trials.acceptance.report import bug_report
 
     files.write(path, json.dumps(bug_report(findings), indent=1, ensure_ascii=False) + "\n")

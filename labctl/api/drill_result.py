@@ -11,10 +11,10 @@ from pydantic import Field
 
 from labctl.api.result import CheckReport, Message, Result
 from labctl.base.events import Event
-from labctl.drills.instances import Promotion, PromotionExcess
-from labctl.drills.rounds import Round
-from labctl.drills.verdict import DrillOutcome, verdict
-from labctl.drills.watchlist import resource_of
+from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.watchlist import resource_of
 
 Timed = TypeVar("Timed", Promotion, PromotionExcess)
 

@@ -18,12 +18,12 @@ from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
-from labctl.drills import plan, preflight
-from labctl.drills.actions import ClusterActions
-from labctl.drills.drill import Drill
-from labctl.drills.members import Members
-from labctl.drills.verdict import verdict
 from labctl.lab import lock
+from labctl.trials.drills import plan, preflight
+from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.drill import Drill
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.verdict import verdict
 
 DrillName = Literal["failover", "split-brain", "cts", "random"]
 RANDOM_MINUTES = 10.0

@@ -162,7 +162,7 @@ def heal(lab: LabHandle, *ids: str) -> FaultsHealed:
     with lab.engine() as engine:
         healed = client.heal(lab.paths, ids, timeout_factor=engine.timeout_factor)
     if not ids and lab.paths.drill.exists():
-        from labctl.drills import cleanup
+        from labctl.trials.drills import cleanup
 
         if cleanup.clean_up_interrupted(lab.name):
             lab.context.note(Text("Cleaned up after an interrupted drill."))

@@ -176,7 +176,9 @@ def prune(context: Context, *, everything: bool = False, dry_run: bool = False) 
 
 
 def _preferred(family: str) -> str:
-    from labctl.acceptance.selection import preferred_family  # imports most of labctl.lab, which is slow
+    from labctl.trials.acceptance.selection import (
+        preferred_family,  # imports most of labctl.lab, which is slow
+    )
 
     return preferred_family(family)
 

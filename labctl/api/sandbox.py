@@ -45,10 +45,10 @@ def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
 
 def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
     # These take long to import, and are rarely needed.
-    from labctl.acceptance.selection import preferred_family
     from labctl.host.needs import require_podman
     from labctl.lab.progress import Progress
     from labctl.lab.resolve import node_image
+    from labctl.trials.acceptance.selection import preferred_family
 
     require_podman()
     image = node_image(preferred_family(family), store, Progress(context.say))

@@ -113,7 +113,7 @@ def count_nodes(lab: LabHandle, options: BasicLabOptions) -> int:
 
 
 def _select(description: Description, request: Request, progress: Progress) -> Description:
-    from labctl.acceptance.selection import select  # slow to import, and needed only for a new lab
+    from labctl.trials.acceptance.selection import select  # slow to import, and needed only for a new lab
 
     return select(description, request, progress)
 
@@ -148,7 +148,7 @@ def _default_until(lab: LabHandle, exercise: str) -> Until:
 def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
     if dry_run or not lab.paths.drill.exists():
         return
-    from labctl.drills import cleanup
+    from labctl.trials.drills import cleanup
 
     try:
         if cleanup.clean_up_interrupted(lab.name):

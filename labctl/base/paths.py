@@ -84,7 +84,9 @@ class LabPaths:
     conf = _Child("conf")
     logs = _Child("log")
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
-    drill = _Child("drill.json")  # what a drill has put into the lab, while it is there (labctl.drills)
+    drill = _Child(
+        "drill.json"
+    )  # what a drill has put into the lab, while it is there (labctl.trials.drills)
     snapshots = _Child("snapshots")  # one directory each
     ready = _Child("ready.json")
 

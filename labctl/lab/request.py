@@ -32,7 +32,7 @@ class Request:
     fencing: wait until the fence devices run, too; who changes the cluster immediately waits after it.
     check: run the checks of `validate`.  repair: fix the problems that they find.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
-    select: decides the family and the storage driver of a new lab (labctl.acceptance).
+    select: decides the family and the storage driver of a new lab (labctl.trials.acceptance).
     """
 
     lab: str

@@ -14,7 +14,7 @@ from labctl.base import files
 from labctl.base.paths import state_root
 from labctl.labfile.sections import Frozen
 
-JUDGES = ("acceptance", "diagnose/checks")
+JUDGES = ("trials/acceptance", "diagnose/checks")
 
 
 def directory() -> Path:

@@ -10,7 +10,6 @@ import socket
 
 import pytest
 
-from labctl.acceptance.temporary_lab import NAME
 from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED
 from labctl.base.paths import image_store, state_root
 from labctl.base.run import run
@@ -18,6 +17,7 @@ from labctl.base.wait import wait_until
 from labctl.image.store import ImageStore
 from labctl.lab import verdicts
 from labctl.lab.down import labs
+from labctl.trials.acceptance.temporary_lab import NAME
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.host_snapshot import of_the_lab
 

@@ -10,16 +10,16 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.agents import cleanup
-from labctl.agents.agent import Agent
-from labctl.agents.cluster import Cluster
-from labctl.agents.environment import PROBE
-from labctl.agents.preflight import find_site
-from labctl.agents.resource import ID, Request
-from labctl.agents.standalone import read_meta_data
 from labctl.base.errors import INTERRUPTED
 from labctl.base.wait import wait_until
 from labctl.lab import resolved
+from labctl.trials.agents import cleanup
+from labctl.trials.agents.agent import Agent
+from labctl.trials.agents.cluster import Cluster
+from labctl.trials.agents.environment import PROBE
+from labctl.trials.agents.preflight import find_site
+from labctl.trials.agents.resource import ID, Request
+from labctl.trials.agents.standalone import read_meta_data
 from tests.rig.agents import NODES, assert_no_traces, run_test, small_lab
 from tests.rig.driver import FQDN, LABCTL, Begun
 

@@ -13,8 +13,8 @@ import pytest
 
 from labctl.base.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.base.wait import wait_until
-from labctl.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from labctl.guest.scripts.drill_log import RECORD, START
+from labctl.trials.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 

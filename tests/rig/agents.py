@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.agents.agent import DIRECTORIES
-from labctl.agents.resource import ID
+from labctl.trials.agents.agent import DIRECTORIES
+from labctl.trials.agents.resource import ID
 from tests.rig.driver import Driver, labctl
 
 NODES = ("node1", "node2", "node3")

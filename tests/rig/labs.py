@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from labctl.acceptance.selection import select
 from labctl.base.errors import LabError
 from labctl.base.paths import state_root
 from labctl.image.build import node_tag
 from labctl.lab.options import LabOptions
 from labctl.lab.progress import Progress
 from labctl.lab.request import Request
+from labctl.trials.acceptance.selection import select
 from tests.rig.driver import FAMILY, SHARE, Driver
 from tests.rig.schedule import uses
 from tests.rig.tiers import has_marker, makes_labs

@@ -4,14 +4,14 @@ import json
 
 import pytest
 
-from labctl.acceptance.report import LOG_BYTES, bug_report
-from labctl.acceptance.selection import is_transient
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import lab_paths
 from labctl.lab import resolved, verdicts
 from labctl.lab.options import LabOptions
 from labctl.lab.verdicts import Combination, Verdict
 from labctl.nodes.cluster import secrets
+from labctl.trials.acceptance.report import LOG_BYTES, bug_report
+from labctl.trials.acceptance.selection import is_transient
 
 TESTED = Combination(family="debian", image="abc", driver="userspace", mode="container")
 LAB_FILE = """

@@ -4,7 +4,6 @@ import os
 
 import pytest
 
-from labctl.acceptance import selection, units
 from labctl.api import doctor
 from labctl.base.errors import HostLacks
 from labctl.image import build
@@ -16,6 +15,7 @@ from labctl.lab.progress import Progress
 from labctl.lab.request import Request
 from labctl.lab.verdicts import Combination, Verdict
 from labctl.labfile.family import families, load_family
+from labctl.trials.acceptance import selection, units
 
 
 @pytest.fixture(autouse=True)

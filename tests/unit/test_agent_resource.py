@@ -9,13 +9,13 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.agents import notifications
-from labctl.agents.agent import TIMED_OUT
-from labctl.agents.metadata import MetaData, parse_meta_data, seconds
-from labctl.agents.resource import Request, placement_xml, resource_xml
 from labctl.base.errors import ActionFailed
 from labctl.base.run import run
 from labctl.guest import scripts
+from labctl.trials.agents import notifications
+from labctl.trials.agents.agent import TIMED_OUT
+from labctl.trials.agents.metadata import MetaData, parse_meta_data, seconds
+from labctl.trials.agents.resource import Request, placement_xml, resource_xml
 from tests.rig.errors import raises_code
 
 PLAIN = MetaData({"start": 90, "stop": 20, "monitor": 30})

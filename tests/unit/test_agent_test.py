@@ -8,12 +8,12 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.agents.agent import DIRECTORY
-from labctl.agents.observation import QUERY, SEPARATOR
 from labctl.base.errors import FAILED, USAGE
 from labctl.base.run import Result
 from labctl.cli.main import run
 from labctl.lab import engine as lab_engine
+from labctl.trials.agents.agent import DIRECTORY
+from labctl.trials.agents.observation import QUERY, SEPARATOR
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 

@@ -11,9 +11,9 @@ from labctl.base.context import cancellation
 from labctl.base.errors import INTERRUPTED, USAGE, Cancelled
 from labctl.base.run import Result
 from labctl.cli.main import run
-from labctl.drills import cleanup, drill, plan, preflight, steps
-from labctl.drills.actions import ClusterActions
-from labctl.drills.ledger import Gap
+from labctl.trials.drills import cleanup, drill, plan, preflight, steps
+from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.ledger import Gap
 from tests.rig.errors import raises_code, refuses
 
 

@@ -10,8 +10,8 @@ from labctl.base.errors import OK, USAGE, ActionFailed, Busy, TimedOut
 from labctl.base.run import Result
 from labctl.bubble.faults import client
 from labctl.cli.main import run
-from labctl.drills.cleanup import CleanupRecord
 from labctl.lab import lock
+from labctl.trials.drills.cleanup import CleanupRecord
 from tests.fakes import fault_daemon
 from tests.rig.errors import raises_code, refuses
 

@@ -7,10 +7,10 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.course.resource_names import resource_of
-from labctl.drills.evidence import evidence
-from labctl.drills.watchlist import watchlist_of
 from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 from labctl.pacemaker.membership import parse_connections
+from labctl.trials.drills.evidence import evidence
+from labctl.trials.drills.watchlist import watchlist_of
 
 RESOURCES = """<resources>
   <template id="fencer" class="stonith" type="fence_dummy">

@@ -6,12 +6,12 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.base.errors import ActionFailed
-from labctl.drills.evidence import evidence
-from labctl.drills.watchlist import watchlist_of
 from labctl.pacemaker.cib.clones import parse_clones
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
+from labctl.trials.drills.evidence import evidence
+from labctl.trials.drills.watchlist import watchlist_of
 from tests.rig.cibs import cib, pairs, primitive
 
 ON_A = '<expression attribute="#uname" operation="eq" value="a"/>'

@@ -13,14 +13,14 @@ from junitparser import JUnitXml
 from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.cli.drill import table
 from labctl.diagnose.checks.report import write_junit
-from labctl.drills import ledger, plan, power_restorer, rounds, trace
-from labctl.drills.instances import Promotion, PromotionExcess
-from labctl.drills.ledger import Answer, Gap, Run
-from labctl.drills.plan import Step
-from labctl.drills.rounds import Round
-from labctl.drills.trace import ActivePeriod, NodeTrace, Overlap
-from labctl.drills.verdict import DrillOutcome, verdict
-from labctl.drills.watchlist import Watchlist
+from labctl.trials.drills import ledger, plan, power_restorer, rounds, trace
+from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.ledger import Answer, Gap, Run
+from labctl.trials.drills.plan import Step
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap
+from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.watchlist import Watchlist
 
 NODES = ("node1", "node2", "node3")
 HOSTS = {f"{node}.example.com": node for node in NODES}

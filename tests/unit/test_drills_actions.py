@@ -18,13 +18,13 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.bubble.faults import client
 from labctl.bubble.faults.record import ActiveFault, Fault
-from labctl.drills import actions, drill, plan, steps
-from labctl.drills.actions import ClusterActions
-from labctl.drills.ledger import Gap
-from labctl.drills.members import Members
-from labctl.drills.plan import Step
-from labctl.drills.verdict import DrillOutcome, verdict
 from labctl.labfile.load import load_lab
+from labctl.trials.drills import actions, drill, plan, steps
+from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.ledger import Gap
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.plan import Step
+from labctl.trials.drills.verdict import DrillOutcome, verdict
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power

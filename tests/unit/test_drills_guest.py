@@ -15,11 +15,11 @@ import pytest
 
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
-from labctl.drills import ledger
-from labctl.drills.ledger import Answer, Run
-from labctl.drills.trace import parse
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
+from labctl.trials.drills import ledger
+from labctl.trials.drills.ledger import Answer, Run
+from labctl.trials.drills.trace import parse
 
 RECORDED = Path(__file__).with_name("recorded")
 SCRIPTS = Path(drill_log.__file__).parent

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from labctl.drills import instances, rounds, trace
-from labctl.drills.evidence import evidence
-from labctl.drills.instances import Promotion, PromotionExcess
-from labctl.drills.trace import ActivePeriod, NodeTrace, View
-from labctl.drills.watchlist import Watchlist, watchlist_of
 from labctl.guest.scripts import drill_watch
 from labctl.pacemaker.cib.clones import Clone
+from labctl.trials.drills import instances, rounds, trace
+from labctl.trials.drills.evidence import evidence
+from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, View
+from labctl.trials.drills.watchlist import Watchlist, watchlist_of
 
 PROMOTABLE = '<meta_attributes><nvpair name="promotable" value="true"/></meta_attributes>'
 CONFIGURATION = f"""\

@@ -11,12 +11,12 @@ import pytest
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
 from labctl.base.run import Result
-from labctl.drills import cleanup, service, testbed, trace_reader
-from labctl.drills.cleanup import CleanupRecord, Undo
-from labctl.drills.members import Members
 from labctl.guest import scripts
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.base import File
+from labctl.trials.drills import cleanup, service, testbed, trace_reader
+from labctl.trials.drills.cleanup import CleanupRecord, Undo
+from labctl.trials.drills.members import Members
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

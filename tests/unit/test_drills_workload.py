@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 from labctl.base.paths import LabPaths
 from labctl.base.run import spawn
-from labctl.drills.workload import Workload, in_caller_environment
 from labctl.guest.scripts import drill_log
+from labctl.trials.drills.workload import Workload, in_caller_environment
 
 HERE = SimpleNamespace(enter=lambda *_: [])
 TIMEOUT = 60.0

@@ -76,16 +76,16 @@ LAYERS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
          "scheduler", "host", "cibfile", *GROUND),
     ),
     "drills": (
-        ("labctl.drills",),
+        ("labctl.trials.drills",),
         ("lab", "faults", "bubble", "storage", "checks", "cluster", "facts", "guest", "engine",
          "engine.base", "description", "cibfile", *GROUND),
     ),
     "agents": (
-        ("labctl.agents",),
+        ("labctl.trials.agents",),
         ("bubble", "checks", "cluster", "facts", "guest", "engine.base", "description", *GROUND),
     ),
     "acceptance": (
-        ("labctl.acceptance",),
+        ("labctl.trials.acceptance",),
         ("lab", "exercises", "image", "storage", "checks", "facts", "bubble", "engine", "engine.base",
          "description", "host", "probe", *GROUND),
     ),
@@ -283,4 +283,4 @@ def test_the_command_line_starts_without_the_libraries_of_its_commands() -> None
     words = "import sys, labctl.cli.main; print(*sys.modules)"
     loaded = run([sys.executable, "-c", words], timeout=60).stdout.split()
     assert "labctl.cli.main" in loaded
-    assert not {"pydantic", "yaml", "podman", "labctl.faults", "labctl.drills"}.intersection(loaded)
+    assert not {"pydantic", "yaml", "podman", "labctl.faults", "labctl.trials.drills"}.intersection(loaded)

@@ -1,0 +1,265 @@
+"""Selects the family and the storage driver of a new lab: the first candidate that passes acceptance."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+
+from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
+from labctl.base.paths import image_store
+from labctl.base.text import Joined, Text
+from labctl.image.build import BuiltImage, attempt_notice, find_image, has_failed_build
+from labctl.image.store import ImageStore
+from labctl.lab import storage, verdicts
+from labctl.lab.options import LabOptions, settled
+from labctl.lab.progress import Progress
+from labctl.lab.request import Request, mode_of
+from labctl.lab.resolve import node_image
+from labctl.lab.verdicts import Combination, Verdict
+from labctl.labfile.family import AUTO, auto_families
+from labctl.labfile.model import Lab
+from labctl.trials.acceptance import temporary_lab, units
+
+VARIABLE = "LABCTL_ACCEPTANCE"
+IMAGE = "image"  # stands for a check if the image could not be pulled or built
+# Another storage driver cannot repair these checks.
+DRIVER_INDEPENDENT = (IMAGE, "login.", "pcs.", "names.", "daemons")
+OVERLOAD = 3.0  # load average per CPU
+
+
+@dataclass(frozen=True)
+class Rejection:
+    """A candidate that failed in this call. logs: a directory, "" if the error names its own."""
+
+    family: str
+    driver: str
+    check: str
+    error: LabError
+    logs: str = ""
+
+    @property
+    def of_family(self) -> bool:
+        return self.check.startswith(DRIVER_INDEPENDENT)
+
+    @property
+    def line(self) -> str:
+        values = {"family": self.family, "driver": self.driver, "reason": self.error.message}
+        if self.check == IMAGE:
+            return Text("No {family} node image is available: {reason}", **values)
+        return Text(
+            "{family} nodes with storage driver {driver} failed the acceptance test at step {check}:"
+            " {reason} (logs: {logs})",
+            **values,
+            check=self.check,
+            logs=self.logs,
+        )
+
+
+def select(lab: Lab, request: Request, progress: Progress) -> Lab:
+    """The lab with a family and a driver that work on this host. Raises LabError if no candidate does."""
+    if lab.name == temporary_lab.NAME:
+        raise UsageError(
+            Text("The lab name {name} is reserved for the acceptance test.", name=lab.name),
+            fix="labctl up --lab my-lab",
+            code="lab.reserved_name",
+        )
+    selection = Selection(lab, request, progress)
+    chosen = selection.candidates()[0] if request.dry_run else selection.first_accepted(test=_enabled())
+    if (verdict := verdicts.load(chosen)) and verdict.tolerated_units:
+        progress.notes.append(units.warning(verdict))
+    return settled(lab, chosen.family, chosen.driver)
+
+
+def preferred_family(family: str | None) -> str:
+    """For `auto`, the family whose stored image `up` would try first; `auto` if there is no such image."""
+    if family and family != AUTO:
+        return family
+    lab = LabOptions().describe(temporary_lab.NAME)
+    first = Selection(lab, Request(lab.name), Progress(lambda _: None)).candidates()[0]
+    return first.family if first.image else AUTO
+
+
+def is_transient(check: str, error: LabError, load: float) -> bool:
+    """Whether a failure may have a passing cause, and must not be cached. load: average per CPU."""
+    if not isinstance(error, ActionFailed):  # memory, disk space, a lock
+        return True
+    if check.startswith(IMAGE) and not isinstance(error, TimedOut):
+        return False
+    return load > OVERLOAD  # any other check can fail because something in a node timed out
+
+
+class Selection:
+    """One search through the candidates. retest: ignore cached verdicts, and keep the order of `auto`."""
+
+    def __init__(self, lab: Lab, request: Request, progress: Progress, *, retest: bool = False) -> None:
+        self._lab, self._request, self._progress, self._retest = lab, request, progress, retest
+        self._store = ImageStore(image_store())
+        self._images: dict[str, BuiltImage | None] = {}
+        self._drivers = storage.candidates(lab)
+        self.rejections: list[Rejection] = []
+
+    def candidates(self) -> list[Combination]:
+        """In the order of trial; `image` is "" if the store has none.
+
+        Images in the store come first, because they need no network. Known failures come last.
+        """
+        families, vm_image = auto_families() if self._lab.family == AUTO else [self._lab.family], ""
+        if self._request.options.vm_image and not self._request.dry_run:
+            from labctl.image.prepare import prepared
+
+            with self._progress.during(Text("machines")):
+                say = self._progress.say
+                base = prepared(self._request.options.vm_image, self._lab.family, store=self._store, say=say)
+            families, vm_image = [base.family], base.id
+        self._images = {family: find_image(family, store=self._store) for family in families}
+        found = [
+            Combination(
+                family=family,
+                image=image.id if image else "",
+                driver=driver,
+                mode=mode_of(self._lab),
+                vm_image=vm_image,
+                libvirt_uri=self._request.options.libvirt_uri or "",
+            )
+            for family, image in self._images.items()
+            for driver in self._drivers
+        ]
+        return found if self._retest else sorted(found, key=lambda one: (_failed(one), not one.image))
+
+    def first_accepted(self, *, test: bool = True) -> Combination:
+        """Obtain images and test them until one passes. Raises LabError if none does."""
+        waiting = self.candidates()
+        while waiting:
+            candidate = waiting.pop(0)
+            self._announce(candidate, waiting)
+            result = self._try(candidate, test=test)
+            if isinstance(result, Combination):
+                self._mention_known_failures(waiting, result)
+                return result
+            self.rejections.append(result)
+            waiting = [one for one in waiting if not (result.of_family and one.family == result.family)]
+            if waiting:
+                self._progress.say(result.line)
+                self._progress.notes.append(result.line)
+        raise _none_accepted(self.rejections)
+
+    def _announce(self, candidate: Combination, waiting: Sequence[Combination]) -> None:
+        """Before a build, which takes minutes, say how to go straight to the family that would follow it."""
+        following = next((other.family for other in waiting if other.family != candidate.family), None)
+        if following and not self._images[candidate.family]:
+            self._progress.say(attempt_notice(candidate.family, following))
+
+    def _try(self, candidate: Combination, *, test: bool) -> Combination | Rejection:
+        try:
+            image = self._images[candidate.family] or node_image(
+                candidate.family, self._store, self._progress
+            )
+        except (ActionFailed, HostLacks) as error:
+            return Rejection(candidate.family, candidate.driver, IMAGE, error)
+        self._images[candidate.family] = image
+        candidate = candidate.model_copy(update={"image": image.id})
+        if not test or self._passed(candidate):
+            return candidate
+        with self._progress.during(Text("acceptance")), temporary_lab.reserved(self._progress.say):
+            # Another labctl may have tested it while this one waited.
+            return candidate if self._passed(candidate) else self._test(candidate)
+
+    def _passed(self, candidate: Combination) -> bool:
+        verdict = verdicts.load(candidate)
+        return not self._retest and verdict is not None and verdict.passed
+
+    def _test(self, candidate: Combination) -> Combination | Rejection:
+        from labctl.trials.acceptance.steps import AcceptanceTest  # imports the course, which is slow
+
+        values = {"family": candidate.family, "driver": candidate.driver}
+        self._progress.say(
+            Text(
+                "testing {family} nodes with storage driver {driver} (needed only once on this host)",
+                **values,
+            )
+        )
+        test = AcceptanceTest(candidate, self._request, self._progress.say)
+        failure = test.run()
+        if failure is None:
+            tolerated = tuple(sorted(test.tolerated_units))
+            verdicts.save(Verdict(combination=candidate, passed=True, tolerated_units=tolerated))
+            return candidate
+        check, error = failure.check, failure.error
+        rejection = Rejection(candidate.family, candidate.driver, check, error, str(candidate.logs))
+        transient = is_transient(check, error, os.getloadavg()[0] / (os.cpu_count() or 1))
+        temporary_lab.save_logs(candidate.logs, str(error))
+        if not transient:
+            for driver in self._drivers if rejection.of_family else [candidate.driver]:
+                failed = candidate.model_copy(update={"driver": driver})
+                verdicts.save(Verdict(combination=failed, passed=False, check=check, reason=error.message))
+        return rejection
+
+    def _mention_known_failures(self, untried: Sequence[Combination], chosen: Combination) -> None:
+        families = dict.fromkeys(
+            one.family for one in untried if one.family != chosen.family and _failed(one)
+        )
+        self._progress.notes.extend(
+            Text(
+                "Skipped the distribution {family}, which failed the acceptance test on this host. Test it"
+                " again: {command}",
+                family=family,
+                command=f"labctl doctor --accept --family {family}",
+            )
+            for family in families
+        )
+        preferred = takewhile(lambda family: family != chosen.family, self._images)
+        self._progress.notes.extend(
+            Text(
+                "Skipped the distribution {family}, whose node image failed to build earlier. To try it"
+                " again, create a lab with {option}.",
+                family=family,
+                option=f"--family {family}",
+            )
+            for family in preferred
+            if any(other.family == family and not other.image for other in untried)
+            and has_failed_build(family, self._store)
+        )
+
+
+def _failed(candidate: Combination) -> bool:
+    verdict = verdicts.load(candidate)
+    return verdict is not None and not verdict.passed
+
+
+def _enabled() -> bool:
+    value = os.environ.get(VARIABLE, "")
+    if value.lower() not in ("", "skip"):
+        raise UsageError(
+            Text(
+                "The environment variable {variable} must be `skip` or empty, not {value!r}.",
+                variable=VARIABLE,
+                value=value,
+            ),
+            fix=f"unset {VARIABLE}",
+            code="acceptance.invalid_variable",
+        )
+    return not value
+
+
+def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
+    """The error of the first candidate that had an image, else of the last, with a line for each other."""
+    main = next((one for one in rejections if one.check != IMAGE), rejections[-1])
+    error = main.error
+    others = [one.line for one in rejections if one is not main]
+    error.details = Joined("\n", filter(None, [error.details, *others]))
+    if main.check == IMAGE or not isinstance(error, ActionFailed):
+        return error
+    # Its own fix refers to the temporary lab, which is gone.
+    fix = Text(
+        "labctl doctor --report report.json writes a bug report; {variable}=skip starts the lab untested",
+        variable=VARIABLE,
+    )
+    return ActionFailed(
+        main.line,
+        details=error.details,
+        fix=fix,
+        commands=[["labctl", "doctor", "--report", "report.json"]],
+        code="acceptance.failed",
+    )

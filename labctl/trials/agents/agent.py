@@ -1,0 +1,166 @@
+"""The agent under test: its files on the nodes, and direct calls of its actions."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, Literal
+
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed
+from labctl.base.run import Result
+from labctl.base.text import Text
+from labctl.guest import scripts
+from labctl.nodes.engine.base import Engine, File
+from labctl.trials.agents.environment import PROBE, ROOT, Host, Instance, Site, calls, parameter_variables
+from labctl.trials.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
+from labctl.trials.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Request, ResourceSetup
+
+DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
+RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"
+TOOLS: Final = f"{ROOT}/lib/labctl"
+DIRECTORIES: Final = (DIRECTORY, RECORDING_DIRECTORY, TOOLS)
+RUNNER: Final = f"{TOOLS}/run-agent"
+NOTIFICATIONS: Final = f"{TOOLS}/notifications"
+STOP_PLAN: Final = f"{TOOLS}/stop.json"  # for the next test, if labctl is killed
+TIMED_OUT: Final = 198  # the runner's exit code
+GRACE: Final = 15.0  # seconds added for the overhead of a call
+HELPER_SECONDS: Final = 8.0  # a process that lives longer belongs to the service
+
+
+@dataclass
+class Agent:
+    """path: its file on the host.
+
+    metadata, configuration: set by the steps that read the one and choose the other.
+    started: the nodes on which the test may have started the resource.
+    unfinished: the nodes on which a direct call may still be running.
+    """
+
+    path: Path
+    request: Request
+    engine: Engine
+    site: Site
+    metadata: MetaData = field(default_factory=MetaData)
+    configuration: ResourceSetup = field(default_factory=ResourceSetup)
+    started: set[Host] = field(default_factory=set)
+    unfinished: set[Host] = field(default_factory=set)
+
+    @property
+    def name(self) -> str:
+        return type_name(self.path)
+
+    @property
+    def file(self) -> str:
+        """The agent's path on the nodes."""
+        return f"{DIRECTORY}/{self.name}"
+
+    def install(self) -> None:
+        programs = {
+            self.file: self.path.read_bytes(),
+            f"{RECORDING_DIRECTORY}/{self.name}": scripts.source("record_notifications.sh").encode(),
+            RUNNER: scripts.source("run_agent.py").encode(),
+            # For ocf-tester, whose DTD rejects OCF 1.1. The step agent.meta-data validates the metadata.
+            f"{TOOLS}/xmllint": b"#!/bin/sh\ncat >/dev/null\n",
+        }
+        for host in self.site.hosts:
+            self.engine.node(host.name).put([File(path, text, 0o755) for path, text in programs.items()])
+
+    def plan(
+        self, host: Host, actions: Iterable[str], *, instance: str = "", notify: bool = True
+    ) -> dict[str, Any]:
+        """The input of guest/scripts/run_agent.py for these actions."""
+        name = instance or self.configuration.instance_ids[0]
+        one = Instance(self.name, self.metadata, self.configuration, self.site, host, name)
+        planned = {
+            action: [
+                {
+                    "action": "monitor" if call.action == PROBE else call.action,
+                    "environment": one.environment(call),
+                    "timeout": one.timeout(call),
+                }
+                for call in calls(action, self.configuration)
+                if notify or not call.notification
+            ]
+            for action in actions
+        }
+        parameters = parameter_variables(self.request.parameters)
+        return {"file": self.file, "parameters": parameters, "actions": planned}
+
+    def run_plan(self, host: Host, plan: dict[str, Any], *argv: str, repeats: int = 1) -> Result:
+        """Run a command that uses the runner, and calls each action at most `repeats` times."""
+        seconds = sum(call["timeout"] for each in plan["actions"].values() for call in each)
+        command = ["env", f"AGENT_PLAN={json.dumps(plan)}", *argv]
+        self.unfinished.add(host)
+        result = self.engine.node(host.name).run(command, timeout=repeats * seconds + GRACE, check=False)
+        self.unfinished.discard(host)
+        return result
+
+    def call(self, host: Host, action: str, *, instance: str = "", notify: bool = True) -> Result:
+        """Run an action. Raises ActionFailed if it times out."""
+        if action == "start":
+            self.started.add(host)
+            undo = json.dumps(self.plan(host, ["stop"], instance=instance, notify=False))
+            self.engine.node(host.name).put([File(STOP_PLAN, undo.encode(), 0o600)])
+        result = self.run_plan(
+            host, self.plan(host, [action], instance=instance, notify=notify), RUNNER, action
+        )
+        if result.rc == TIMED_OUT:
+            name = "monitor" if action == PROBE else action
+            values = {"action": name, "node": host.name, "seconds": self.metadata.timeout(name)}
+            raise ActionFailed(
+                Text("{action} on {node} timed out after {seconds:.0f} s", **values), details=output(result)
+            )
+        return result
+
+    def stop(self, host: Host, *, instance: str = "", notify: bool = True) -> Result:
+        """Stop an instance as Pacemaker does, which first demotes a promoted one."""
+        if (
+            self.configuration.mode == "promotable"
+            and self.call(host, PROBE, instance=instance).rc in RUNS_PROMOTED
+        ):
+            self.call(host, "demote", instance=instance, notify=notify)
+        return self.call(host, "stop", instance=instance, notify=notify)
+
+    def kill(self, host: Host, spare_helpers: Literal["age", "wait"] | None = None) -> list[str]:
+        """Kill the resource's processes and return their names.
+
+        spare_helpers: how short-lived processes get the time to exit (guest/scripts/kill_service.py).
+        """
+        seconds = scaled(HELPER_SECONDS, self.engine) if spare_helpers else 0
+        return self._kill(host, rf"OCF_RESOURCE_INSTANCE={ID}(:\d+)?", seconds, spare_helpers or "wait")
+
+    def abort_calls(self, host: Host) -> None:
+        """End direct calls that have outlived their caller. They could start the resource again."""
+        self._kill(host, "AGENT_PLAN=.*", 0, "wait")
+
+    def _kill(self, host: Host, pattern: str, seconds: float, rule: str) -> list[str]:
+        argv = ["python3", "-IS", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
+        killed = self.engine.node(host.name).run(argv, timeout=HELPER_SECONDS + GRACE)
+        return sorted(set(killed.stdout.splitlines()))
+
+
+def type_name(path: Path) -> str:
+    """The resource type: the file name, restricted to characters that Pacemaker accepts."""
+    return re.sub(r"[^\w.-]", "-", path.name, flags=re.ASCII)
+
+
+def require(result: Result, action: str, accepted: Collection[int] = (SUCCESS,)) -> None:
+    """Raises ActionFailed for another exit code."""
+    if result.rc not in accepted:
+        raise wrong_exit_code(result, action)
+
+
+def wrong_exit_code(result: Result, action: str) -> ActionFailed:
+    text = Text(
+        "{action} exited with {code}; expected {wanted}", action=action, code=result.rc, wanted=SUCCESS
+    )
+    return ActionFailed(text, details=output(result))
+
+
+def output(result: Result) -> str:
+    """The last lines of a program's output."""
+    return "\n".join(f"{result.stderr.strip()}\n{result.stdout.strip()}".strip().splitlines()[-10:])

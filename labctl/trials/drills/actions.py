@@ -1,0 +1,160 @@
+"""The operations that a drill performs on a cluster: faults and administrative actions, all reversible."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+
+from labctl.base.deadline import scaled
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+from labctl.bubble.faults import client
+from labctl.bubble.faults.base import LabConnection
+from labctl.bubble.faults.record import Fault
+from labctl.bubble.faults.registry import KINDS
+from labctl.nodes.storage.base import NONE
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.trials.drills.cleanup import Undo, undo_on_failure
+from labctl.trials.drills.members import STOP_SECONDS, Members
+from labctl.trials.drills.plan import FAULTS
+from labctl.trials.drills.power_restorer import PowerRestorer
+from labctl.trials.drills.trace import NodeTrace, quorate, recovered
+from labctl.trials.drills.trace_reader import TraceReader
+from labctl.trials.drills.watchlist import Watchlist, resource_of
+
+REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
+MAX_SECONDS = 300.0  # the longest duration of a fault
+# Like `pcs cluster start`: systemd stops corosync-qdevice with corosync, but does not restart it.
+QDEVICE = "systemctl --quiet is-enabled corosync-qdevice && systemctl start corosync-qdevice"
+START = ("sh", "-c", f"systemctl start corosync pacemaker && {{ {QDEVICE}; :; }}")
+STOP = ("systemctl", "stop", "pacemaker", "corosync")
+MAINTENANCE = ("crm_attribute", "--type", "crm_config", "--name", "maintenance-mode")
+
+
+@dataclass
+class ClusterActions:
+    """The operations available to the steps of a drill.
+
+    service: the key of the resource under test (labctl.trials.drills.watchlist).
+    service_nodes: where it ran before the current fault, once per instance.
+    began: the start time of that fault.
+    switched_on: the nodes that the drill powered on because fencing left them off.
+    """
+
+    members: Members
+    paths: LabPaths
+    reader: TraceReader
+    service: str
+    watchlist: Watchlist = field(default_factory=Watchlist)
+    service_nodes: tuple[str, ...] = ()
+    began: float = 0.0
+    switched_on: list[str] = field(default_factory=list)
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return self.members.names
+
+    @property
+    def service_node(self) -> str:
+        """The first node that ran the service, or the first member if it was stopped."""
+        return (self.service_nodes or self.nodes)[0]
+
+    def locate_service(self) -> None:
+        """Update service_nodes, in the order of the lab's machines."""
+        views = quorate(self.reader.look())
+        where = views[0].started.get(self.service, ()) if views else ()
+        self.service_nodes = tuple(name for name in self.members.traced for node in where if node == name)
+
+    # Faults.
+
+    @property
+    def _connection(self) -> LabConnection:
+        return LabConnection(self.paths, self.members.full_lab, self.members.engine)
+
+    def possible(self) -> list[str]:
+        """Return the drill's fault kinds that this lab and its kernel support."""
+        nodes = self.members.lab.nodes
+        able = [name for name in FAULTS if KINDS[name].unsupported(self._connection, nodes) is None]
+        without = {"target-gone"} if self.members.lab.storage.driver == NONE else set()
+        return [name for name in able if name not in without]
+
+    @contextlib.contextmanager
+    def fault(self, fault: Fault) -> Iterator[None]:
+        """Keep a fault active during the block. It expires by itself if this process is killed."""
+        if KINDS[fault.kind].lasts:
+            fault = replace(fault, seconds=scaled(MAX_SECONDS, self.members.engine))
+        injected = client.inject(self._connection, fault)
+        self.began = injected.since  # excludes the validation time
+        try:
+            yield
+        finally:
+            timeout_factor = self.members.engine.timeout_factor
+            client.ensure_healed(
+                self.paths, [injected.id], timeout_factor=timeout_factor, on_poll=self.power_restorer()
+            )
+
+    def await_recovery(self, *, timeout: float) -> None:
+        """Wait until the cluster has recovered from losing a node. A timeout is not an error."""
+        self.reader.await_(
+            Text("the cluster to recover"),
+            lambda traces: recovered(traces, self.service, self.began, len(self.service_nodes)),
+            timeout=timeout,
+        )
+
+    def await_leaving(self, node: str, *, timeout: float) -> None:
+        """Wait until the service runs on other nodes only. A timeout is not an error."""
+
+        def elsewhere(traces: Sequence[NodeTrace]) -> bool:
+            return any(node not in (view.started.get(self.service) or (node,)) for view in quorate(traces))
+
+        self.reader.await_(Text("the service to move to another node"), elsewhere, timeout=timeout)
+
+    # Administrative actions.
+
+    def stop(self, *nodes: str) -> None:
+        """Stop the cluster services on these nodes in parallel, skipping nodes that are off."""
+        running = [node for node in self.members.running() if node in nodes]
+        self.members.each(running, lambda node: self.members.on(node, *STOP, timeout=STOP_SECONDS))
+
+    def start(self, *nodes: str) -> None:
+        """Start the cluster services in parallel. A node that is fenced meanwhile starts them at boot."""
+        what = Text("the cluster services to start on {nodes}", nodes=", ".join(nodes))
+        self.members.until_done(what, nodes, START, timeout=REJOIN_SECONDS, on_poll=self.power_restorer())
+
+    def power_restorer(self) -> PowerRestorer:
+        """Return a callback for a wait that needs all nodes to be running."""
+        return PowerRestorer(self.members, self.paths, self.switched_on)
+
+    def stopping(self, *nodes: str) -> contextlib.AbstractContextManager[None]:
+        """Restart the cluster services on these nodes if the block, which stops them, is interrupted."""
+        return undo_on_failure(self.paths, *(Undo(node, START) for node in nodes))
+
+    @contextlib.contextmanager
+    def setting(self, change: Sequence[str], undo: Sequence[str]) -> Iterator[None]:
+        """Apply a cluster setting during the block."""
+        with undo_on_failure(self.paths, Undo("", tuple(undo))):
+            self.members.run(*change)
+            yield
+            self.members.run(*undo)
+
+    def maintenance(self) -> contextlib.AbstractContextManager[None]:
+        """Keep the cluster in maintenance mode during the block."""
+        return self.setting((*MAINTENANCE, "--update", "true"), (*MAINTENANCE, "--delete"))
+
+    def standby(self, node: str) -> contextlib.AbstractContextManager[None]:
+        """Keep a node in standby during the block. One that is already in standby stays so."""
+        name, view = self.members.node_name(node), self.members.roster.view
+        if view and any(one.name == name and one.standby for one in view.nodes):
+            return contextlib.nullcontext()
+        where = ("crm_standby", "--node", name)
+        return self.setting((*where, "--update", "on"), (*where, "--delete"))
+
+    def fail_service(self) -> None:
+        """Report the service as failed on its node."""
+        resource, host = resource_of(self.service), self.members.node_name(self.service_node)
+        clone = self.watchlist.clone_of(resource)
+        if clone and clone.unique and (view := self.members.view()):  # its instances have their own ids
+            own = [one for one in view.resources if primitive_of(one.id) == resource and host in one.nodes]
+            resource = max(own, key=lambda one: one.is_promoted).id if own else resource
+        self.members.run("crm_resource", "--fail", "--resource", resource, "--node", host)

@@ -1,0 +1,144 @@
+"""Records each change of a drill before it is made, and removes the changes afterwards.
+
+The record is deleted last, so the next `drill`, `fault heal` or `up` can clean up after a killed drill.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Callable, Iterator
+from dataclasses import asdict, dataclass, replace
+from functools import partial
+
+from labctl import faults
+from labctl.base import files
+from labctl.base.errors import ActionFailed, Busy, LabError
+from labctl.base.paths import LabPaths, lab_flag, lab_paths
+from labctl.base.text import Joined, Text
+from labctl.lab import lock, resolved
+from labctl.lab.engine import engine_of
+from labctl.trials.drills import service
+from labctl.trials.drills.members import Members
+
+FORMAT = 1
+
+
+@dataclass(frozen=True)
+class Undo:
+    """A command that reverts a change. node: where to run it; "" for any cluster member."""
+
+    node: str
+    argv: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class CleanupRecord:
+    """The content of drill.json.
+
+    drill: the id that marks this drill's data on the disk.
+    disk: the shared disk in use, or "".
+    undo: the commands to run, in order.
+    """
+
+    drill: str = ""
+    disk: str = ""
+    undo: tuple[Undo, ...] = ()
+
+    def save(self, paths: LabPaths) -> None:
+        files.write(paths.drill, json.dumps({"format": FORMAT, **asdict(self)}), mode=0o600)
+
+
+def load(paths: LabPaths) -> CleanupRecord | None:
+    """Return the record, or None if there is nothing to clean up."""
+    try:
+        raw = json.loads(paths.drill.read_text())
+        undo = tuple(Undo(each["node"], tuple(each["argv"])) for each in raw["undo"])
+        return CleanupRecord(raw["drill"], raw["disk"], undo)
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError, KeyError, TypeError):  # another format; the names to remove are the same
+        return CleanupRecord()
+
+
+@contextlib.contextmanager
+def undo_on_failure(paths: LabPaths, *undo: Undo) -> Iterator[None]:
+    """Record commands that revert the block's changes in case the block does not complete."""
+    record = load(paths) or CleanupRecord()
+    replace(record, undo=(*undo, *record.undo)).save(paths)
+    yield
+    record.save(paths)
+
+
+def end_fault(members: Members, paths: LabPaths) -> list[str]:
+    """Run the recorded undo commands, those for single nodes first. Return the error messages."""
+    record = load(paths)
+    undos = record.undo if record else ()
+    steps: list[Callable[[], object]] = [
+        partial(members.on, each.node, *each.argv) for each in undos if each.node
+    ]
+    if steps:
+        steps.append(members.await_cluster)
+    steps += [partial(members.run, *each.argv) for each in undos if not each.node]
+    errors: list[str] = []
+    for step in steps:
+        try:
+            step()
+        except LabError as error:
+            errors.append(error.text)
+    if record and not errors:
+        replace(record, undo=()).save(paths)
+    return errors
+
+
+def clean_up_interrupted(lab: str) -> bool:
+    """Clean up after a killed drill, and return whether there was one. Raises ActionFailed.
+
+    A running drill holds the lab's lock and is left alone.
+    """
+    paths = lab_paths(lab)
+    if not paths.drill.exists():
+        return False
+    with contextlib.suppress(Busy), lock.held(lab, Text("labctl (drill cleanup)")):
+        known = resolved.known(paths)
+        with contextlib.closing(engine_of(paths, known)) as engine:
+            return clean_up_interrupted_locked(Members(engine, known.lab), paths)
+    return False
+
+
+def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
+    """Like clean_up_interrupted(), for a caller that holds the lab's lock."""
+    if not paths.drill.exists():
+        return False
+    faults.heal(paths, pace=members.engine.timeout_factor)
+    return clear(members, paths)
+
+
+def clear(members: Members, paths: LabPaths) -> bool:
+    """Remove everything that a drill added, and return whether there was anything.
+
+    The caller must hold the lab's lock. Raises ActionFailed if something remains; the call can be repeated.
+    """
+    record = load(paths)
+    if record is None:
+        return False
+    steps: list[Callable[[], None]] = [
+        lambda: service.remove(members),
+        lambda: service.wipe(members, record.drill, record.disk),
+        lambda: service.uninstall(members),
+    ]
+    errors = end_fault(members, paths)
+    for step in steps:
+        try:
+            step()
+        except LabError as error:
+            errors.append(error.text)
+    if errors:
+        raise ActionFailed(
+            Text("The cleanup after a drill in lab {lab} is incomplete.", lab=paths.lab),
+            details=Joined("\n", errors),
+            fix=f"labctl up{lab_flag(paths.lab)}",
+            code="drill.cleanup_incomplete",
+        )
+    paths.drill.unlink(missing_ok=True)
+    return True

@@ -1,0 +1,41 @@
+"""Powers on nodes that fencing has left off while a drill waits for them."""
+
+from __future__ import annotations
+
+import contextlib
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.bubble.switch import switch
+from labctl.trials.drills.members import Members
+
+# Longer than the 75 s for which the power supply may delay the start of a fenced node.
+OFF_SECONDS = 80.0
+POLL_SECONDS = 5.0
+
+
+class PowerRestorer:
+    """A callback for each poll of one wait. It appends the nodes that it powers on to switched_on.
+
+    If a fence agent returns its metadata too late, Pacemaker assumes that it cannot reboot and only powers
+    the node off (stonith_device_execute() in daemons/fenced/fenced_commands.c).
+    """
+
+    def __init__(self, members: Members, paths: LabPaths, switched_on: list[str]) -> None:
+        self._members, self._paths, self._switched_on = members, paths, switched_on
+        self._restarts: dict[str, Deadline] = {}
+        self._next_poll = Deadline.fixed(0)
+
+    def __call__(self) -> None:
+        if not self._next_poll.expired:
+            return
+        self._next_poll = Deadline.fixed(POLL_SECONDS)
+        restart = Deadline(OFF_SECONDS, self._members.engine)
+        with contextlib.suppress(LabError):  # the verdict then reports the node as missing
+            self._restarts = {name: self._restarts.get(name, restart) for name in self._members.off()}
+            for name, deadline in self._restarts.items():
+                if deadline.expired:
+                    switch(self._paths, "on", name)
+                    if name not in self._switched_on:
+                        self._switched_on.append(name)

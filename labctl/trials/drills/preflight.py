@@ -1,0 +1,77 @@
+"""Checks that a lab is healthy before a drill, so that existing problems are not blamed on its faults."""
+
+from __future__ import annotations
+
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.bubble.faults.client import fault_lock
+from labctl.bubble.faults.record import active
+from labctl.diagnose.checks.roster import Roster, rosters
+from labctl.lab.examine import examine
+from labctl.lab.plan import Until
+from labctl.lab.resolved import ResolvedLab
+from labctl.trials.drills import cleanup
+from labctl.trials.drills.members import Members
+
+# A drill may run without fencing, to show the consequences. A resource that is stopped or pinned is part of
+# the configuration under test: only what ran before a fault must run after it.
+TOLERATED_FAILURES = frozenset({"fencing.enabled", "resources.running", "resources.moved"})
+
+
+def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
+    """Reserve the lab for a drill. Raises ActionFailed if it is not healthy.
+
+    `labctl fault inject` waits during the check, and is refused once the drill's record exists.
+    """
+    with fault_lock(paths, members.engine.timeout_factor):
+        _require_healthy(members, paths, record, say)
+        cleanup.CleanupRecord().save(paths)
+
+
+def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
+    """Clean up after an interrupted drill, then validate the lab."""
+    flag = lab_flag(paths.lab)
+    if record.until is Until.NODES:
+        raise ActionFailed(
+            Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),
+            fix=f"labctl up{flag}",
+            code="drill.no_cluster",
+        )
+    if cleanup.clean_up_interrupted_locked(members, paths):
+        say(Text("Cleaned up after an interrupted drill."))
+    if faults := active(paths):
+        raise ActionFailed(
+            Text(
+                "Lab {lab} already has active faults: {faults}.",
+                lab=paths.lab,
+                faults=", ".join(one.id for one in faults),
+            ),
+            fix=f"labctl fault heal{flag}",
+            code="drill.faults_active",
+        )
+    say(Text("checking lab health"))
+    examined = examine(members.engine, record, active_tests=False)
+    tolerated = set(TOLERATED_FAILURES)
+    if all(map(_is_complete, rosters(record.lab, examined.facts))):
+        tolerated.add("nodes.online")  # a node is in standby, or a remote node is not connected
+    if failures := [one for one in examined.failures if one.id not in tolerated]:
+        raise ActionFailed(
+            Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
+            details=Joined(
+                "\n",
+                [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in failures],
+            ),
+            fix=f"labctl validate{flag}",
+            code="drill.lab_unhealthy",
+        )
+    for one in examined.failures:
+        say(Text("continuing despite {check}: {message}", check=one.id, message=one.message))
+
+
+def _is_complete(roster: Roster) -> bool:
+    """Whether all members are online and the cluster manages them."""
+    view = roster.view
+    if view is None or view.maintenance or any(node.maintenance or node.unclean for node in view.nodes):
+        return False
+    return all(one.name in view.healthy for one in roster.members if one.machine)

@@ -1,0 +1,123 @@
+"""Computes the measurements of one fault: detection, fencing, promotion, outage and recovery."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from labctl.trials.drills import instances
+from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.ledger import OUTAGE_SECONDS, Gap
+from labctl.trials.drills.plan import Step
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, quorate
+from labctl.trials.drills.watchlist import Watchlist, resource_of
+
+
+@dataclass(frozen=True)
+class Round:
+    """The result of one fault. Times are seconds after the fault, or None if the event did not occur.
+
+    noticed: Pacemaker detected a lost member or a failed resource.
+    fencing: the first node was fenced.
+    fenced: all fenced nodes.
+    promoted: see _promoted().
+    gap: the duration of the longest outage.
+    recovered: the end of that outage.
+    healthy_after: all nodes and resources were back.
+    missing, stopped: the nodes, and the keys of the resources, that did not come back.
+    switched_on: the nodes that the drill powered on because fencing left them off.
+    lost: the acknowledged writes that are not on the disk.
+    unresponsive: the service was running again but did not reply.
+    error: why the fault could not be injected or healed.
+    """
+
+    step: Step
+    began: float
+    noticed: float | None = None
+    fencing: float | None = None
+    fenced: tuple[str, ...] = ()
+    promoted: float | None = None
+    promotions: tuple[Promotion, ...] = ()
+    gap: float = 0.0
+    recovered: float | None = None
+    healthy_after: float | None = None
+    missing: tuple[str, ...] = ()
+    switched_on: tuple[str, ...] = ()
+    stopped: tuple[str, ...] = ()
+    lost: tuple[int, ...] = ()
+    overlaps: tuple[Overlap, ...] = ()
+    excesses: tuple[PromotionExcess, ...] = ()
+    unresponsive: bool = False
+    error: str = ""
+
+
+def figures(
+    step: Step,
+    began: float,
+    traces: Sequence[NodeTrace],
+    outage: Gap,
+    watchlist: Watchlist,
+    *,
+    service: str,
+    clock_skew: float,
+) -> Round:
+    """Compute a round from the nodes' traces and the longest outage of the service (a key).
+
+    clock_skew: see labctl.trials.drills.trace.overlaps.
+    """
+    promotions = instances.promotions(traces, watchlist, began)
+    views = sorted((view for each in traces for view in each.views if view.answers), key=lambda view: view.at)
+    before = [view for view in views if view.at < began]
+    after = [view for view in views if view.at >= began]
+    everyone = frozenset(each.node for each in traces)
+    failed = {name for view in before for name in view.failed}
+    fenced = {one for view in before for one in view.fenced}
+    noticing = [view.at for view in after if view.healthy != everyone or view.failed - failed]
+    fencing = [view for view in after if view.fenced - fenced]
+    return Round(
+        step,
+        began,
+        noticed=noticing[0] - began if noticing else None,
+        fencing=fencing[0].at - began if fencing else None,
+        fenced=tuple(sorted({target for view in fencing for target, _ in view.fenced - fenced})),
+        gap=outage.seconds,
+        recovered=outage.end - began if outage.seconds >= OUTAGE_SECONDS else None,
+        promoted=_promoted(promotions, watchlist, service),
+        promotions=tuple(promotions),
+        overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),
+        excesses=tuple(instances.excesses(traces, watchlist, clock_skew=clock_skew)),
+    )
+
+
+def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: str) -> float | None:
+    """The first promotion of the service, if it is promotable; else the latest of all clones' first ones."""
+    first = {each.clone: each.seconds for each in reversed(promotions)}
+    clone = watchlist.clone_of(resource_of(service))
+    return first.get(clone.id) if clone and clone.promotable else max(first.values(), default=None)
+
+
+def missing(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
+    """Return the nodes outside the largest quorate partition; all nodes if there is no quorum."""
+    seen = max((view.healthy for view in quorate(traces)), key=len, default=frozenset[str]())
+    return tuple(each.node for each in traces if each.node not in seen)
+
+
+def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, ...]:
+    """Return the resources that run on fewer nodes than expected. running: see is_healthy()."""
+    most = dict.fromkeys(running, 0)
+    for view in quorate(traces):
+        most |= {name: max(most[name], len(view.started.get(name, ()))) for name in most}
+    return tuple(name for name, count in Counter(running).items() if most[name] < count)
+
+
+def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: float) -> Gap:
+    """Return the longest time in which no node ran the resource. Used if there is no client."""
+    found, _ = instances.periods(traces, resource)
+    periods = sorted(found, key=lambda period: period.begin)
+    longest, last = Gap(begin, begin), begin
+    for period in [*periods, ActivePeriod(resource, "", end, end)]:
+        if period.begin - last > longest.seconds:
+            longest = Gap(last, period.begin)
+        last = max(last, period.end)
+    return longest

@@ -1,0 +1,218 @@
+"""Turns the outcome of a drill into check results with stable ids."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.result import CheckResult, failed, judged, passed, skipped
+from labctl.trials.drills.ledger import Run
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.watchlist import resource_of
+
+SHOWN = 5  # items of a list in a message
+
+
+@dataclass(frozen=True)
+class DrillOutcome:
+    """The raw results of a drill.
+
+    promotable: whether the cluster has a promotable clone.
+    asked: whether a client used the service.
+    answered: the number of acknowledged writes or successful probes.
+    kept: whether the service stored its writes on a shared disk.
+    lost: all lost writes, including those that a later fault overwrote.
+    interleaved: where two service instances wrote at the same time.
+    read_error: why the disk could not be read.
+    left: why the cleanup failed.
+    """
+
+    lab: str
+    rounds: tuple[Round, ...] = ()
+    promotable: bool = False
+    asked: bool = False
+    answered: int = 0
+    kept: bool = False
+    lost: tuple[int, ...] = ()
+    interleaved: tuple[Run, ...] = ()
+    interrupted: bool = False
+    read_error: str = ""
+    left: str = ""
+
+
+def verdict(outcome: DrillOutcome) -> list[CheckResult]:
+    """Return all checks of a drill, in a fixed order."""
+    after_faults = [
+        _faults(outcome),
+        _twice(outcome),
+        *([_promoted(outcome)] if outcome.promotable else []),
+        _members(outcome),
+        _resources(outcome),
+        _answers(outcome),
+    ]
+    if not outcome.rounds:
+        none = Text("no fault was injected")
+        after_faults = [skipped(result.id, None, none) for result in after_faults]
+        if not outcome.interrupted:  # a drill without faults proves nothing
+            after_faults[0] = failed("drill.faults", None, none, "labctl drill --help")
+    return [*after_faults, _writes(outcome), _left(outcome)]
+
+
+def _faults(outcome: DrillOutcome) -> CheckResult:
+    """Check that every fault was injected and healed."""
+    errors = [
+        Text("fault {number} ({test}) failed: {error}", **_round_values(each), error=each.error)
+        for each in outcome.rounds
+        if each.error
+    ]
+    good = Text("faults injected and healed: {count}", count=len(outcome.rounds))
+    return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
+
+
+def _writes(outcome: DrillOutcome) -> CheckResult:
+    if outcome.read_error:
+        return failed("drill.writes", None, outcome.read_error, f"labctl validate{lab_flag(outcome.lab)}")
+    if not outcome.kept:
+        return skipped(
+            "drill.writes",
+            None,
+            Text("lost writes cannot be detected because the test service used no shared disk"),
+        )
+    if outcome.lost:
+        message = Text(
+            "{count} of {answered} acknowledged writes are not on the disk (write numbers: {numbers})",
+            count=len(outcome.lost),
+            answered=outcome.answered,
+            numbers=_abbreviated([str(number) for number in outcome.lost]),
+        )
+        return failed("drill.writes", None, message, f"labctl logs target{lab_flag(outcome.lab)}")
+    if not outcome.answered:
+        return skipped("drill.writes", None, Text("the test service acknowledged no writes"))
+    return passed(
+        "drill.writes",
+        None,
+        Text("all {answered} acknowledged writes are on the disk", answered=outcome.answered),
+    )
+
+
+def _twice(outcome: DrillOutcome) -> CheckResult:
+    problems: list[str] = [
+        Text(
+            "resource {resource} ran on {nodes} at the same time for {seconds:.1f} s during fault {number}"
+            " ({test})",
+            resource=overlap.resource,
+            nodes=_abbreviated(overlap.nodes),
+            seconds=overlap.seconds,
+            **_round_values(each),
+        )
+        for each in outcome.rounds
+        for overlap in each.overlaps
+    ]
+    problems += [
+        Text("{node} wrote to the disk at the same time as another node", node=run.node)
+        for run in outcome.interleaved
+    ]
+    good = Text("no resource was active on two nodes at a time")
+    return judged(
+        "drill.twice", None, _truncated(problems), good=good, hint=f"labctl why NODE{lab_flag(outcome.lab)}"
+    )
+
+
+def _promoted(outcome: DrillOutcome) -> CheckResult:
+    found = [(excess, each) for each in outcome.rounds for excess in each.excesses]
+    problems = [
+        Text(
+            "clone {clone} had {count} promoted instances (on {nodes}; allowed: {allowed}) for"
+            " {seconds:.1f} s during fault {number} ({test})",
+            clone=excess.clone,
+            count=len(excess.nodes),
+            nodes=_abbreviated(list(dict.fromkeys(excess.nodes))),
+            allowed=excess.allowed,
+            seconds=excess.seconds,
+            **_round_values(each),
+        )
+        for excess, each in found
+    ]
+    good = Text("no clone had more promoted instances than allowed")
+    hint = f"labctl why {found[0][0].clone}{lab_flag(outcome.lab)}" if found else ""
+    return judged("drill.promoted", None, _truncated(problems), good=good, hint=hint)
+
+
+def _members(outcome: DrillOutcome) -> CheckResult:
+    absent = {node: each for each in outcome.rounds for node in each.missing}
+    problems = [
+        Text(
+            "{node} did not rejoin the cluster after fault {number} ({test})",
+            node=node,
+            **_round_values(each),
+        )
+        for node, each in absent.items()
+    ]
+    problems += [
+        Text("the cluster did not recover after fault {number} ({test})", **_round_values(each))
+        for each in outcome.rounds
+        if each.healthy_after is None and not (each.missing or each.stopped)
+    ]
+    good = Text("all nodes rejoined the cluster")
+    if powered_on := sorted({node for each in outcome.rounds for node in each.switched_on}):
+        good = Text(
+            "all nodes rejoined the cluster; the drill powered on {nodes}, which fencing had left off",
+            nodes=_abbreviated(powered_on),
+        )
+    return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(outcome.lab)}")
+
+
+def _resources(outcome: DrillOutcome) -> CheckResult:
+    absent = {name: each for each in outcome.rounds for name in each.stopped}
+    problems: list[str] = []
+    for key, each in absent.items():
+        values = {"resource": resource_of(key), **_round_values(each)}
+        if key == resource_of(key):
+            problems.append(
+                Text("resource {resource} did not recover after fault {number} ({test})", **values)
+            )
+        elif resource_of(key) not in absent:
+            problems.append(Text("{resource} was not promoted again after fault {number} ({test})", **values))
+    hint = f"labctl why {resource_of(next(iter(absent), ''))}{lab_flag(outcome.lab)}"
+    return judged("drill.resources", None, problems, good=Text("all resources recovered"), hint=hint)
+
+
+def _answers(outcome: DrillOutcome) -> CheckResult:
+    """Check the service from outside: Pacemaker may report a resource as running that does not work."""
+    if not outcome.asked:
+        return skipped(
+            "drill.answers", None, Text("the service was not tested because --probe was not given")
+        )
+    problems = [
+        Text(
+            "the service is running but does not respond after fault {number} ({test})", **_round_values(each)
+        )
+        for each in outcome.rounds
+        if each.unresponsive
+    ]
+    good = Text("the service responded again after every fault")
+    return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
+
+
+def _left(outcome: DrillOutcome) -> CheckResult:
+    problems = [outcome.left] if outcome.left else []
+    hint = f"labctl up{lab_flag(outcome.lab)}"
+    return judged(
+        "drill.clear", None, problems, good=Text("the drill's resources and files were removed"), hint=hint
+    )
+
+
+def _round_values(each: Round) -> dict[str, object]:
+    """Return the template values that identify a round."""
+    return {"number": each.step.number, "test": each.step.test}
+
+
+def _abbreviated(items: Sequence[str]) -> str:
+    return Joined(", ", _truncated(items))
+
+
+def _truncated(items: Sequence[str]) -> list[str]:
+    more = [Text("and {count} more", count=len(items) - SHOWN)] if len(items) > SHOWN else []
+    return [*items[:SHOWN], *more]

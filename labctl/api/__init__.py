@@ -1,7 +1,7 @@
-"""The application layer: every use case of labctl, for the command line and any other front end.
+"""The application layer: one function or method per use case, with its typed result.
 
-The public names are exported by the package `labctl` (docs/reference/api.md). A module is imported on first
-use, so that a command loads only those that it needs.
+Every front end calls this package, so a new command or a new key of `--json` starts here. It never prints.
+The package `labctl` exports the public names. A module is imported on first use, to keep start-up fast.
 """
 
 import importlib

@@ -1,1 +1,4 @@
-"""The course: YAML exercises that start, grade, hint and solve themselves (docs/how-to/course.md)."""
+"""The course: exercises as YAML files (exercises/), and the code that starts, grades and solves them.
+
+A new exercise, a new type of check for the grader, and the students' records belong here.
+"""

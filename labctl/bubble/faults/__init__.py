@@ -1,0 +1,1 @@
+"""The kinds of fault, labd's server that injects and heals them, and its client."""

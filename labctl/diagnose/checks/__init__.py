@@ -1,0 +1,1 @@
+"""The checks of `validate`: pure functions from facts to results with stable ids."""

@@ -1,0 +1,1 @@
+"""Bootstraps the cluster software in nodes: files, keys, the first CIB, and the daemons' state."""

@@ -1,0 +1,1 @@
+"""The drivers of the shared iSCSI disks, in user space or with LIO, behind driver.py's interface."""

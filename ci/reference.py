@@ -2,7 +2,7 @@
 
     .venv/bin/python ci/reference.py [FILE]        (default: docs/reference/commands.md)
 
-tests/unit/test_docs.py fails when the committed page does not match the program.
+tests/unit/project/test_docs.py fails when the committed page does not match the program.
 """
 
 from __future__ import annotations

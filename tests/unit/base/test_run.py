@@ -1,0 +1,151 @@
+"""Programs that do not end as they should, and those that belong to the caller's terminal."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import sys
+import threading
+import uuid
+from pathlib import Path
+
+import pytest
+
+from labctl.api.logs import UNTIL_END_OF_INPUT
+from labctl.base.errors import TimedOut
+from labctl.base.run import Process, attach, python_module, run, spawn, stream
+from labctl.base.wait import wait_until
+from labctl.guest import scripts
+from labctl.lab.transport import MARKED
+
+ROOT = Path(__file__).parents[3]
+
+
+def test_a_command_whose_output_somebody_holds_times_out_all_the_same() -> None:
+    """As sync(1) does, which no signal ends while it waits for a slow disk."""
+    with pytest.raises(TimedOut, match="did not finish within"):
+        run(["sh", "-c", "setsid sleep 6 & sleep 6"], timeout=0.2)
+
+
+def test_a_python_module_imports_nothing_from_the_current_directory(tmp_path: Path) -> None:
+    (tmp_path / "typer.py").write_text("raise SystemExit(42)")
+    assert run(python_module("labctl", "--version"), cwd=tmp_path, timeout=60, check=False).rc == 0
+
+
+def test_a_command_ended_by_a_signal_has_a_shells_exit_code() -> None:
+    assert attach(["sh", "-c", "kill -INT $$"]) == 130
+
+
+def test_a_command_on_the_terminal_ends_with_labctl(tmp_path: Path) -> None:
+    """SIGTERM comes to labctl alone; Ctrl-C reaches both."""
+    mark = tmp_path / "ended"
+
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    previous = signal.signal(signal.SIGTERM, interrupt)
+    timer = threading.Timer(0.5, os.kill, (os.getpid(), signal.SIGTERM))
+    timer.start()
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            attach(["sh", "-c", f"trap 'echo >{mark}; exit' TERM; while :; do sleep 0.05; done"])
+    finally:
+        timer.join()
+        signal.signal(signal.SIGTERM, previous)
+    run(["sh", "-c", f"until [ -e {mark} ]; do sleep 0.05; done"], timeout=10)
+
+
+def test_what_follows_a_journal_ends_with_its_reader() -> None:
+    result = run(["sh", "-c", UNTIL_END_OF_INPUT, "sh", "sleep", "60"], stdin="", timeout=10, check=False)
+    assert (result.rc, result.stderr) == (-signal.SIGTERM, "")
+
+
+def test_what_follows_a_journal_may_end_by_itself() -> None:
+    assert attach(["sh", "-c", UNTIL_END_OF_INPUT, "sh", "sh", "-c", "exit 3"], silent=True) == 3
+
+
+LEASHED = """
+import os, sys, time
+from labctl import run
+with run.cleanup_on_exit(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as cleanup:
+    cleanup.requested = "requested" in sys.argv
+    if "raises" in sys.argv: raise SystemExit(3)
+    if "killed" in sys.argv: os.kill(os.getpid(), 9)
+"""
+
+
+@pytest.mark.parametrize(
+    ("how", "runs"), [("", False), ("requested", True), ("raises", True), ("killed", True)]
+)
+def test_an_ending_runs_unless_the_block_ends_well(tmp_path: Path, how: str, runs: bool) -> None:
+    said = tmp_path / "a file"
+    words = [sys.executable, "-c", LEASHED, said, how]
+    run(words, timeout=60, check=False, env={"PYTHONPATH": str(ROOT)})
+    if runs:
+        run(["sh", "-c", 'until [ -s "$1" ]; do sleep 0.05; done', "sh", said], timeout=20)
+    assert said.exists() is runs
+
+
+def started(script: str, mark: str) -> Process:
+    marked = ["sh", "-c", MARKED, "sh", mark, "sh", "-c", script]
+    return spawn(marked, log_file=Path(os.devnull))
+
+
+def test_what_a_command_started_ends_with_it() -> None:
+    """But for a daemon that has left it."""
+    mark = uuid.uuid4().hex
+    ours = started("sleep 60 & (setsid sleep 61 &); trap '' HUP; sleep 62; sleep 63", mark)
+    other = started("sleep 64", f"{mark}x")
+
+    def left() -> dict[str, int]:
+        """What sleeps of both, by its seconds."""
+        found = {}
+        for folder in Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                words = (folder / "cmdline").read_text().split("\0")
+                if mark.encode() in (folder / "environ").read_bytes() and words[0] == "sleep":
+                    found[words[1]] = int(folder.name)
+        return found
+
+    try:
+        wait_until("all to begin", lambda: left().keys() >= {"60", "61", "62", "64"}, timeout=20)
+        run([sys.executable, "-c", scripts.source("end_command.py"), mark], timeout=30)
+        assert ours.wait(10) == -signal.SIGTERM
+        assert left().keys() == {"61", "64"}
+    finally:
+        for pid in left().values():
+            os.kill(pid, signal.SIGKILL)
+        other.wait(10)
+
+
+def test_lines_of_both_streams_come_apart() -> None:
+    out: list[str] = []
+    err: list[str] = []
+    ended = stream(
+        ["sh", "-c", "echo a; echo b >&2; exit 3"], timeout=None, on_line=out.append, on_error=err.append
+    )
+    assert (ended.rc, out, err) == (3, ["a"], ["b"])
+
+
+CLIENT = """
+import sys
+from labctl import run
+with run.cleanup_on_exit(["touch", sys.argv[1]]) as cleanup:
+    sys.exit(run.attach(["sh", "-c", sys.argv[2]], cleanup=cleanup))
+"""
+
+
+@pytest.mark.parametrize(
+    ("client", "ended"),
+    [("trap 'exit 1' INT; touch {began}; while :; do sleep 0.05; done", 1), ("touch {began}; sleep 60", 130)],
+)
+def test_ctrl_c_ends_what_the_client_leaves(tmp_path: Path, client: str, ended: int) -> None:
+    """Whether or not the client makes an exit code of its own of it."""
+    cleared, began = tmp_path / "cleared", tmp_path / "began"
+    words = [sys.executable, "-c", CLIENT, cleared, client.format(began=began)]
+    process = spawn(words, log_file=tmp_path / "log", env={"PYTHONPATH": str(ROOT)})
+    wait_until("the client", began.exists, timeout=20)
+    os.killpg(process.pid, signal.SIGINT)  # as a terminal does
+    assert process.wait(20) == ended, (tmp_path / "log").read_text()
+    assert cleared.exists()

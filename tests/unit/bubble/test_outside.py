@@ -1,0 +1,147 @@
+"""What the lab's way to the outside sees of the host."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from pathlib import Path
+
+import pytest
+
+from labctl.base.run import run
+from labctl.bubble import outside
+from labctl.bubble.settings import Settings
+from labctl.host.namespaces import PRIVATE, unshare
+from labctl.host.packages import find_program
+
+# A bubble's PID 1 as far as its mounts go. In slirp4netns's place stands a program that shows the resolver.
+FIRST = """
+import os, sys
+from pathlib import Path
+from labctl.bubble import init
+settings = init.Settings.load(Path(sys.argv[1]))
+mounts = init.own_mounts()
+init.private_run(settings)
+network = os.open("/proc/self/ns/net", os.O_RDONLY)
+print(Path("/etc/resolv.conf").read_text(), end="")
+init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(network, mounts, 0))._start("outside")
+os.wait()
+"""
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounts are root's")
+def test_outbound_dns_uses_the_hosts_resolver(tmp_path: Path) -> None:
+    for name in ("conf", "log"):
+        (tmp_path / name).mkdir()
+    show = ["cat", "/etc/resolv.conf"]
+    settings = Settings("x", str(tmp_path), "", [], {}, show, [], [], {}, "none", [])
+    settings.save(tmp_path / "settings.json")
+    inside = run([*unshare(*PRIVATE), sys.executable, "-c", FIRST, tmp_path / "settings.json"], timeout=30)
+    assert inside.stdout == "nameserver 10.0.2.3\n"
+    assert (tmp_path / "log/outside.log").read_text() == Path("/etc/resolv.conf").read_text()
+
+
+# A host of the test's own, one link away from a world of the test's own: in both somebody listens at 4711 and
+# answers questions for names. argv: the resolver, then the command that begins the bubble.
+HOST = """
+import os, socket, subprocess, sys, threading
+def sh(words): subprocess.run(words.split(), check=True)
+def serve(address, word):
+    tcp = socket.create_server((address, 4711))
+    names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    names.bind((address, 53))
+    def greet():
+        while True:
+            caller, _ = tcp.accept()
+            caller.sendall(word)
+            caller.close()
+    def answer():
+        while True:
+            question, asker = names.recvfrom(512)
+            names.sendto(question[:2] + b"\\x81\\x80" + question[4:], asker)
+    for work in (greet, answer):
+        threading.Thread(target=work, daemon=True).start()
+resolver, *bubble = sys.argv[1:]
+sh("ip link set lo up")
+ready, told = os.pipe()
+if not os.fork():
+    import ctypes, signal
+    libc = ctypes.CDLL(None)
+    libc.prctl(1, signal.SIGKILL, 0, 0, 0)
+    libc.unshare(0x40000000)
+    os.write(told, b"1")
+    while "w1" not in open("/proc/net/dev").read():
+        pass
+    sh("ip address add 198.51.100.2/30 dev w1")
+    sh("ip link set w1 up")
+    serve("198.51.100.2", b"world")
+    os.write(told, b"2")
+    signal.pause()
+os.read(ready, 1)
+world = open(f"/proc/self/task/{os.getpid()}/children").read().split()[0]
+sh(f"ip link add w0 type veth peer name w1 netns {world}")
+sh("ip address add 198.51.100.1/30 dev w0")
+sh("ip link set w0 up")
+sh("ip route add default via 198.51.100.2")
+os.read(ready, 1)
+serve("127.0.0.1", b"the host's own")
+with open("resolv.conf", "w") as file:
+    file.write(f"nameserver {resolver}\\n")
+sh("mount --bind resolv.conf " + os.path.realpath("/etc/resolv.conf"))
+sys.exit(subprocess.run(bubble).returncode)
+"""
+# A bubble's PID 1 as far as its network goes, and a look around from it.
+SECOND = """
+import json, os, socket, sys
+from pathlib import Path
+from labctl.bubble import init, network
+from labctl.wait import wait_until
+settings = init.Settings.load(Path(sys.argv[1]))
+mounts = init.own_mounts()
+host = os.open("/proc/self/ns/net", os.O_RDONLY)
+network.own_network([])
+if init.NETNS in settings.outside:
+    network.name_network(Path(init.NETNS), mounts)
+init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(host, mounts, 0))._start("outside")
+wait_until("tap0", lambda: "tap0" in Path("/proc/net/route").read_text(), timeout=10, every=0.05)
+def reached(address):
+    try:
+        with socket.create_connection((address, 4711), timeout=2) as caller:
+            return caller.recv(99).decode()
+    except OSError:
+        return ""
+names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+names.settimeout(3)
+question = bytes.fromhex("0007010000010000000000000161026c6200 00010001".replace(" ", ""))
+names.sendto(question, ("10.0.2.3", 53))
+try:
+    answered = names.recv(512)[:4].hex()
+except OSError as error:
+    answered = str(error)
+looked = [reached(one) for one in ("198.51.100.2", "10.0.2.2", "127.0.0.1")]
+print(json.dumps([*looked, answered]))
+"""
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
+@pytest.mark.parametrize("resolver", ["198.51.100.2", "127.0.0.1"])
+@pytest.mark.parametrize(("program", "enforce"), [("slirp4netns", "1"), ("pasta", "0"), ("pasta", "1")])
+def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
+    program: str, enforce: str, resolver: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    found = find_program(program)
+    if found is None:
+        pytest.skip(f"this host has no {program}")
+    monkeypatch.setattr(outside, "find_program", lambda name: found if name == program else None)
+    (tmp_path / "enforce").write_text(enforce)
+    monkeypatch.setattr(outside, "SELINUX_ENFORCE", tmp_path / "enforce")
+    (tmp_path / "log").mkdir()
+    settings = Settings("x", str(tmp_path), "", [], {}, outside.command(), [], [], {}, "none", [])
+    settings.save(tmp_path / "settings.json")
+    bubble = [*unshare(*PRIVATE), sys.executable, "-c", SECOND, str(tmp_path / "settings.json")]
+    host = ["unshare", "--net", "--mount", "--propagation", "private", "--", sys.executable, "-c", HOST]
+    result = run([*host, resolver, *bubble], timeout=60, check=False, cwd=tmp_path,
+                 env={"PYTHONPATH": str(Path(__file__).parents[3])})  # fmt: skip
+    assert result.ok, result.describe() + (tmp_path / "log/outside.log").read_text()
+    assert json.loads(result.stdout) == ["world", "", "", "00078180"]

@@ -1,0 +1,145 @@
+"""One cause is one root among the failed checks, and independent causes stay apart."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from labctl.api.result import Check
+from labctl.bubble.faults.registry import KINDS
+from labctl.cli import console
+from labctl.diagnose.checks.causes import FAILED_BY, ORDER, Injected
+from labctl.diagnose.checks.lab_checks import validate
+from labctl.lab.heal import repairs, unrepaired
+from labctl.labfile.load import load_lab
+from labctl.nodes.facts import ProbeFailure, Unit
+from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
+from labctl.pacemaker.status import FailCount, FailedAction
+from tests.fakes import recorded
+from tests.fakes.recorded import edited, view
+from tests.unit.diagnose.test_checks import (
+    BROKEN,
+    N3,
+    added,
+    bmcs_say,
+    member,
+    primitive,
+    resource,
+    with_unit,
+)
+
+LAB = load_lab("default", environment={})
+HOSTS = [node.hostname for node in LAB.nodes]
+
+
+def roots(table, **options):
+    return {
+        (one.id, one.node): one for one in validate(LAB, table, **options) if one.failed and not one.cause
+    }
+
+
+@pytest.mark.parametrize(
+    ("recording", "expected"),
+    [
+        ("node4-off", {("node.running", "node4")}),
+        ("corosync-failed", {("daemons", "node2")}),
+        ("node2-cut-off", {("network.addresses", "node2")}),
+        ("fence-device-broken", {("resources.failed", None)}),
+        ("node3-stopped", {("daemons", "node3"), ("names.resolve", "node3")}),
+    ],
+)
+def test_recorded_failures_have_these_roots(recording, expected):
+    results = validate(LAB, recorded.facts(recording))
+    assert sum(one.failed for one in results) > len(expected)
+    assert roots(recorded.facts(recording)).keys() == expected
+    assert {(one.cause.id, one.cause.node) for one in results if one.cause} <= expected
+
+
+def test_a_second_cause_is_not_hidden_under_the_first():
+    table = recorded.facts("node4-off")
+    for name in ("node1", "node2", "node3"):
+        table[name] = member(N3, standby=True)(table[name])
+    found = roots(table)
+    assert found.keys() == {("node.running", "node4"), ("nodes.online", None)}
+    assert found["nodes.online", None].hint.endswith(f"pcs node unstandby {N3}")
+
+
+@pytest.mark.parametrize(("banned", "is_root"), [(HOSTS[:3], False), (HOSTS, True)])
+def test_a_stopped_resource_follows_from_a_lost_node_only_if_it_could_run_there(banned, is_root):
+    bans = ClusterPolicy(locations=tuple(Location(f"no-{host}", "vip", host, -1_000_000) for host in banned))
+    table = recorded.facts("node4-off")
+    for name in ("node1", "node2", "node3"):
+        table[name] = added(primitive("vip"), told=bans)(table[name])
+    assert (("resources.running", None) in roots(table)) is is_root
+
+
+def test_a_failed_resource_explains_those_that_depend_on_it():
+    edit = added(
+        primitive("db"),
+        primitive("web"),
+        told=ClusterPolicy(orders=(Dependency("o", "web", "db", 1_000_000),)),
+        failures=tuple(FailedAction("db", "start", host, "error", "") for host in HOSTS),
+        counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
+    )
+    assert roots(edited(edit)).keys() == {("resources.failed", None)}
+
+
+def test_a_cluster_that_was_stopped_everywhere_is_one_cause():
+    def stop(own):
+        for name in ("corosync", "pacemaker"):
+            own = with_unit(Unit(name, "inactive", "enabled"))(own)
+        return replace(own, corosync=None, cluster=None, fencing=None, configuration=None)
+
+    [root] = roots(edited(stop)).values()
+    assert root.hint.endswith("pcs cluster start --all")
+
+
+def test_a_node_that_a_fault_keeps_off_is_one_cause_although_its_bmc_is_switched_on():
+    table = recorded.facts("node4-off")
+    table |= {name: bmcs_say("on")(own) for name, own in table.items() if not isinstance(own, ProbeFailure)}
+    results = validate(
+        LAB,
+        table,
+        faults=[Injected("clock-node1", "clock", ("node1",)), Injected("f1", "power-off", ("node4",))],
+    )
+    assert [(one.id, one.hint) for one in results if one.failed and not one.cause] == [
+        ("node.running", "labctl fault heal f1")
+    ]
+    assert not any(one.failed for one in results if one.id == "bmc.answers")
+
+
+def test_a_bmc_that_is_gone_explains_its_fence_device():
+    def gone(own):
+        own = view(failures=(FailedAction("fence-node1", "start", N3, "error", ""),))(own)
+        own = resource("fence-node1", role="Stopped", nodes=())(own)
+        return bmcs_say("no answer: timeout")(own) if "node1" in own.power else own
+
+    assert roots(edited(gone)).keys() == {("bmc.answers", "node1")}
+    for nodes, healed in ((("node1",), True), (("node2",), False)):
+        [root] = roots(edited(gone), faults=[Injected("f", "bmc-gone", nodes)]).values()
+        assert (root.hint == "labctl fault heal f") is healed
+
+
+def test_the_tables_name_existing_checks_and_every_lasting_fault():
+    ids = {one.id for one in validate(LAB, recorded.facts("healthy"))} | {"qnetd.answers"}
+    assert {*ORDER, *(check for checks in FAILED_BY.values() for check in checks)} <= ids
+    assert FAILED_BY.keys() == {name for name, kind in KINDS.items() if kind.lasts}
+
+
+def test_up_advises_neither_itself_nor_what_it_has_tried():
+    for _, _, edit, nodes in {case[0]: case for case in BROKEN}.values():
+        wrong = [one for one in validate(LAB, edited(edit, *nodes)) if one.failed]
+        assert any(one.cause is None for one in wrong)
+        for before, after in zip(wrong, unrepaired(wrong, repairs(wrong)), strict=True):
+            assert after.hint.startswith("labctl ")
+            assert "labctl up" not in after.hint
+            assert before.fix is None or after.hint != before.hint
+
+
+def test_consequences_are_printed_under_their_root(capsys):
+    checks = [Check.of(one) for one in validate(LAB, recorded.facts("node4-off")) if one.failed]
+    console.checks(checks)
+    printed = capsys.readouterr().out
+    assert (printed.count("✘"), printed.count("→")) == (1, 1)
+    assert all(printed.count(f" {check.id}") == 1 for check in checks)

@@ -1,0 +1,102 @@
+"""The catalogue: what labctl says has Korean with the same values in it, and the compiled file fits."""
+
+import ast
+import re
+from pathlib import Path
+
+import messages
+import pytest
+from babel.messages.pofile import read_po
+
+from labctl.base.language import load
+from labctl.base.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
+from labctl.course.bilingual import HANGUL
+
+LABCTL = Path(__file__).parents[3] / "labctl"
+KOREAN = load("ko")
+CATALOGUE = messages.catalogue()
+VALUE = re.compile(r"{(\w*)([^{}]*)}")
+
+
+def test_every_template_has_korean():
+    missing = [one.id for one in CATALOGUE if one.id and not one.string]
+    assert missing == [], "`./lab messages` puts them into labctl.po, for you to translate"
+
+
+def test_korean_has_the_same_values():
+    for one in CATALOGUE:
+        assert set(VALUE.findall(one.id)) == set(VALUE.findall(one.string)) or not one.id, one.id
+
+
+def test_the_source_holds_what_is_said_and_nothing_else():
+    with messages.SOURCE.open("rb") as file:
+        known = {one.id for one in read_po(file, locale="ko")}
+    assert known == {one.id for one in CATALOGUE}, "run ./lab messages"
+
+
+def test_the_compiled_catalogue_fits_its_source():
+    assert [one.id for one in CATALOGUE if one.id and KOREAN.translate(one.id) != one.string] == [], (
+        "./lab messages"
+    )
+
+
+def calls():
+    for path in sorted(LABCTL.rglob("*.py")):
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+            yield path, node
+
+
+def is_text(node):
+    return isinstance(node, ast.Call) and getattr(node.func, "id", "") in {"Text", "Joined"}
+
+
+def test_a_template_is_a_literal():
+    """What a program is for comes out of packages.txt, which the catalogue reads as well."""
+    found = {
+        f"{path.name}: {ast.unparse(node)}"
+        for path, node in calls()
+        if is_text(node) and node.func.id == "Text" and not isinstance(node.args[0], ast.Constant)
+    }
+    assert found == {"packages.py: Text(fields[6])", "text.py: Text(template, **values)",
+                     "text.py: Text(template, **found.groupdict())"}  # fmt: skip
+
+
+def test_no_text_is_lost_in_an_f_string():
+    assert [
+        f"{path.name}:{node.lineno}"
+        for path, node in calls()
+        if isinstance(node, ast.JoinedStr) and any(map(is_text, ast.walk(node)))
+    ] == []
+
+
+def test_a_text_is_the_english_string():
+    text = Text("lab {lab} is gone", lab="{x}")
+    assert text == "lab {x} is gone"
+    assert translate("lab {lab} is gone", KOREAN) == "lab {lab} is gone", "any other string is data"
+
+
+def test_values_that_are_texts_are_told():
+    off = Text("{node} does not answer: {reason}", node="node1", reason=Text("it is switched off"))
+    assert translate(off, KOREAN) == "node1이(가) 응답하지 않습니다: 전원이 꺼져 있습니다"
+    assert translate(Joined("; ", [off, "x."], end="."), KOREAN).endswith("꺼져 있습니다; x.")
+    assert translate(MappedText(off, str.upper), KOREAN).startswith("NODE1이(가)")
+    assert translate(InlineTranslation("a", ko="가"), KOREAN) == "가"
+
+
+@pytest.mark.parametrize(
+    ("words", "korean"),
+    [
+        ("No such command 'upp'. Did you mean 'up'?", "'upp' 명령은 없습니다. 혹시 'up'인가요?"),
+        ("other", "other"),
+    ],
+)
+def test_a_librarys_words_are_recognised(words, korean):
+    from labctl.cli.usage import SENTENCES
+
+    assert translate(recognised(words, SENTENCES), KOREAN) == korean
+
+
+def test_korean_is_korean():
+    """But for what is nothing but values and names."""
+    alike = [VALUE.sub("", one.id) for one in CATALOGUE if one.id and not HANGUL.search(one.string)]
+    assert [one for one in alike if len(re.findall(r"[a-z]{4,}", one)) > 3] == []

@@ -1,0 +1,210 @@
+"""What a drill runs in nodes, run here: its log on a disk, and its witness."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from labctl.base.run import run, spawn
+from labctl.base.wait import wait_until
+from labctl.guest.scripts import drill_log, drill_watch
+from labctl.pacemaker.commands import CRM_MON
+from labctl.trials.drills import ledger
+from labctl.trials.drills.ledger import Answer, Run
+from labctl.trials.drills.trace import parse
+
+RECORDED = Path(__file__).parents[1] / "recorded"
+SCRIPTS = Path(drill_log.__file__).parent
+MIB = 1 << 20
+
+
+@pytest.fixture
+def disk(tmp_path) -> str:
+    path = tmp_path / "disk"
+    path.touch()
+    os.truncate(path, 8 * MIB)
+    return str(path)
+
+
+def written(disk: str) -> list[Run]:
+    return [Run(*each) for each in drill_log.summary("drill", disk)]
+
+
+def test_a_log_is_found_again_and_wiped(disk, monkeypatch) -> None:
+    monkeypatch.setattr(drill_log, "CHUNK", 4096)  # so that it reads more than once
+    assert drill_log.is_blank(disk)
+    log = drill_log.Log(disk, "drill")
+    for position in range(50):
+        log.write(position, 10 + position + (position >= 30), "a", "node1")
+    assert written(disk) == [Run("a", "node1", 10, 39), Run("a", "node1", 41, 60)]
+    assert drill_log.Log(disk, "drill").end() == 50
+    assert drill_log.Log(disk, "another").end() == 0
+    with open(disk, "r+b") as file:  # noqa: PTH123
+        os.pwrite(file.fileno(), bytes(drill_log.RECORD), drill_log.START + 5 * drill_log.RECORD)
+    assert written(disk)[:2] == [Run("a", "node1", 10, 14), Run("a", "node1", 16, 39)]
+    assert not drill_log.is_blank(disk)
+    drill_log.Log(disk, "drill").wipe()
+    assert not Path(disk).read_bytes().strip(b"\0")
+
+
+PARENT = """
+import subprocess, sys
+with open("/proc/self/comm", "w") as file:
+    file.write(sys.argv[1])
+# The child reports its start: Popen can return while /proc/PID/environ is still empty.
+subprocess.run(["/bin/sh", "-c", "echo begun; read -r line"], env={"OCF_RESOURCE_INSTANCE": sys.argv[2]})
+"""
+
+
+@pytest.mark.parametrize(
+    ("parent", "runs"), [("supervisor", True), ("pacemaker-execd", False), ("pacemaker-controld", False)]
+)
+def test_what_pacemaker_itself_runs_is_no_service(parent: str, runs: bool) -> None:
+    """An action, or the controller's question for meta-data, which has the resource's id, too."""
+    name = f"test-{parent}-{os.getpid()}"
+    with subprocess.Popen(
+        [sys.executable, "-c", PARENT, parent, name], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as process:
+        assert process.stdout
+        process.stdout.readline()
+        assert (name in drill_watch.instances()) is runs
+
+
+def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
+    """As in a split without fencing: each believes that the log is its own."""
+    one = drill_log.Log(disk, "drill")
+    for position in range(10):
+        one.write(position, position, "a", "node1")
+    other = drill_log.Log(disk, "drill")
+    begin = other.end()
+    for number in range(10):
+        other.write(begin + number, 100 + number, "b", "node2")
+    for position in range(10, 13):
+        one.write(position, position, "a", "node1")
+    answers = [Answer(number, 0.0) for number in (*range(13), *range(100, 110))]
+    assert ledger.lost(answers, written(disk)) == [100, 101, 102]
+    one.write(15, 13, "a", "node1")
+    assert {run.node for run in ledger.interleaved(written(disk))} == {"node1", "node2"}
+
+
+def test_a_service_answers_what_is_on_the_disk(disk, tmp_path) -> None:
+    pidfile = tmp_path / "pid"
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    argv = [
+        sys.executable,
+        "-IS",
+        str(SCRIPTS / "drill_log.py"),
+        "serve",
+        str(pidfile),
+        "127.0.0.1",
+        str(port),
+    ]
+    service = spawn([*argv, "drill", disk], log_file=tmp_path / "log")
+    try:
+        wait_until("the service", pidfile.exists, timeout=60)
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+            client.settimeout(60)
+            client.connect(("127.0.0.1", port))
+            client.send(b"nonsense")
+            client.send(b"7")
+            number, life, node = client.recv(100).decode().split()
+        assert written(disk) == [Run(life, node, int(number), 7)]
+    finally:
+        service.send_signal(signal.SIGTERM)
+    assert service.wait(timeout=60) == 0
+
+
+def test_a_witness_finds_a_resource_by_its_process(tmp_path) -> None:
+    """An agent's daemon has the resource's id in its environment."""
+    evidence = {
+        "web": ["process", tmp_path.name],  # the host also sees the processes of running labs
+        "home": ["address", "127.0.0.1"],
+        "other": ["address", "192.0.2.1"],
+    }
+    assert drill_watch.running(evidence) == ["home"]
+    daemon = spawn(["sleep", "60"], log_file=tmp_path / "log", env={"OCF_RESOURCE_INSTANCE": tmp_path.name})
+    try:
+        assert drill_watch.running(evidence) == ["home", "web"]
+    finally:
+        daemon.kill()
+        daemon.wait(timeout=10)
+    assert drill_watch.running({"root": ["mount", "/"]}) == ["root"]
+
+
+def test_what_crm_mon_says_in_short() -> None:
+    told = drill_watch.view((RECORDED / "many-faults.crm_mon.xml").read_bytes())
+    assert told is not None
+    assert set(told) == {"dc", "quorate", "healthy", "unclean", "started", "failed", "fenced"}
+    assert drill_watch.view(b"") is None
+
+
+def test_a_witness_writes_down_its_last_moment(tmp_path) -> None:
+    configuration, record = tmp_path / "watch.json", tmp_path / "seen"
+    configuration.write_text(
+        json.dumps(
+            {"until": 1e12, "pace": 1.0, "crm_mon": CRM_MON, "evidence": {"home": ["address", "127.0.0.1"]}}
+        )
+    )
+    argv = [sys.executable, "-IS", str(SCRIPTS / "drill_watch.py"), str(configuration), str(record)]
+
+    def updated() -> float:
+        return parse("node1", record.read_text(), {}).updated if record.exists() else 0.0
+
+    for _ in range(2):  # a node that comes back goes on with the same record
+        before = updated()
+        process = spawn(argv, log_file=tmp_path / "log")
+        wait_until("a look", lambda before=before: updated() > before + 1.5, timeout=60)
+        process.kill()
+        process.wait(timeout=10)
+    found = parse("node1", record.read_text(), {})
+    assert [period.resource for period in found.periods] == ["home", "home"]
+    assert found.periods[0].end < found.periods[1].begin
+    assert run(["tail", "-c", "1", str(record)], timeout=10).stdout == "\n"
+
+
+def test_a_witness_on_a_slow_node_is_not_taken_for_a_frozen_one(tmp_path, monkeypatch) -> None:
+    def slowly(_: object) -> list[str]:
+        time.sleep(1.2)
+        return ["home"]
+
+    monkeypatch.setattr(drill_watch, "running", slowly)
+    record = tmp_path / "seen"
+    drill_watch.watch(
+        {"until": time.time() + 5, "pace": 3.0, "crm_mon": CRM_MON, "evidence": {}}, str(record)
+    )
+    [period] = parse("node1", record.read_text(), {}).periods
+    assert period.end - period.begin > 1.2
+
+
+@pytest.mark.parametrize(
+    ("parent", "unit"),
+    [
+        ("system.slice", "httpd"),
+        ("system.slice/system-postfix.slice", "postfix@-"),
+        (r"system.slice/system-my\x2dapp.slice", "my-app@one"),
+        ("shop.slice/shop-web.slice", "httpd"),
+    ],
+)
+def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
+    processes = tmp_path / parent / f"{unit}.service" / "cgroup.procs"
+    processes.parent.mkdir(parents=True)
+    processes.write_text("")
+    assert not drill_watch.unit_runs(unit, [str(tmp_path)])
+    processes.write_text("42\n")
+    assert drill_watch.unit_runs(unit, [str(tmp_path)])
+    assert not drill_watch.unit_runs("other", [str(tmp_path)])
+
+
+def test_the_status_of_a_large_cluster_is_not_cut_short() -> None:
+    asked = drill_watch.StatusPoller(("head", "-c", "20000000", "/dev/zero"), pace=10)
+    assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000

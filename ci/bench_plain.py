@@ -21,10 +21,10 @@ from labctl.lab import bubble as lab_bubble
 from labctl.lab.down import take_down
 from labctl.lab.engine import engine_of
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_device, fence_options
-from labctl.nodes.engine.base import File, Node
+from labctl.nodes.engine.base import File, NodeAccess
 
 BOOT_SECONDS = 120
 PCS_SECONDS = 600
@@ -80,7 +80,7 @@ def plain(lab_name: str, nodes: int, family: str) -> Steps:
     return steps
 
 
-def _wait_for_boot(node: Node) -> None:
+def _wait_for_boot(node: NodeAccess) -> None:
     """systemctl(1) waits by itself, once there is a systemd to ask."""
 
     def booted() -> bool:
@@ -90,7 +90,7 @@ def _wait_for_boot(node: Node) -> None:
     wait_until(f"{node.name} to boot", booted, timeout=BOOT_SECONDS, every=0.2)
 
 
-def _cluster(lab: Lab, first: Node, steps: Steps) -> None:
+def _cluster(lab: LabSpec, first: NodeAccess, steps: Steps) -> None:
     names = [node.hostname for node in lab.nodes]
     password = lab.credentials.hacluster_password
 
@@ -112,7 +112,7 @@ def _cluster(lab: Lab, first: Node, steps: Steps) -> None:
         wait_until("the cluster", lambda: _whole(first, names), timeout=PCS_SECONDS, every=0.2)
 
 
-def _whole(first: Node, names: list[str]) -> bool:
+def _whole(first: NodeAccess, names: list[str]) -> bool:
     """What `labctl up` waits for, too: all online, a DC, quorum, every fence device started."""
     view = state.ask(first).view
     if view is None or not view.dc or not view.quorate or set(names) - view.healthy:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base.errors import UsageError
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 
 ROOT = Path(__file__).resolve().parent.parent
 # One state directory for each commit, with its node image. In the user's store, that image would take the
@@ -23,7 +23,7 @@ class Checkout:
     source: Path = ROOT
     state: Path | None = None
 
-    def labctl(self, *arguments: str) -> Result:
+    def labctl(self, *arguments: str) -> RunResult:
         """Run this version. Raises CommandFailed."""
         env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
         argv = [sys.executable, "-P", "-m", "labctl", *arguments]

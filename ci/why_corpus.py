@@ -30,7 +30,7 @@ from labctl.base.context import Context
 from labctl.base.errors import BadFile, LabError
 from labctl.base.files import replacing
 from labctl.base.threads import ThreadPool
-from labctl.diagnose.why.answer import Account
+from labctl.diagnose.why.answer import ResourceAccount
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.search import Goal, Trial
 from labctl.image.sandbox import Sandbox
@@ -149,7 +149,7 @@ def is_reached(goal: Goal, roles: Roles) -> bool:
     return all(goal.node in nodes if goal.node else len(nodes) >= goal.count for nodes in found)
 
 
-def judged(saved: SavedCluster, reference: Reference, name: str, account: Account) -> Iterator[str]:
+def judged(saved: SavedCluster, reference: Reference, name: str, account: ResourceAccount) -> Iterator[str]:
     """The rows in which an answer counts."""
     cluster = saved.inquiry.cluster
     (revised, truth), members = reference.roles(saved.cib), cluster.members(name)
@@ -185,7 +185,7 @@ def judged(saved: SavedCluster, reference: Reference, name: str, account: Accoun
 
 
 def _confirmations(
-    saved: SavedCluster, reference: Reference, account: Account, truth: Roles
+    saved: SavedCluster, reference: Reference, account: ResourceAccount, truth: Roles
 ) -> Iterator[str]:
     def roles(trial: Trial) -> Roles:
         return reference.roles(saved.inquiry.without(trial))[1] if trial else truth

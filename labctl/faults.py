@@ -7,7 +7,7 @@ This module keeps the released interface (docs/reference/stability.md), includin
         cut = inject(place, Fault("cut", between="node1,node2/node3", seconds=30))
     heal(places, [cut.id])
 
-The lab's daemon injects and heals faults (labctl.bubble.faults.server), even if the requesting process is killed.
+The lab's daemon injects and heals faults (labctl.bubble.faults), even if the requesting process is killed.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from labctl.bubble.faults.record import Fault, names_of
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.labfile.model import Lab
+    from labctl.labfile.model import LabSpec
     from labctl.nodes.engine.base import Engine
 
 __all__ = ["Active", "Fault", "Place", "active", "heal", "inject", "names_of", "turn"]
@@ -35,7 +35,7 @@ class Place:
     """The released form of LabConnection."""
 
     places: LabPaths
-    lab: Lab
+    lab: LabSpec
     engine: Engine
 
 

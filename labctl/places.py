@@ -1,4 +1,4 @@
-"""The released names of labctl.base.paths, which scripts pass to labctl.faults (docs/reference/stability.md)."""
+"""The released names of labctl.base.paths, which scripts pass to labctl.faults."""
 
 from labctl.base.paths import LabPaths as LabPlaces
 from labctl.base.paths import lab_paths as lab_places

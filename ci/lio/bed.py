@@ -192,11 +192,11 @@ class Bed:
                 "root@127.0.0.1"]
         # fmt: on
 
-    def ssh(self, argv: Sequence[str], *, timeout: float, check: bool = True) -> run.Result:
+    def ssh(self, argv: Sequence[str], *, timeout: float, check: bool = True) -> run.RunResult:
         """Run words in the machine, quoted for its shell. Raises as labctl.base.run.run."""
         return run.run([*self.words(), shlex.join(argv)], timeout=timeout, check=check)
 
-    def stream(self, argv: Sequence[str], *, timeout: float) -> run.Result:
+    def stream(self, argv: Sequence[str], *, timeout: float) -> run.RunResult:
         """Like ssh, with its lines said as they come. Raises TimedOut."""
         return run.stream([*self.words(), shlex.join(argv)], timeout=timeout, on_line=self.say)
 

@@ -19,7 +19,7 @@ from system import USER  # noqa: E402
 
 from labctl.base.errors import LabError  # noqa: E402
 from labctl.base.paths import lab_paths  # noqa: E402
-from labctl.base.run import Result, run  # noqa: E402
+from labctl.base.run import RunResult, run  # noqa: E402
 from labctl.base.wait import wait_until  # noqa: E402
 from labctl.bubble.apparmor import APPARMOR  # noqa: E402
 from labctl.lab.engine import engine_of  # noqa: E402
@@ -50,14 +50,14 @@ def show(holds: object, what: str) -> None:
 
 def labctl(
     *words: str, timeout: float = UP_SECONDS, check: bool = True, timeout_factor: float = FACTOR
-) -> Result:
+) -> RunResult:
     """./lab as a user runs it: it becomes root through sudo."""
     settings = (*SETTINGS, f"LABCTL_TIMEOUT_FACTOR={timeout_factor}")
     argv = ["runuser", "--user", USER, "--", "env", *settings, "./lab", *words]
     return run(argv, timeout=timeout, check=check, cwd=ROOT)
 
 
-def node(name: str, script: str, *, timeout: float = 30.0, check: bool = True) -> Result:
+def node(name: str, script: str, *, timeout: float = 30.0, check: bool = True) -> RunResult:
     """A shell script in a node. Without check, a node that cannot be asked is one more failure of it."""
     with machines() as lab:
         try:
@@ -65,7 +65,7 @@ def node(name: str, script: str, *, timeout: float = 30.0, check: bool = True) -
         except LabError as error:
             if check:
                 raise
-            return Result((script,), 125, "", str(error))
+            return RunResult((script,), 125, "", str(error))
 
 
 def up(*words: str) -> None:

@@ -13,7 +13,7 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
 from labctl.trials.agents.agent import type_name
-from labctl.trials.agents.resource import Mode, Request
+from labctl.trials.agents.resource import AgentTestRequest, Mode
 from labctl.trials.agents.tester import AgentTest
 
 
@@ -41,7 +41,7 @@ def check_agent(
 
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """
-    path, request = Path(file), Request.checked(parameters or {}, meta or {}, mode)
+    path, request = Path(file), AgentTestRequest.checked(parameters or {}, meta or {}, mode)
     if junit:
         require_output_path(Path(junit))
     lab.require_running()

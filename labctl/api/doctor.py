@@ -18,7 +18,7 @@ from labctl.base.errors import ActionFailed, HostLacks, UsageError
 from labctl.base.paths import labs_root, require_output_path, state_root
 from labctl.base.text import Text
 from labctl.host import capacity, doctor, packages, vm_needs
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 from labctl.lab import trial_container
 from labctl.lab.options import LabOptions, Mode, Storage
 from labctl.labfile.family import auto_families, families, load_family
@@ -98,7 +98,7 @@ def check_host(
     )
 
 
-def _findings() -> list[Finding]:
+def _findings() -> list[RequirementFinding]:
     kernel = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
     machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
@@ -108,52 +108,52 @@ def _findings() -> list[Finding]:
     return [*findings, choose.finding(kernel), *machines, _families()]
 
 
-def _families() -> Finding:
+def _families() -> RequirementFinding:
     message = Text(
         "tested distributions: {proven}; untested: {unproven}; --family auto tries: {auto}",
         proven=", ".join(name for name in families() if load_family(name).proven),
         unproven=", ".join(name for name in families() if not load_family(name).proven),
         auto=", ".join(auto_families()),
     )
-    return Finding("families", True, message, required=False)
+    return RequirementFinding("families", True, message, required=False)
 
 
 def _acceptance(
     context: Context, family: str | None, storage: Storage | None, mode: Mode | None
-) -> list[Finding]:
+) -> list[RequirementFinding]:
     """Return a warning for each rejected candidate, and the finding `acceptance`."""
-    from labctl.lab.progress import Progress
-    from labctl.lab.request import Request
+    from labctl.lab.progress import UpProgress
+    from labctl.lab.request import UpRequest
     from labctl.trials.acceptance.selection import Selection
     from labctl.trials.acceptance.temporary_lab import NAME
 
     lab = LabOptions(family=family, storage=storage, mode=mode).describe(NAME)
-    progress = Progress(context.say, context.stage)
+    progress = UpProgress(context.say, context.stage)
     try:
-        chosen = Selection(lab, Request(NAME), progress, retest=True).first_accepted()
+        chosen = Selection(lab, UpRequest(NAME), progress, retest=True).first_accepted()
         message = Text(
             "{family} nodes with storage driver {driver} passed the acceptance test",
             family=chosen.family,
             driver=chosen.driver,
         )
-        result = Finding("acceptance", True, message)
+        result = RequirementFinding("acceptance", True, message)
     except (ActionFailed, HostLacks) as error:
-        result = Finding("acceptance", False, error.message, error.fix)
-    return [*(Finding("fallback", None, note, required=False) for note in progress.notes), result]
+        result = RequirementFinding("acceptance", False, error.message, error.fix)
+    return [*(RequirementFinding("fallback", None, note, required=False) for note in progress.notes), result]
 
 
-def _tolerated_units() -> list[Finding]:
+def _tolerated_units() -> list[RequirementFinding]:
     from labctl.lab import verdicts
     from labctl.trials.acceptance import units
 
     return [
-        Finding("failed-units", None, units.warning(verdict), required=False)
+        RequirementFinding("failed-units", None, units.warning(verdict), required=False)
         for verdict in verdicts.latest_passed()
         if verdict.tolerated_units
     ]
 
 
-def _write_report(path: Path, findings: list[Finding]) -> None:
+def _write_report(path: Path, findings: list[RequirementFinding]) -> None:
     from labctl.trials.acceptance.report import bug_report
 
     files.write(path, json.dumps(bug_report(findings), indent=1, ensure_ascii=False) + "\n")

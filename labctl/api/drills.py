@@ -21,7 +21,7 @@ from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
 from labctl.trials.drills import plan, preflight
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.drill import Drill
+from labctl.trials.drills.drill import DrillRun
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.verdict import verdict
 
@@ -76,7 +76,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         resolved = lab.resolved()
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
         members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
-        drill = Drill(
+        drill = DrillRun(
             members, lab.paths, bubble, context.say, resource or "", probe,
             on_round=lambda measured, summary: context.emit(FaultMeasured(summary, DrillFault.of(measured))),
         )  # fmt: skip
@@ -86,9 +86,9 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
     return DrillResult.of_outcome(outcome, drill=name, seed=seed)
 
 
-def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.Step]:
+def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.DrillStep]:
     minutes = options.get("minutes")
-    steps: Iterable[plan.Step] = [plan.Step(1, name, at_service=True)]
+    steps: Iterable[plan.DrillStep] = [plan.DrillStep(1, name, at_service=True)]
     if name == "cts":
         endless = plan.cts(actions.nodes, seed, options.get("first", 1))
         steps = islice(endless, options.get("faults", len(plan.CTS)))

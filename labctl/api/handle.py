@@ -19,7 +19,7 @@ from labctl.base.text import Text
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
     from labctl.lab.resolved import ResolvedLab
-    from labctl.labfile.model import Lab as Description
+    from labctl.labfile.model import LabSpec
     from labctl.nodes.engine.base import Engine
 
 LAB_NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
@@ -139,7 +139,7 @@ class LabHandle:
         with self.context.active():
             return resolved.known(self.require_exists())
 
-    def description(self) -> Description:
+    def description(self) -> LabSpec:
         """The lab's nodes, networks and disks. Raises UsageError, BadFile."""
         return self.resolved().lab
 

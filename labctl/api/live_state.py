@@ -14,7 +14,7 @@ from labctl.diagnose.checks.roster import Roster
 from labctl.lab.status import LabState, machine_state, member_state
 from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.storage.base import NONE, PORT
 from labctl.nodes.storage.saveconfig import stable_path
@@ -94,7 +94,7 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
     )
 
 
-def _networks(lab: Lab, seen: WatchedLab) -> list[results.LiveNetwork]:
+def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
         if report := seen.reports.get(node.name):
             return "up" if report.interfaces.get(interface) else "down"
@@ -139,7 +139,7 @@ def _links(roster: Roster, reports: Mapping[str, NodeReport]) -> list[results.Li
     return [results.Link(number=one, network=networks[one], down=down[one]) for one in sorted(networks)]
 
 
-def _network_of(lab: Lab, address: str) -> str | None:
+def _network_of(lab: LabSpec, address: str) -> str | None:
     try:
         return next((one.name for one in lab.networks if ip_address(address) in one.subnet), None)
     except ValueError:
@@ -201,7 +201,7 @@ def _votes(corosync: Corosync) -> results.Votes:
     )
 
 
-def _storage(lab: Lab, seen: WatchedLab) -> results.LiveStorage:
+def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)

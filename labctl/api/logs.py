@@ -11,7 +11,7 @@ from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.lab.transport import Transport
-from labctl.labfile.model import Lab as Description
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage.base import NONE, TARGET
 
@@ -37,7 +37,7 @@ class Logs(Result):
     logs: list[Log]
 
 
-def is_target(description: Description, name: str) -> bool:
+def is_target(description: LabSpec, name: str) -> bool:
     """Whether this is the name of the lab's iSCSI target."""
     return name == TARGET and description.storage.driver != NONE
 

@@ -11,9 +11,9 @@ from labctl.base import run
 from labctl.base.context import Context
 from labctl.base.deadline import WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.lab.transport import CLIENT_FAILED, Location, Transport, marked
+from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, Transport, marked
 from labctl.nodes.engine.base import TIMEOUT_CODES, State
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ class Node:
     @operation
     def run(
         self, *argv: str, stdin: str | None = None, timeout: float | None = None, check: bool = True
-    ) -> Result:
+    ) -> RunResult:
         """Run a command as root, without a shell. The result has `rc`, `stdout`, `stderr` and `ok`.
 
         timeout: seconds, by default 120 times the lab's timeout factor. The command is killed when it
@@ -89,13 +89,13 @@ class Node:
             ) from None
         if done.rc in CLIENT_FAILED:
             self._require_on()
-        result = Result(argv, done.rc, done.stdout, done.stderr)
+        result = RunResult(argv, done.rc, done.stdout, done.stderr)
         if check and not result.ok:
             failed = Text("{tool} failed on {node}.", tool=argv[0], node=self.name)
             raise CommandFailed(failed, details=result.describe())
         return result
 
-    def _execute(self, argv: tuple[str, ...], stdin: str | None, timeout: float) -> Result:
+    def _execute(self, argv: tuple[str, ...], stdin: str | None, timeout: float) -> RunResult:
         transport = transport_of(self._lab)
         command, kill = marked(argv)
         if not transport.reaches(self._spec):
@@ -127,12 +127,12 @@ class Node:
     @operation
     def put(self, local: str | Path, remote: str) -> None:
         """Copy a file or directory from the host to the node. Raises CommandFailed."""
-        self._copy(_on_host(local), Location(self._spec, remote))
+        self._copy(_on_host(local), CopyEndpoint(self._spec, remote))
 
     @operation
     def get(self, remote: str, local: str | Path) -> None:
         """Copy a file or directory from the node to the host. Raises CommandFailed."""
-        self._copy(Location(self._spec, remote), _on_host(local))
+        self._copy(CopyEndpoint(self._spec, remote), _on_host(local))
 
     @operation
     def read_bytes(self, path: str) -> bytes:
@@ -141,7 +141,7 @@ class Node:
         with self._lab.engine() as engine:
             return engine.node(self.name).get(path)
 
-    def _copy(self, source: Location, target: Location) -> None:
+    def _copy(self, source: CopyEndpoint, target: CopyEndpoint) -> None:
         run.run(transport_of(self._lab).copy(source, target), timeout=COPY_SECONDS)
 
     def journal(self, *, unit: str | None = None, lines: int = 100) -> str:
@@ -157,5 +157,5 @@ class Node:
         return power(self._lab, action, self.name)
 
 
-def _on_host(path: str | Path) -> Location:
-    return Location(None, str(Path(path).absolute()))  # podman would read a:b as a container's path
+def _on_host(path: str | Path) -> CopyEndpoint:
+    return CopyEndpoint(None, str(Path(path).absolute()))  # podman would read a:b as a container's path

@@ -11,10 +11,10 @@ from labctl.base.result_model import Message, Result, internal, optional
 if TYPE_CHECKING:
     from labctl.diagnose.checks.result import CheckResult
 
-__all__ = ["Cause", "Check", "CheckReport", "ForwardedPort", "Message", "Result", "internal", "optional"]
+__all__ = ["Check", "CheckCause", "CheckReport", "ForwardedPort", "Message", "Result", "internal", "optional"]
 
 
-class Cause(Result):
+class CheckCause(Result):
     """Names another check of the same document."""
 
     id: str
@@ -31,7 +31,7 @@ class Check(Result):
     message: Message
     hint: Message
     cluster: str | None = optional(description="Only in a lab with several clusters.")
-    caused_by: Cause | None = optional(
+    caused_by: CheckCause | None = optional(
         description="Only if this failure follows from another: the root cause."
     )
     expected: Message | None = optional(
@@ -43,7 +43,7 @@ class Check(Result):
     def of(cls, result: CheckResult) -> Self:
         root = result.cause
         return cls(
-            caused_by=Cause(id=root.id, node=root.node, cluster=root.cluster or None) if root else None,
+            caused_by=CheckCause(id=root.id, node=root.node, cluster=root.cluster or None) if root else None,
             id=result.id,
             node=result.node,
             status=result.status.value,
@@ -56,7 +56,7 @@ class Check(Result):
 
     def explains(self, other: Check) -> bool:
         """Whether this failed check is the root cause of the other."""
-        return other.caused_by == Cause(id=self.id, node=self.node, cluster=self.cluster)
+        return other.caused_by == CheckCause(id=self.id, node=self.node, cluster=self.cluster)
 
 
 class CheckReport(Result):

@@ -46,12 +46,12 @@ def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
 def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
     # These take long to import, and are rarely needed.
     from labctl.host.needs import require_podman
-    from labctl.lab.progress import Progress
+    from labctl.lab.progress import UpProgress
     from labctl.lab.resolve import node_image
     from labctl.trials.acceptance.selection import preferred_family
 
     require_podman()
-    image = node_image(preferred_family(family), store, Progress(context.say))
+    image = node_image(preferred_family(family), store, UpProgress(context.say))
     if sandbox := stored_sandbox(image.family, store):
         return sandbox
     raise UsageError(

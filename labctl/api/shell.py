@@ -12,18 +12,18 @@ from labctl.base import run
 from labctl.base.context import Cancellation
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
-from labctl.lab.channel import Channel, HostTerminal, open_channel
+from labctl.lab.channel import CommandChannel, HostTerminal, open_channel
 from labctl.lab.transport import SSH_FAILED, marked
 from labctl.nodes.engine.base import State
 
-__all__ = ["Channel", "NodeShell", "open_module", "open_shell"]
+__all__ = ["CommandChannel", "NodeShell", "open_module", "open_shell"]
 
 # The node shut down (SIGHUP, SIGKILL, SIGTERM), or ssh lost it.
 CUT_OFF = (None, -1, 129, 137, 143, SSH_FAILED)
 
 
 class NodeShell:
-    """A root login shell in a node; a Channel. It is ended by close(), or when this process ends."""
+    """A root login shell in a node; a CommandChannel. It is ended by close(), or when this process ends."""
 
     def __init__(self, lab: LabHandle, node: str, size: tuple[int, int]) -> None:
         self.context = replace(lab.context, cancel=Cancellation())  # close() must work after a cancellation
@@ -75,7 +75,7 @@ def open_shell(lab: LabHandle, node: str, size: tuple[int, int]) -> NodeShell:
 @operation
 def open_module(
     _lab: LabHandle, command: Sequence[str], size: tuple[int, int], environment: Mapping[str, str]
-) -> Channel:
+) -> CommandChannel:
     """Run a Python module on a terminal of the host, with the lab's state directory.
 
     command: the module's name and its arguments.

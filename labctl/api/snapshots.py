@@ -11,7 +11,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result, internal
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
-from labctl.lab.progress import Progress
+from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import capture, snapshot
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import restore as restore_lab
@@ -129,7 +129,7 @@ def list_snapshots(lab: LabHandle) -> SnapshotList:
 @operation
 def restore(lab: LabHandle, name: str, *, lock_timeout: float = 0) -> SnapshotRestored:
     """Discard the lab's state and start it from a snapshot. Raises UsageError, BadFile, Busy, HostLacks."""
-    progress = Progress(lab.context.say, lab.context.stage)
+    progress = UpProgress(lab.context.say, lab.context.stage)
     restored = restore_lab(lab.require_exists(), name, progress, lock_timeout=lock_timeout)
     return SnapshotRestored(
         lab=lab.name,

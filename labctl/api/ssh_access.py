@@ -15,7 +15,7 @@ from labctl.bubble import start as bubble
 from labctl.host import callers
 from labctl.lab import lent_key
 from labctl.lab.transport import UNKNOWN_HOSTS
-from labctl.labfile.model import Lab as Description
+from labctl.labfile.model import LabSpec
 
 # Keep-alives end the session to a node that has lost power.
 OPTIONS = {"IdentitiesOnly": "yes", "ServerAliveInterval": "15", "ServerAliveCountMax": "4", **UNKNOWN_HOSTS}
@@ -170,7 +170,7 @@ def host_variables(lab: LabHandle, node: str) -> HostVariables | None:
     return inventory(lab).meta.hostvars.get(lab.description().node(node).name)
 
 
-def inventory_groups(description: Description, reachable: Collection[str]) -> dict[str, list[str]]:
+def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[str, list[str]]:
     """Groups by mode and, unless all nodes form one cluster, by cluster and by role."""
     nodes = [node for node in description.nodes if node.name in reachable]
     groups = {

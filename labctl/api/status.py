@@ -14,7 +14,7 @@ from labctl.bubble import start as bubble
 from labctl.lab import storage
 from labctl.lab.examine import examine
 from labctl.lab.status import LabState, status_document
-from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.engine.base import ObservedMachine, State
 
 
 class NodeStatus(Result):
@@ -139,7 +139,7 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
     """The state of nodes, cluster, resources and shared disks. events: add the last hours' history."""
     known = lab.resolved()
     if not lab.running:
-        off = {node.name: Machine(node.name, State.OFF) for node in known.lab.nodes}
+        off = {node.name: ObservedMachine(node.name, State.OFF) for node in known.lab.nodes}
         return Status(
             **status_document(known.lab, off, {}), problems=[], events=[] if events else None, faults=[]
         )

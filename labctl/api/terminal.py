@@ -14,7 +14,7 @@ from labctl.base import run
 from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.text import Text
 from labctl.host.callers import caller_account
-from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, Location, Transport, marked
+from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, CopyEndpoint, Transport, marked
 from labctl.nodes.storage.base import TARGET
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
@@ -165,9 +165,13 @@ def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> in
 
 
 def _copy_command(transport: Transport, source: str, target: str) -> list[str]:
-    def location(text: str) -> Location:
+    def location(text: str) -> CopyEndpoint:
         name, colon, path = text.partition(":")
-        return Location(transport.lab.node(name), path) if colon and "/" not in name else Location(None, text)
+        return (
+            CopyEndpoint(transport.lab.node(name), path)
+            if colon and "/" not in name
+            else CopyEndpoint(None, text)
+        )
 
     ends = location(source), location(target)
     if not any(end.node for end in ends):

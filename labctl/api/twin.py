@@ -18,7 +18,7 @@ from labctl.labfile.family import AUTO
 from labctl.labfile.twin import output as twin_output
 from labctl.labfile.twin.convert import checked, convert
 from labctl.labfile.twin.lab_file import CIB_NAME
-from labctl.labfile.twin.report import Report, Substitution, TwinWarning
+from labctl.labfile.twin.report import Substitution, TwinReport, TwinWarning
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib import schema
 
@@ -57,7 +57,7 @@ def import_cluster(
     source = cibfile.read(Path(file))
     conf = source.corosync_conf if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
     sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
-    report = Report()
+    report = TwinReport()
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
     if schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:

@@ -15,12 +15,12 @@ from labctl.base.text import Text
 from labctl.host import packages
 from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
-from labctl.lab.outcome import Outcome
+from labctl.lab.outcome import UpOutcome
 from labctl.lab.plan import Until
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request, asked_for
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.up import bring_up
-from labctl.labfile.model import Lab as Description
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
 # Front ends import only the API, so they get the models of the options here.
@@ -79,11 +79,11 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
     options = UpOptions.checked(**keywords)
     exercise = active_exercise(lab)
     until = Until(options.until) if options.until else _default_until(lab, exercise)
-    request = Request(
+    request = UpRequest(
         lab.name, options, until=until, dry_run=dry_run, check=True, repair=not exercise, select=_select
     )
     _provide_programs(lab, request)
-    progress = Progress(lab.context.say, lab.context.stage)
+    progress = UpProgress(lab.context.say, lab.context.stage)
     try:
         _clean_up_drill(lab, dry_run=dry_run)  # its resources would be checked as the lab's own
         outcome = bring_up(request, progress)
@@ -112,7 +112,7 @@ def count_nodes(lab: LabHandle, options: BasicLabOptions) -> int:
     return len(LabOptions.checked(**dict(options)).describe(lab.name).nodes)
 
 
-def _select(description: Description, request: Request, progress: Progress) -> Description:
+def _select(description: LabSpec, request: UpRequest, progress: UpProgress) -> LabSpec:
     from labctl.trials.acceptance.selection import select  # slow to import, and needed only for a new lab
 
     return select(description, request, progress)
@@ -157,7 +157,7 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
         log.info("cannot clean up after a drill yet: %s", error)
 
 
-def _provide_programs(lab: LabHandle, request: Request) -> None:
+def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
     groups = packages.lab_groups(request.options.mode)
     if not request.dry_run and packages.missing(groups):
         # A mistake in the options or the lab file must not cost an installation.
@@ -166,7 +166,7 @@ def _provide_programs(lab: LabHandle, request: Request) -> None:
     packages.require(["up"])
 
 
-def _result(outcome: Outcome, progress: Progress, until: Until, exercise: str) -> UpResult:
+def _result(outcome: UpOutcome, progress: UpProgress, until: Until, exercise: str) -> UpResult:
     lab = outcome.lab
     return UpResult(
         lab=lab.name,

@@ -19,7 +19,7 @@ from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
-from labctl.labfile.model import Lab as Description
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State
 from labctl.pacemaker.membership import Membership
@@ -38,7 +38,7 @@ class WaitAttempt:
     """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
 
     engine: Engine
-    description: Description
+    description: LabSpec
     on: Collection[str]
     known: dict[str, Membership] = field(default_factory=dict)
 

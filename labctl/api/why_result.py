@@ -12,7 +12,7 @@ from labctl.api.cluster_events import ClusterEvent
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, internal, optional
 from labctl.base.text import Text
-from labctl.diagnose.why.answer import Account, Effect, Finding, not_examined
+from labctl.diagnose.why.answer import Effect, GoalFinding, ResourceAccount, not_examined
 from labctl.diagnose.why.suspects_constraints import points
 
 Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
@@ -81,7 +81,7 @@ class Explanation(Result):
     cib: Source | None = optional(description="Only for a saved CIB.")
 
 
-def account_fields(account: Account, hint: Hint = shlex.join) -> dict[str, Any]:
+def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[str, Any]:
     """The fields of an Explanation that an account fills."""
     return {
         "runs": list(account.runs),
@@ -104,7 +104,7 @@ def account_fields(account: Account, hint: Hint = shlex.join) -> dict[str, Any]:
     }
 
 
-def _causes(finding: Finding, hint: Hint) -> Iterator[Cause]:
+def _causes(finding: GoalFinding, hint: Hint) -> Iterator[Cause]:
     if not finding.causes:
         text = not_examined(finding.error) if finding.error else Text("The cause is unknown.")
         yield Cause(

@@ -1,7 +1,7 @@
 """Applies a lab's timeout factor, exactly once: `Deadline(60, engine)`, or `scaled(0.2, engine)`.
 
-Seconds in the source are nominal: they hold at factor 1. `Node.run()` and `Engine.stop()` scale their
-timeouts themselves.
+Seconds in the source are nominal: they hold at factor 1. `NodeAccess.run()` and `Engine.stop()` scale
+their timeouts themselves.
 """
 
 from __future__ import annotations

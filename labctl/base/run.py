@@ -38,7 +38,7 @@ CLEAN_LOCALE = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
 
 
 @dataclass(frozen=True)
-class Result:
+class RunResult:
     """A finished command: its argv, exit code and decoded output."""
 
     argv: tuple[str, ...]
@@ -55,7 +55,7 @@ class Result:
         tail = "\n".join((self.stderr.strip() or self.stdout.strip()).splitlines()[-20:])
         return f"$ {shlex.join(self.argv)}\nexit code {self.rc}" + (f"\n{tail}" if tail else "")
 
-    def required(self) -> Result:
+    def required(self) -> RunResult:
         """This result. Raises CommandFailed when the exit code is not zero."""
         if not self.ok:
             raise CommandFailed(Text("{tool} failed.", tool=self.argv[0]), details=self.describe())
@@ -79,7 +79,7 @@ def run(
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
     pass_fds: Sequence[int] = (),
-) -> Result:
+) -> RunResult:
     """Run a command and wait for its result.
 
     timeout: seconds; the whole process group is killed when it runs out.  stdin: a text, or a file to read.
@@ -103,12 +103,12 @@ def run(
         out, err = _remaining_output(process)
         raise TimedOut(
             Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
-            details=Result(args, -1, out, err).describe(),
+            details=RunResult(args, -1, out, err).describe(),
         ) from None
     except BaseException:
         kill_group(process)
         raise
-    result = Result(args, process.returncode, out, err)
+    result = RunResult(args, process.returncode, out, err)
     return result.required() if check else result
 
 
@@ -121,7 +121,7 @@ def stream(
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
     on_start: Callable[[Process], object] = lambda _: None,
-) -> Result:
+) -> RunResult:
     """Like run(), but hands every line of output (both streams) to on_line as it comes.
 
     on_error: gets the lines of standard error instead.  timeout: None if the user stops the command.
@@ -166,7 +166,7 @@ def stream(
             Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
             details="\n".join(tail[-20:]),
         )
-    return Result(args, process.returncode, "\n".join(tail), "")
+    return RunResult(args, process.returncode, "\n".join(tail), "")
 
 
 @dataclass

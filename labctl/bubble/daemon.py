@@ -12,17 +12,17 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble.listeners import listen
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
 
 MODULE = "labctl.bubble.labd"
 SECONDS = 30.0  # it imports for a second or more, on a busy host for longer
 
 
-def renew(paths: LabPaths, settings: Settings) -> None:
+def renew(paths: LabPaths, settings: BubbleSettings) -> None:
     """Make the daemon reload these settings, and wait for it. Raises HostLacks if a port is in use."""
     path = paths.conf / "bubble.json"
-    had = Settings.load(path).forwards
+    had = BubbleSettings.load(path).forwards
     for forward in settings.forwards:
         if forward not in had:
             listen(forward.first, forward.last).close()

@@ -32,7 +32,7 @@ from labctl.bubble import apparmor, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
 from labctl.bubble.outside import NETNS
-from labctl.bubble.settings import Forward, Settings, made_for_libvirt
+from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
 from labctl.host import filesystems
 from labctl.host.callers import CONNECTIONS
 from labctl.host.cgroups import REMOUNTED
@@ -50,7 +50,7 @@ DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun"
 def main() -> int:
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(message)s")
     settings_file = Path(sys.argv[1])
-    settings = Settings.load(settings_file)
+    settings = BubbleSettings.load(settings_file)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     try:
         host_mounts = own_mounts()
@@ -89,7 +89,7 @@ def main() -> int:
     return services.reap()
 
 
-def tell(settings: Settings, what: dict[str, object]) -> None:
+def tell(settings: BubbleSettings, what: dict[str, object]) -> None:
     """Report the result of the startup to the host side, in ready.json."""
     files.write(Path(settings.root) / "ready.json", json.dumps(what))
 
@@ -130,7 +130,7 @@ def load_configfs() -> None:
             run(["modprobe", "configfs"], timeout=10)
 
 
-def private_run_and_dev(settings: Settings) -> None:
+def private_run_and_dev(settings: BubbleSettings) -> None:
     """Hide the host's /run and /dev. Only a lab with a libvirtd gets /dev/kvm."""
     if settings.libvirtd:
         unmount_hugepages()
@@ -147,7 +147,7 @@ def unmount_hugepages() -> None:
     run(["umount", "--all", "--types", "hugetlbfs", "--lazy", "--no-mtab"], timeout=10, check=False)
 
 
-def private_run(settings: Settings) -> None:
+def private_run(settings: BubbleSettings) -> None:
     """Give podman, crun and netavark an empty /run, as after a boot, and our resolver.
 
     Their run-time state must not survive the bubble: the processes it speaks of do not.
@@ -247,9 +247,9 @@ class Services:
 
     def __init__(
         self,
-        settings: Settings,
+        settings: BubbleSettings,
         settings_file: Path,
-        listeners: list[tuple[Forward, socket.socket]],
+        listeners: list[tuple[BubbleForward, socket.socket]],
         host: HostHandles,
         policy_namespace: str = "",
     ) -> None:

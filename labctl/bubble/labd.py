@@ -30,7 +30,7 @@ from labctl.bubble.faults.server import FaultServer
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
-from labctl.bubble.settings import Forward, Settings
+from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.host.callers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
@@ -46,7 +46,7 @@ APPLIANCE_STARTS_PER_MINUTE = 5
 
 def main() -> int:
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(levelname)s %(message)s")
-    settings = Settings.load(Path(sys.argv[1]))
+    settings = BubbleSettings.load(Path(sys.argv[1]))
     inherited = [socket.socket(fileno=int(fd)) for fd in sys.argv[4:]]
     listeners = fitting(settings.listeners, inherited, int(sys.argv[2]))
     stop = threading.Event()
@@ -85,7 +85,7 @@ def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
     cut(addresses)
 
 
-def _all_machines(settings: Settings, containers: PodmanEngine) -> Engine:
+def _all_machines(settings: BubbleSettings, containers: PodmanEngine) -> Engine:
     """Add the lab's virtual machines to its container engine."""
     if not settings.machines:
         return containers
@@ -101,7 +101,9 @@ def _all_machines(settings: Settings, containers: PodmanEngine) -> Engine:
     return MixedEngine(containers, machines, settings.machines)
 
 
-async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], peer_filter: PeerUidFilter) -> None:
+async def serve_forwards(
+    forwards: list[tuple[BubbleForward, socket.socket]], peer_filter: PeerUidFilter
+) -> None:
     """Forward connections from the listeners in the host's network to the lab.
 
     SIGHUP restarts the daemon with changed settings (labctl.bubble.daemon).
@@ -115,7 +117,7 @@ async def serve_forwards(forwards: list[tuple[Forward, socket.socket]], peer_fil
     del servers
 
 
-def serve_bmcs(settings: Settings, supply: PowerSupply, stop: threading.Event) -> None:
+def serve_bmcs(settings: BubbleSettings, supply: PowerSupply, stop: threading.Event) -> None:
     """Answer IPMI for every node until stop is set."""
     from labctl.bubble.bmc.server import serve
 

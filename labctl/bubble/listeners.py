@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.bubble import kernel
-from labctl.bubble.settings import Forward
+from labctl.bubble.settings import BubbleForward
 
 
 def listen(first: int, last: int) -> socket.socket:
@@ -46,7 +46,7 @@ def listen(first: int, last: int) -> socket.socket:
 
 
 def fitting(
-    forwards: Sequence[Forward], inherited: Sequence[socket.socket], host: int
+    forwards: Sequence[BubbleForward], inherited: Sequence[socket.socket], host: int
 ) -> list[socket.socket]:
     """A listener for each forward: one that the lab began with, or a new one.
 
@@ -69,7 +69,7 @@ def fitting(
     return [found.get(at) or _on_host(host, wanted) for at, wanted in enumerate(forwards)]
 
 
-def _on_host(host: int, wanted: Forward) -> socket.socket:
+def _on_host(host: int, wanted: BubbleForward) -> socket.socket:
     """A new listener, made by a thread that enters the host's network for it."""
     made: list[socket.socket | Exception] = []
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage.cut import cut
@@ -32,7 +32,7 @@ class PowerSupply:
 
     def __init__(
         self,
-        settings: Settings,
+        settings: BubbleSettings,
         engine: Engine,
         keeper: LioKeeper | None = None,
         cut: Callable[[Sequence[str]], None] = cut,

@@ -13,7 +13,7 @@ from labctl.bubble.bmc.spec import BmcSpec
 
 
 @dataclass(frozen=True)
-class Forward:
+class BubbleForward:
     """A listener on 127.0.0.1 of the host: the first free port of first..last, to address:port inside."""
 
     first: int
@@ -37,7 +37,7 @@ class Bridge:
 
 
 @dataclass(frozen=True)
-class Settings:
+class BubbleSettings:
     """Everything that a bubble's processes need; paths are absolute host paths.
 
     addresses: each node's, by which corosync's other members and iSCSI targets know it.
@@ -57,7 +57,7 @@ class Settings:
     podman: list[str]
     environment: dict[str, str]
     outside: list[str]
-    forwards: list[Forward]
+    forwards: list[BubbleForward]
     bmcs: list[BmcSpec]
     addresses: dict[str, list[str]]
     storage: str
@@ -70,10 +70,10 @@ class Settings:
     seen: str = ""
     exports: list[str] = field(default_factory=list)
     callers: list[int] = field(default_factory=lambda: [0])
-    ssh: dict[str, Forward] = field(default_factory=dict)
+    ssh: dict[str, BubbleForward] = field(default_factory=dict)
 
     @property
-    def listeners(self) -> list[Forward]:
+    def listeners(self) -> list[BubbleForward]:
         """All listeners on the host: the published ports, then SSH."""
         return [*self.forwards, *self.ssh.values()]
 
@@ -87,12 +87,12 @@ class Settings:
         files.write(path, json.dumps(asdict(self), indent=1), mode=0o600)
 
     @classmethod
-    def load(cls, path: Path) -> Settings:
+    def load(cls, path: Path) -> BubbleSettings:
         raw: dict[str, Any] = json.loads(path.read_text())
-        raw["forwards"] = [Forward(**item) for item in raw["forwards"]]
+        raw["forwards"] = [BubbleForward(**item) for item in raw["forwards"]]
         raw["bmcs"] = [BmcSpec(**item) for item in raw["bmcs"]]
         raw["bridges"] = [Bridge(**item) for item in raw["bridges"]]
-        raw["ssh"] = {name: Forward(**item) for name, item in raw.get("ssh", {}).items()}
+        raw["ssh"] = {name: BubbleForward(**item) for name, item in raw.get("ssh", {}).items()}
         return cls(**raw)
 
 

@@ -22,7 +22,7 @@ from labctl.base.run import python_module, spawn
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
 from labctl.host.namespaces import PRIVATE, unshare
 
@@ -79,7 +79,9 @@ def running(labs: Path) -> list[str]:
     return sorted(names)
 
 
-def start(paths: LabPaths, settings: Settings, *, timeout: float = 20.0, lasting: bool = True) -> Bubble:
+def start(
+    paths: LabPaths, settings: BubbleSettings, *, timeout: float = 20.0, lasting: bool = True
+) -> Bubble:
     """Start the bubble and wait until its podman answers.
 
     lasting: it outlives labctl; else it ends with this thread, whatever ends that (setpriv(1)).
@@ -219,7 +221,7 @@ def ssh_ports(paths: LabPaths) -> dict[str, int]:
 
 def callers_of(paths: LabPaths) -> list[int]:
     """The UIDs of the host users who may connect to the running bubble's ports."""
-    return Settings.load(_settings_file(paths)).callers
+    return BubbleSettings.load(_settings_file(paths)).callers
 
 
 def stop(paths: LabPaths) -> bool:

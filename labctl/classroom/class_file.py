@@ -30,7 +30,7 @@ class Description:
     """settings: values for the fields of a ClassRecord, with absolute paths."""
 
     name: str | None
-    entries: list[roster.Entry]
+    entries: list[roster.RosterEntry]
     settings: dict[str, object]
 
 

@@ -39,7 +39,7 @@ log = logging.getLogger(__name__)
 
 
 @dataclass(eq=False)
-class Connection:
+class StudentSocket:
     """An open WebSocket. revoked: set when its token is no longer valid."""
 
     page: str
@@ -57,7 +57,7 @@ class Gateway:
         self._store, self._context = store, replace(context, cancel=Cancellation(), on_event=None)
         self._pages: dict[str, Page] = {}
         self._closing: set[asyncio.Task[None]] = set()
-        self._connections: dict[str, set[Connection]] = {}
+        self._connections: dict[str, set[StudentSocket]] = {}
         self._students: dict[str, Student] = {}
         self._read_error = ""
         self._load()
@@ -145,7 +145,7 @@ class Gateway:
         app = self._page_of(self._students[page])
         inner = {**scope, "root_path": scope["root_path"].removesuffix("/api")}  # it has its own /api
         if scope["type"] == "websocket":
-            connection = Connection(page, token, send, scope["path"].endswith("/events"))
+            connection = StudentSocket(page, token, send, scope["path"].endswith("/events"))
             return await self._serve_socket(app, inner, receive, connection)
         return await app(inner, receive, send)
 
@@ -155,7 +155,7 @@ class Gateway:
                 self._pages[student.id] = self._place.page(self._record, student, self.hosts)
         return self._pages[student.id]
 
-    async def _serve_socket(self, app: ASGIApp, scope: Scope, receive: Receive, own: Connection) -> None:
+    async def _serve_socket(self, app: ASGIApp, scope: Scope, receive: Receive, own: StudentSocket) -> None:
         revoked = asyncio.ensure_future(own.revoked.wait())
 
         async def receive_until_revoked() -> Message:
@@ -180,14 +180,14 @@ class Gateway:
             await self._announce_visitors(own)
 
     @contextlib.contextmanager
-    def _registered(self, connection: Connection) -> Iterator[None]:
+    def _registered(self, connection: StudentSocket) -> Iterator[None]:
         self._connections.setdefault(connection.page, set()).add(connection)
         try:
             yield
         finally:
             self._connections[connection.page].remove(connection)
 
-    async def _announce_visitors(self, changed: Connection) -> None:
+    async def _announce_visitors(self, changed: StudentSocket) -> None:
         """Tell the student's tabs whether the teacher has any connection to their lab."""
         connections = self._connections[changed.page]
         count = int(any(one.token == self._record.token for one in connections))

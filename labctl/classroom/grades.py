@@ -15,22 +15,22 @@ from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Text
 from labctl.classroom import process
 from labctl.classroom.labs import place_of
-from labctl.classroom.place import Place, PlacedLab
+from labctl.classroom.place import ClassBackend, PlacedLab
 from labctl.classroom.record import Store, Student
 from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
-from labctl.web.protocol import Problem
+from labctl.web.protocol import ErrorMessage
 
-Survey = tuple[Mapping[str, PlacedLab], Problem | None]
+Survey = tuple[Mapping[str, PlacedLab], ErrorMessage | None]
 
 
 @operation
-def survey(_context: Context, store: Store, place: Place) -> Survey:
+def survey(_context: Context, store: Store, place: ClassBackend) -> Survey:
     """The state of each lab, or the reason why it is unknown."""
     try:
         return place.observe(store.load()), None
     except (HostLacks, ActionFailed) as error:
-        return {}, Problem.of(error)
+        return {}, ErrorMessage.of(error)
 
 
 @operation

@@ -11,15 +11,15 @@ from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
-from labctl.classroom.place import Place, outcome
+from labctl.classroom.place import ClassBackend, outcome
 from labctl.classroom.record import ClassRecord, Store
-from labctl.classroom.results import Outcome, Outcomes
-from labctl.classroom.tasks import Heal, Inject, Reset, StartExercise
+from labctl.classroom.results import Outcomes, StudentOutcome
+from labctl.classroom.tasks import Heal, Inject, Reset, StartExerciseTask
 
-Action = StartExercise | Inject | Heal | Reset
+Action = StartExerciseTask | Inject | Heal | Reset
 
 
-def place_of(store: Store, record: ClassRecord) -> Place:
+def place_of(store: Store, record: ClassRecord) -> ClassBackend:
     return OnIncus(store, record, record.incus) if record.incus else ThisHost(store)
 
 
@@ -31,13 +31,13 @@ def act(
     action: Action,
     *,
     dry_run: bool = False,
-    on_outcome: Callable[[Outcome], object] = lambda _: None,
+    on_outcome: Callable[[StudentOutcome], object] = lambda _: None,
 ) -> Outcomes:
     """students: ids, numbers or names; by default all. Raises UsageError for an unknown exercise."""
     store = Store(name)
     record = store.load()
     chosen, place = record.select(students), place_of(store, record)
-    if isinstance(action, StartExercise):
+    if isinstance(action, StartExerciseTask):
         require_known(action.name, record.courses)
     if dry_run:
         done = [outcome(record, one, action.task) for one in chosen]

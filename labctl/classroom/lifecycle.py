@@ -16,7 +16,7 @@ from labctl.classroom import capacity, class_file, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
-from labctl.classroom.results import ClassStarted, Link, Links, Outcome, Outcomes
+from labctl.classroom.results import ClassStarted, Outcomes, StudentLink, StudentLinks, StudentOutcome
 from labctl.host import packages
 
 
@@ -57,7 +57,7 @@ def up(
         place = place_of(store, record)
         pending = place.pending(record)
         place.check(record, pending, overcommit=overcommit)
-        done: dict[str, Outcome] = {}
+        done: dict[str, StudentOutcome] = {}
         if not dry_run:
             record = store.change(lambda now: described(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
@@ -70,7 +70,7 @@ def up(
     return ClassStarted(name=record.name, dry_run=dry_run, students=students, links=given)
 
 
-def _with_step(result: Outcome, found: PlacedLab | None) -> Outcome:
+def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcome:
     if found and found.state == "lost":
         return result.model_copy(update={"step": "recover", "copied": found.copied})
     return result.model_copy(update={"step": "start"}) if found else result
@@ -142,7 +142,7 @@ def links(
     renew: bool = False,
     renew_teacher: bool = False,
     dry_run: bool = False,
-) -> Links:
+) -> StudentLinks:
     """The links. renew: replace these students' links; pages that were opened with the old ones close."""
     store = Store(name)
     record = store.load()
@@ -154,13 +154,13 @@ def links(
     return links_of(record, [one for one in record.students if one.id in ids])
 
 
-def links_of(record: ClassRecord, students: Sequence[Student]) -> Links:
+def links_of(record: ClassRecord, students: Sequence[Student]) -> StudentLinks:
     url = record.gateway.url
-    return Links(
+    return StudentLinks(
         name=record.name,
         teacher=f"{url}/teacher/#token={record.token}",
         students=[
-            Link(id=one.id, name=one.name, number=one.number, url=f"{url}/{one.id}/#token={one.token}")
+            StudentLink(id=one.id, name=one.name, number=one.number, url=f"{url}/{one.id}/#token={one.token}")
             for one in students
         ],
     )

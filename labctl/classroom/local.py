@@ -17,13 +17,13 @@ from labctl.base.context import current
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.paths import state_root
 from labctl.classroom import capacity
-from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
+from labctl.classroom.place import CPUS_PER_START, ClassBackend, Page, PlacedLab
 from labctl.classroom.record import ClassRecord, Student, new_token
-from labctl.classroom.results import LabState, Outcome
-from labctl.classroom.tasks import LabSpec, Remove, Start, Task
+from labctl.classroom.results import LabState, StudentOutcome
+from labctl.classroom.tasks import ClassLabSpec, Remove, Start, Task
 
 
-def student_lab(name: str, spec: LabSpec) -> Lab:
+def student_lab(name: str, spec: ClassLabSpec) -> Lab:
     """Exercises in this lab count for its student, whoever starts them."""
     return Lab(name, replace(current(), student=name, language=spec.language, on_event=None))
 
@@ -31,7 +31,7 @@ def student_lab(name: str, spec: LabSpec) -> Lab:
 class LocalPage:
     """The page of a lab on this host, in this process."""
 
-    def __init__(self, name: str, spec: LabSpec, hosts: Sequence[str]) -> None:
+    def __init__(self, name: str, spec: ClassLabSpec, hosts: Sequence[str]) -> None:
         from labctl.web.app import create_app
 
         self._token = new_token()
@@ -48,7 +48,7 @@ class LocalPage:
         await self._app.state.site.close()
 
 
-class ThisHost(Place):
+class ThisHost(ClassBackend):
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         running = states(current())
         return {one.id: PlacedLab(_state(one, running.get(record.lab_of(one)))) for one in record.enrolled}
@@ -62,7 +62,7 @@ class ThisHost(Place):
         capacity.require_memory(len(found) - found.count("starting"), nodes * capacity.NODE_MEMORY, [memory])
         capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [disk])
 
-    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """The first lab starts alone: it builds the image and decides the family for all."""
         record, on_event = self.store.load(), current().on_event
         rest = [one for one in record.enrolled if one.id in pending]
@@ -70,7 +70,7 @@ class ThisHost(Place):
 
         def start(student: Student) -> None:
             now = self.store.load()
-            spec = LabSpec.of(now)
+            spec = ClassLabSpec.of(now)
             lab = student_lab(now.lab_of(student), spec)
             try:
                 family = Start().run(lab if now.family else lab.with_context(on_event=on_event), spec)
@@ -81,7 +81,7 @@ class ThisHost(Place):
                 lambda now: now.with_student(student.id, ready=True).model_copy(update={"family": family})
             )
 
-        done: list[Outcome] = []
+        done: list[StudentOutcome] = []
         while rest and self.store.load().family is None:
             done += self.for_each(record, [rest.pop(0)], "start", start)
             if fatal:  # every other lab would fail in the same way
@@ -89,17 +89,17 @@ class ThisHost(Place):
         return done + self.for_each(record, rest, "start", start)
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
-        spec = LabSpec.of(record)
+        spec = ClassLabSpec.of(record)
         return task.run(student_lab(record.lab_of(student), spec), spec)
 
-    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
         task = Remove(keep=keep)
         return self.for_each(
             record, students, "stop" if keep else "remove", lambda one: self.run(record, one, task)
         )
 
     def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:
-        return LocalPage(record.lab_of(student), LabSpec.of(record), hosts)
+        return LocalPage(record.lab_of(student), ClassLabSpec.of(record), hosts)
 
     def workers(self) -> int:
         return len(os.sched_getaffinity(0)) // CPUS_PER_START

@@ -15,9 +15,9 @@ from labctl.base.errors import Cancelled, LabError, from_os
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.classroom.record import ClassRecord, Store, Student
-from labctl.classroom.results import LabState, Outcome, Step
+from labctl.classroom.results import LabState, Step, StudentOutcome
 from labctl.classroom.tasks import Task
-from labctl.web.protocol import Problem
+from labctl.web.protocol import ErrorMessage
 
 CPUS_PER_START = 2  # a starting lab keeps two busy; more at once would only run into timeouts
 
@@ -39,7 +39,7 @@ class Page(Protocol):
     async def close(self) -> None: ...
 
 
-class Place(ABC):
+class ClassBackend(ABC):
     """Its methods need an active context. They take the record, because it changes while a gateway runs."""
 
     def __init__(self, store: Store) -> None:
@@ -58,7 +58,7 @@ class Place(ABC):
         """Raises HostLacks if these students' labs cannot be started."""
 
     @abstractmethod
-    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """Start these students' labs, and mark the students as ready."""
 
     @abstractmethod
@@ -66,7 +66,7 @@ class Place(ABC):
         """The task's result."""
 
     @abstractmethod
-    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
         """Remove these students' labs, or power them off."""
 
     @abstractmethod
@@ -86,12 +86,12 @@ class Place(ABC):
         students: Sequence[Student],
         step: Step,
         work: Callable[[Student], object],
-        on_outcome: Callable[[Outcome], object] = lambda _: None,
-    ) -> list[Outcome]:
+        on_outcome: Callable[[StudentOutcome], object] = lambda _: None,
+    ) -> list[StudentOutcome]:
         """Do the work for several students at a time, and report each result. A failure stops no other."""
         context = current()
 
-        def one(student: Student) -> Outcome:
+        def one(student: Student) -> StudentOutcome:
             error = _attempt(work, student)
             state = error.message if error else Text("done")
             context.say(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
@@ -102,10 +102,12 @@ class Place(ABC):
             return list(pool.map(one, students))
 
 
-def outcome(record: ClassRecord, student: Student, step: Step, error: LabError | None = None) -> Outcome:
+def outcome(
+    record: ClassRecord, student: Student, step: Step, error: LabError | None = None
+) -> StudentOutcome:
     person = student.model_dump(include={"id", "name", "number"})
-    return Outcome(
-        **person, lab=record.lab_of(student), step=step, error=Problem.of(error) if error else None
+    return StudentOutcome(
+        **person, lab=record.lab_of(student), step=step, error=ErrorMessage.of(error) if error else None
     )
 
 

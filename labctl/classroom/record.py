@@ -17,7 +17,7 @@ from labctl.base.errors import BadFile, UsageError, unknown
 from labctl.base.language import Code
 from labctl.base.paths import class_flag, state_root
 from labctl.base.text import Text
-from labctl.classroom.roster import MAX_STUDENTS, Entry, plain_number
+from labctl.classroom.roster import MAX_STUDENTS, RosterEntry, plain_number
 from labctl.classroom.spreadsheet import clean
 
 DEFAULT_PORT: Final = 8700
@@ -104,7 +104,7 @@ class Copy(Model):
     time: float
 
 
-class Instance(Model):
+class StudentInstance(Model):
     """A student's instance. number: ends its name.
 
     as_of: the time of the state from which it was made, 0 for the image; None once its lab has started.
@@ -123,7 +123,7 @@ class Student(Model):
     number: str = ""
     token: str = Field(default_factory=new_token)
     ready: bool = False
-    instance: Instance | None = None
+    instance: StudentInstance | None = None
 
 
 class ClassRecord(Model):
@@ -183,7 +183,7 @@ class ClassRecord(Model):
     def with_student(self, student_id: str, **values: object) -> ClassRecord:
         return self.with_students([student_id], lambda: values)
 
-    def with_roster(self, entries: Sequence[Entry]) -> tuple[ClassRecord, list[Student]]:
+    def with_roster(self, entries: Sequence[RosterEntry]) -> tuple[ClassRecord, list[Student]]:
         """The class with everyone on the roster enrolled, and the enrolled students who are not on it.
 
         Students are recognized by their number, else by their name; namesakes by their order.

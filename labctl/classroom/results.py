@@ -8,7 +8,7 @@ from pydantic import Field
 
 from labctl.api.course.results import Record
 from labctl.api.result import Result
-from labctl.web.protocol import Problem
+from labctl.web.protocol import ErrorMessage
 
 LabState = Literal["running", "starting", "stopped", "absent", "lost", "unknown"]
 Step = Literal["none", "start", "recover", "copy", "exercise", "fault", "heal", "reset", "remove", "stop"]
@@ -20,12 +20,12 @@ class Person(Result):
     number: str = Field(description="The student number or e-mail address from the roster; may be empty.")
 
 
-class Outcome(Person):
+class StudentOutcome(Person):
     """What was done with one student's lab, or would be done with --dry-run."""
 
     lab: str
     step: Step
-    error: Problem | None = None
+    error: ErrorMessage | None = None
     copied: float | None = Field(
         default=None,
         description="For `recover`: when the copy was made, in seconds since the epoch; null without one.",
@@ -35,27 +35,27 @@ class Outcome(Person):
 class Outcomes(Result):
     name: str = Field(description="Of the class.")
     dry_run: bool
-    students: list[Outcome]
+    students: list[StudentOutcome]
 
     @property
-    def failed(self) -> list[Outcome]:
+    def failed(self) -> list[StudentOutcome]:
         return [one for one in self.students if one.error]
 
 
-class Link(Person):
+class StudentLink(Person):
     url: str
 
 
-class Links(Result):
+class StudentLinks(Result):
     """Each URL contains a secret."""
 
     name: str = Field(description="Of the class.")
     teacher: str
-    students: list[Link]
+    students: list[StudentLink]
 
 
 class ClassStarted(Outcomes):
-    links: Links | None = Field(description="Null with --dry-run.")
+    links: StudentLinks | None = Field(description="Null with --dry-run.")
 
 
 class FailingCheck(Result):
@@ -85,7 +85,7 @@ class ClassStatus(Result):
     time: float = Field(description="Seconds since the epoch.")
     gateway: str | None = Field(description="Its address; null if it is not running.")
     students: list[StudentStatus]
-    problem: Problem | None = Field(description="Why the labs' states are unknown.")
+    problem: ErrorMessage | None = Field(description="Why the labs' states are unknown.")
 
 
 class Grades(Person):

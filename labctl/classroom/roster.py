@@ -38,7 +38,7 @@ DECORATION = re.compile(r"[-=_~`*. ]+")  # a rule, a placeholder, or the fence o
 
 
 @dataclass(frozen=True)
-class Entry:
+class RosterEntry:
     """A student of a roster. number: their student number or e-mail address; may be empty."""
 
     name: str
@@ -52,7 +52,7 @@ class _Columns:
     number: int | None
 
 
-def read(path: Path) -> list[Entry]:
+def read(path: Path) -> list[RosterEntry]:
     """The students in the order of their rows. Raises BadFile."""
     headed = next(filter(None, map(_find_headings, readings(path))), None)
     if headed is None:
@@ -68,11 +68,11 @@ def read(path: Path) -> list[Entry]:
             fix=Text("keep only the students of this class"),
             code="roster.size",
         )
-    entries: list[Entry] = []
+    entries: list[RosterEntry] = []
     rows_by_number: dict[str, int] = {}
     for row_number, row in enumerate(table[top + 1 :], top + 2):
         entry = _entry(row, columns)
-        if row == table[top] or entry == Entry(""):  # headings repeat on each printed page
+        if row == table[top] or entry == RosterEntry(""):  # headings repeat on each printed page
             continue
         if not entry.number and DECORATION.fullmatch(entry.name):
             continue
@@ -144,11 +144,11 @@ def _heading(cell: str) -> str:
     return re.sub(r"\(.*\)|[ _.*:-]", "", cell).casefold()
 
 
-def _entry(row: Sequence[str], columns: _Columns) -> Entry:
+def _entry(row: Sequence[str], columns: _Columns) -> RosterEntry:
     def cell(index: int | None) -> str:
         return row[index] if index is not None and index < len(row) else ""
 
-    return Entry(
+    return RosterEntry(
         columns.between.join(filter(None, map(cell, columns.names))), plain_number(cell(columns.number))
     )
 

@@ -13,7 +13,7 @@ from labctl.classroom import process
 from labctl.classroom.gateway import create_gateway
 from labctl.classroom.lifecycle import links_of
 from labctl.classroom.record import Store
-from labctl.classroom.results import Links
+from labctl.classroom.results import StudentLinks
 from labctl.web.server import libraries, uvicorn_config
 
 
@@ -21,7 +21,7 @@ def serve(
     context: Context,
     name: str,
     changes: Mapping[str, object],
-    on_ready: Callable[[Links], object],
+    on_ready: Callable[[StudentLinks], object],
     *,
     dry_run: bool = False,
 ) -> None:

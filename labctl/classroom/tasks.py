@@ -21,7 +21,7 @@ INITIAL_SNAPSHOT = "fresh"
 DETAILED = frozenset({"daemon", "disk", "amount"})  # options of faults for which the page has no field
 
 
-class LabSpec(Model):
+class ClassLabSpec(Model):
     """What the labs of a class have in common."""
 
     settings: LabSettings
@@ -29,11 +29,11 @@ class LabSpec(Model):
     language: Code
 
     @classmethod
-    def of(cls, record: ClassRecord) -> LabSpec:
+    def of(cls, record: ClassRecord) -> ClassLabSpec:
         spec = cls(settings=record.lab, courses=record.courses, language=record.language)
         return spec.with_family(record.family)
 
-    def with_family(self, family: str | None) -> LabSpec:
+    def with_family(self, family: str | None) -> ClassLabSpec:
         """With the family of the class's first lab, unless the settings name one."""
         if (self.settings.family or "auto").lower() != "auto":
             return self
@@ -49,21 +49,21 @@ class Start(Model):
 
     task: Literal["start"] = "start"
 
-    def run(self, lab: Lab, spec: LabSpec) -> JsonValue:
+    def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         spec.set_defaults(lab)
         family = up(lab, lock_timeout=LOCK_SECONDS).summary.family
         spec.with_family(family).set_defaults(lab)
         return family
 
 
-class StartExercise(Model):
+class StartExerciseTask(Model):
     """A student who is working on it continues, unless `restart` is set."""
 
     task: Literal["exercise"] = "exercise"
     name: str
     restart: bool = False
 
-    def run(self, lab: Lab, spec: LabSpec) -> None:
+    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
         lab.course(spec.courses).start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
 
 
@@ -73,7 +73,7 @@ class Reset(Model):
     task: Literal["reset"] = "reset"
     recreate: bool = False
 
-    def run(self, lab: Lab, spec: LabSpec) -> None:
+    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
         exercise = attempt_state(lab).active
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
@@ -81,7 +81,7 @@ class Reset(Model):
         elif not exercise:
             lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
         if exercise:
-            StartExercise(name=exercise, restart=True).run(lab, spec)
+            StartExerciseTask(name=exercise, restart=True).run(lab, spec)
 
 
 class Inject(Model):
@@ -92,7 +92,7 @@ class Inject(Model):
     nodes: tuple[str, ...] = ()
     options: dict[str, Any] = Field(default_factory=dict)
 
-    def run(self, lab: Lab, _: LabSpec) -> None:
+    def run(self, lab: Lab, _: ClassLabSpec) -> None:
         given = {name: value for name, value in self.options.items() if value}
         _working_lab(lab).inject_fault(self.kind, *self.nodes, **given)
 
@@ -100,7 +100,7 @@ class Inject(Model):
 class Heal(Model):
     task: Literal["heal"] = "heal"
 
-    def run(self, lab: Lab, _: LabSpec) -> None:
+    def run(self, lab: Lab, _: ClassLabSpec) -> None:
         _working_lab(lab).heal_faults()
 
 
@@ -110,7 +110,7 @@ class ListFaults(Model):
     task: Literal["list_faults"] = "list_faults"
     language: Code
 
-    def run(self, lab: Lab, _: LabSpec) -> JsonValue:
+    def run(self, lab: Lab, _: ClassLabSpec) -> JsonValue:
         kinds = [one for one in lab.list_faults().kinds if not one.lacks and DETAILED.isdisjoint(one.options)]
         found: JsonValue = json.loads(
             encoded({"faults": kinds, "nodes": [node.name for node in lab.nodes]}, self.language)
@@ -124,7 +124,7 @@ class Remove(Model):
     task: Literal["remove"] = "remove"
     keep: bool = False
 
-    def run(self, lab: Lab, _: LabSpec) -> None:
+    def run(self, lab: Lab, _: ClassLabSpec) -> None:
         for name in states(lab.context):
             if name == lab.name or name.startswith(f"{lab.name}-"):
                 Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
@@ -133,7 +133,7 @@ class Remove(Model):
 
 
 Task = Annotated[
-    Start | StartExercise | Reset | Inject | Heal | ListFaults | Remove, Field(discriminator="task")
+    Start | StartExerciseTask | Reset | Inject | Heal | ListFaults | Remove, Field(discriminator="task")
 ]
 
 

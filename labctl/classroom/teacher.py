@@ -19,13 +19,13 @@ from labctl.base.errors import Busy, LabError
 from labctl.base.language import Code
 from labctl.base.text import Text
 from labctl.classroom import grades, labs, lifecycle, tasks
-from labctl.classroom.place import Place
+from labctl.classroom.place import ClassBackend
 from labctl.classroom.record import Store
-from labctl.classroom.results import Outcome, Step
+from labctl.classroom.results import Step, StudentOutcome
 from labctl.web.actions import InjectFault, Word
 from labctl.web.calls import call
 from labctl.web.guard import json_response, language_of
-from labctl.web.protocol import Incoming, Problem, parsed
+from labctl.web.protocol import ErrorMessage, Incoming, parsed
 from labctl.web.routes import body_of
 
 log = logging.getLogger(__name__)
@@ -39,15 +39,15 @@ class ClassAction(Incoming):
     students: tuple[Word, ...] = ()
 
 
-class StartExercise(ClassAction):
+class ClassStartAction(ClassAction):
     step: Literal["exercise"]
     name: Word
 
     def task(self) -> labs.Action:
-        return tasks.StartExercise(name=self.name)
+        return tasks.StartExerciseTask(name=self.name)
 
 
-class Fault(ClassAction):
+class ClassFaultAction(ClassAction):
     step: Literal["fault"]
     fault: InjectFault
 
@@ -63,7 +63,7 @@ class HealOrReset(ClassAction):
         return tasks.Heal() if self.step == "heal" else tasks.Reset()
 
 
-Action = StartExercise | Fault | HealOrReset
+Action = ClassStartAction | ClassFaultAction | HealOrReset
 ACTION: TypeAdapter[Action] = TypeAdapter(Annotated[Action, Field(discriminator="step")])
 
 
@@ -72,14 +72,14 @@ class Job(Result):
 
     step: Step
     waiting: list[str]
-    outcomes: list[Outcome] = Field(default_factory=list)
-    error: Problem | None = None
+    outcomes: list[StudentOutcome] = Field(default_factory=list)
+    error: ErrorMessage | None = None
 
 
 class Teacher:
     """Runs one action at a time, which does not depend on the tab that started it."""
 
-    def __init__(self, store: Store, place: Place, context: Context) -> None:
+    def __init__(self, store: Store, place: ClassBackend, context: Context) -> None:
         self._store, self._place, self._context = store, place, context
         self._labs: grades.Survey = ({}, None)
         self._survey: asyncio.Task[None] | None = None
@@ -149,7 +149,7 @@ class Teacher:
         self._job = Job(step=action.step, waiting=[one.id for one in students])
         loop = asyncio.get_running_loop()
 
-        def note(outcome: Outcome) -> None:
+        def note(outcome: StudentOutcome) -> None:
             loop.call_soon_threadsafe(self._note, outcome)
 
         def work() -> None:
@@ -159,12 +159,12 @@ class Teacher:
             try:
                 await call(work)
             except LabError as error:
-                self._job = Job(step=action.step, waiting=[], error=Problem.of(error))
+                self._job = Job(step=action.step, waiting=[], error=ErrorMessage.of(error))
 
         self._task = asyncio.create_task(run())
         return json_response(self._job, language_of(request), 202)
 
-    def _note(self, outcome: Outcome) -> None:
+    def _note(self, outcome: StudentOutcome) -> None:
         if job := self._job:
             waiting = [one for one in job.waiting if one != outcome.id]
             self._job = job.model_copy(update={"waiting": waiting, "outcomes": [*job.outcomes, outcome]})

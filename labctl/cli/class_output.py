@@ -12,7 +12,14 @@ from labctl.base.text import Text
 from labctl.cli import console
 
 if TYPE_CHECKING:
-    from labctl.classroom.results import ClassGrades, ClassStatus, Links, Outcomes, Person, StudentStatus
+    from labctl.classroom.results import (
+        ClassGrades,
+        ClassStatus,
+        Outcomes,
+        Person,
+        StudentLinks,
+        StudentStatus,
+    )
 
 STEPS = {
     "none": Text("no change"),
@@ -77,7 +84,7 @@ def failures(result: Outcomes) -> int:
     return FAILED if result.failed else OK
 
 
-def links(result: Links, *, with_teacher: bool = True) -> None:
+def links(result: StudentLinks, *, with_teacher: bool = True) -> None:
     """Not a table, which would break a link across lines."""
     for one in result.students:
         console.line(f"{one.id}\t{_who(one)}\t{one.url}")

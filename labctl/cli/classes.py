@@ -24,7 +24,7 @@ from labctl.cli.options import JsonOption, cli_context, showing_progress
 
 if TYPE_CHECKING:
     from labctl.classroom.labs import Action
-    from labctl.classroom.results import Links
+    from labctl.classroom.results import StudentLinks
 
 CLASS = typer.Option("--class", metavar="NAME", envvar="LABCTL_CLASS", help="Name of the class.")
 ClassOption = Annotated[str, CLASS]
@@ -173,9 +173,9 @@ def exercise(
     as_json: JsonOption = False,
 ) -> int:
     """Start an exercise in every lab. Students who are already working on it continue."""
-    from labctl.classroom.tasks import StartExercise
+    from labctl.classroom.tasks import StartExerciseTask
 
-    return _act(name, students, StartExercise(name=target), dry_run=dry_run, as_json=as_json)
+    return _act(name, students, StartExerciseTask(name=target), dry_run=dry_run, as_json=as_json)
 
 
 def inject(
@@ -292,7 +292,7 @@ def serve(
             console.document(grades.status(context, name).document())
         return OK
 
-    def ready(result: Links) -> None:
+    def ready(result: StudentLinks) -> None:
         url = result.teacher.partition("/teacher/")[0]
         if as_json:  # one line, because a script reads it while the gateway keeps running
             console.line(json.dumps(result.document()))

@@ -188,7 +188,7 @@ def warning(text: str) -> None:
 
 
 def show_event(event: events.Event) -> None:
-    """Print a note or a warning. Progress is shown only by Steps."""
+    """Print a note or a warning. Progress is shown only by ProgressDisplay."""
     if isinstance(event, events.Note):
         note(event.message)
     elif isinstance(event, events.Warned):
@@ -279,7 +279,7 @@ def _check(result: Any, where: str, words: str) -> None:
     _out().print(_styled((f"{mark} ", style), (f"{result.id:24}", "bold"), (f" {column} {words}", "")))
 
 
-class Steps:
+class ProgressDisplay:
     """Progress of a long action: the stage, its latest message and the elapsed time."""
 
     def __init__(self, what: str, *, quiet: bool = False) -> None:
@@ -290,7 +290,7 @@ class Steps:
         self._last = ("", 0.0)  # the last printed line, and when
         self._status = _err().status(translate(what)) if _err().is_terminal and not quiet else None
 
-    def __enter__(self) -> Steps:
+    def __enter__(self) -> ProgressDisplay:
         if self._status:
             self._status.start()
         return self

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 NOT_FOUND = 127  # sh(1)
 
 
-class Line(NamedTuple):
+class GuideLine(NamedTuple):
     """indent: of the continuation lines, if the terminal is too narrow for prose."""
 
     text: str
@@ -43,7 +43,7 @@ def show(page: str, *, pager: bool) -> None:
         console.line(text.rstrip("\n"))
 
 
-def render(line: Line, width: int) -> str:
+def render(line: GuideLine, width: int) -> str:
     if line.kind == "verbatim":
         return fold_script(line.text, width)
     folded = fold(line.text, width, line.indent)
@@ -65,7 +65,7 @@ def _page(text: str) -> bool:
         return run.attach(["sh", "-c", f'{pager} <"$0"', file.name], env=settings) != NOT_FOUND
 
 
-def lines(page: str) -> Iterator[Line]:
+def lines(page: str) -> Iterator[GuideLine]:
     """The page with one line for each heading, paragraph, list item and table cell."""
     from markdown_it import MarkdownIt
     from markdown_it.tree import SyntaxTreeNode
@@ -74,25 +74,27 @@ def lines(page: str) -> Iterator[Line]:
     previous = "heading"
     for block in SyntaxTreeNode(tokens).children:
         if previous != "heading":
-            yield Line("")
+            yield GuideLine("")
         yield from _block(block, "")
         previous = block.type
 
 
-def _block(node: SyntaxTreeNode, prefix: str) -> Iterator[Line]:
+def _block(node: SyntaxTreeNode, prefix: str) -> Iterator[GuideLine]:
     """prefix: the indentation of the block, ending in the marker if it begins a list item."""
     indent = " " * len(prefix)
     if node.type == "heading":
-        yield Line(_inline(node), "heading")
+        yield GuideLine(_inline(node), "heading")
     elif node.type == "paragraph":
-        yield Line(prefix + _inline(node), indent=len(prefix))
+        yield GuideLine(prefix + _inline(node), indent=len(prefix))
     elif node.type in ("code_block", "fence"):
-        yield from (Line(f"{indent}    {line}".rstrip(), "verbatim") for line in node.content.splitlines())
+        yield from (
+            GuideLine(f"{indent}    {line}".rstrip(), "verbatim") for line in node.content.splitlines()
+        )
     elif node.type == "tr":
         first, *others = map(_inline, node.children)
         if first or any(others):
-            yield Line(prefix + first, indent=len(prefix) + 2)
-            yield from (Line(f"{indent}  → {cell}", indent=len(prefix) + 4) for cell in others)
+            yield GuideLine(prefix + first, indent=len(prefix) + 2)
+            yield from (GuideLine(f"{indent}  → {cell}", indent=len(prefix) + 4) for cell in others)
     else:
         if node.type == "list_item":
             prefix += f"{node.info}{node.markup} "

@@ -90,7 +90,7 @@ def cli_context() -> Context:
 @contextmanager
 def showing_progress(title: str, *, quiet: bool = False) -> Iterator[Context]:
     """A context whose progress is shown, too, until the block ends."""
-    with console.Steps(title, quiet=quiet) as steps:
+    with console.ProgressDisplay(title, quiet=quiet) as steps:
         yield replace(cli_context(), on_event=steps.show_event)
 
 

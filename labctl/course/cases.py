@@ -15,7 +15,7 @@ from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake
 from labctl.base.yamlfile.read import read_tree
-from labctl.base.yamlfile.tree import Entry, Item
+from labctl.base.yamlfile.tree import Item, MappingEntry
 from labctl.course.exercise import Case, Exercise
 from labctl.course.progress import CourseProgress
 
@@ -38,7 +38,7 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
     files = sorted(one for one in there if one.suffix.lower() in YAML and not one.name.startswith((".", "_")))
     if not files or not isinstance(root.value, Mapping):
         return root, []
-    cases: dict[str, Entry] = {}
+    cases: dict[str, MappingEntry] = {}
     wrong: list[Mistake] = []
     if (given := root.value.get(KEY)) and isinstance(given.item.value, Mapping):
         cases |= given.item.value
@@ -46,8 +46,8 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
         case, mistakes = read_tree(file, most=most)
         wrong += mistakes
         if case is not None:
-            cases[file.stem] = Entry(case.where, case)
-    whole = Entry(root.where, Item(root.where, cases))
+            cases[file.stem] = MappingEntry(case.where, case)
+    whole = MappingEntry(root.where, Item(root.where, cases))
     return replace(root, value={**root.value, KEY: whole}), wrong
 
 

@@ -26,7 +26,7 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     """The contents that the built-in exercises offered on this family rely on.
 
     machines: include the exercises that need virtual machines.
-    Pass the result through labctl.labfile.image_contents.promised(), which drops the paths that an exercise creates.
+    Pass the result through image_contents.promised(), which drops the paths that an exercise creates.
     """
     offered = [
         each

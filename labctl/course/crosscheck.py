@@ -24,7 +24,7 @@ from labctl.course.check_types import (
     Proof,
     UnitCheck,
 )
-from labctl.course.exercise import ALL, HOST, Exercise, Step
+from labctl.course.exercise import ALL, HOST, Exercise, ExerciseStep
 from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
@@ -180,7 +180,7 @@ def _steps(exercise: Exercise) -> Iterator[Problem]:
             yield (*where, "unless"), "host", Text("cannot be combined with a step on the host")
 
 
-def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, Step]]:
+def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
     for key in ("prepare", "solution", "cleanup"):
         for number, step in enumerate(getattr(exercise, key)):
             yield (key, number), step

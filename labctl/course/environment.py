@@ -11,8 +11,8 @@ from typing import Protocol
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
 from labctl.course.variables import fill
-from labctl.labfile.model import Lab
-from labctl.nodes.engine.base import Engine, Node
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import Engine, NodeAccess
 
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 
@@ -55,7 +55,7 @@ class LabControl(Protocol):
 class ExerciseEnv:
     """variables: see labctl.course.variables.  units: the family's systemd units by logical name."""
 
-    lab: Lab
+    lab: LabSpec
     host: LabControl
     variables: Mapping[str, str]
     units: Mapping[str, str]
@@ -75,7 +75,7 @@ class ExerciseEnv:
             self._engine.close()
             self._engine = None
 
-    def node(self, name: str) -> Node:
+    def node(self, name: str) -> NodeAccess:
         return self.engine.node(name)
 
     def fill(self, text: str, *, shell: bool = True) -> str:

@@ -25,7 +25,7 @@ Manual = Annotated[
 ]
 
 
-class Step(Frozen):
+class ExerciseStep(Frozen):
     """A shell command for some nodes, or a `labctl snapshot` command for the host.
 
     unless: the step is skipped if this command succeeds.
@@ -39,7 +39,7 @@ class Step(Frozen):
     timeout: Seconds = 120
 
 
-class ExplainedStep(Step):
+class ExplainedStep(ExerciseStep):
     """A step of the reference solution, with its explanation.
 
     graded: false if the exercise can be passed without it.
@@ -60,7 +60,7 @@ class NearMiss(Frozen):
 
     why: Bilingual
     after: Literal["start", "solution"] = "start"
-    steps: Annotated[tuple[Step, ...], Field(min_length=1)]
+    steps: Annotated[tuple[ExerciseStep, ...], Field(min_length=1)]
     fails: CheckId
     says: NonEmpty
 
@@ -73,11 +73,11 @@ class AlsoRight(Frozen):
 
     why: Bilingual
     after: Literal["start", "solution"] = "start"
-    steps: Annotated[tuple[Step, ...], Field(min_length=1)]
+    steps: Annotated[tuple[ExerciseStep, ...], Field(min_length=1)]
     proofs: bool = False
 
 
-class Note(Frozen):
+class ExerciseNote(Frozen):
     """A difference between the lab, in this mode, and real machines."""
 
     mode: Literal["container", "vm", "any"] = "any"
@@ -95,9 +95,9 @@ class LessonTexts(Frozen):
 class Case(Frozen):
     """The additions of one variant of an exercise, such as one fault to find."""
 
-    notes: tuple[Note, ...] = ()
+    notes: tuple[ExerciseNote, ...] = ()
     hints: tuple[Bilingual, ...] = ()
-    prepare: tuple[Step, ...] = ()
+    prepare: tuple[ExerciseStep, ...] = ()
     solution: tuple[ExplainedStep, ...] = ()
     at_start: tuple[CheckId, ...] = ()
     also_right: tuple[AlsoRight, ...] = ()
@@ -118,19 +118,19 @@ class Exercise(Frozen):
     aim: Bilingual
     tasks: Annotated[tuple[Bilingual, ...], Field(min_length=1)]
     hints: Annotated[tuple[Bilingual, ...], Field(min_length=1)]
-    notes: tuple[Note, ...] = ()
+    notes: tuple[ExerciseNote, ...] = ()
     needs: tuple[Need, ...] = ()
     nodes: Nodes
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start
-    prepare: tuple[Step, ...] = ()
+    prepare: tuple[ExerciseStep, ...] = ()
     keep: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]
     checks: Annotated[tuple[Check, ...], Field(min_length=1)]
     at_start: Annotated[tuple[CheckId, ...], Field(min_length=1)]
     also_right: tuple[AlsoRight, ...] = ()
     near_miss: Annotated[tuple[NearMiss, ...], Field(min_length=1)]
-    cleanup: tuple[Step, ...] = ()
+    cleanup: tuple[ExerciseStep, ...] = ()
     debrief: LessonTexts | None = None
     slide: NonEmpty
     links: Annotated[tuple[Manual, ...], Field(min_length=1)]

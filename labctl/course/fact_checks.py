@@ -23,8 +23,8 @@ from labctl.course.check_types import (
 from labctl.diagnose.checks.cluster import best, trouble, views
 from labctl.diagnose.checks.network import address_problems
 from labctl.diagnose.checks.nodes import ENABLED, name_problems
-from labctl.diagnose.checks.result import CheckResult, Status
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
@@ -39,7 +39,7 @@ class ExerciseFacts:
     late: nodes that answered the probe, but not a check's command in time.
     """
 
-    lab: Lab
+    lab: LabSpec
     nodes: tuple[str, ...]
     facts: Facts
     units: Mapping[str, str]
@@ -61,7 +61,7 @@ def result(observed: ExerciseFacts, check: BaseCheck, node: str | None, problems
     """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
     point = check.point.text
     if not problems:
-        return PointResult(check.id, node, Status.PASSED, point, expected=point, task=check.task)
+        return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
     look = check.look.replace("{node}", node or observed.targets(check)[0])
     hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look)
     shown = problems[:MAX_PROBLEMS]
@@ -73,12 +73,14 @@ def result(observed: ExerciseFacts, check: BaseCheck, node: str | None, problems
         found=Joined("; ", shown, end="."),
     )
     return PointResult(
-        check.id, node, Status.FAILED, message, hint, expected=point, found=tuple(shown), task=check.task
+        check.id, node, CheckStatus.FAILED, message, hint, expected=point, found=tuple(shown), task=check.task
     )
 
 
 def skipped(check: BaseCheck, reason: str) -> PointResult:
-    return PointResult(check.id, None, Status.SKIPPED, reason, expected=check.point.text, task=check.task)
+    return PointResult(
+        check.id, None, CheckStatus.SKIPPED, reason, expected=check.point.text, task=check.task
+    )
 
 
 def silent(observed: ExerciseFacts, node: str) -> str:

@@ -20,7 +20,7 @@ from labctl.course.observe import observe, pause
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered, too_slow, unsettled
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 
 STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
 
@@ -86,7 +86,7 @@ def _filled(env: ExerciseEnv, one: PointResult) -> PointResult:
 
 
 def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
-    bad = {one.id for one in results if one.status is not Status.PASSED}
+    bad = {one.id for one in results if one.status is not CheckStatus.PASSED}
     return [name for name in dict.fromkeys(names) if name in bad]
 
 

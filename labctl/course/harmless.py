@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import ALL, Exercise, Step
+from labctl.course.exercise import ALL, Exercise, ExerciseStep
 from labctl.course.steps import run_steps
 
 # The files are written in place, because /etc/hosts may be a mount point.
@@ -35,4 +35,6 @@ def run_harmless_commands(env: ExerciseEnv, exercise: Exercise) -> None:
     # pcs is expensive, and the sync can only affect a check that reads the file.
     sync = any("corosync.conf" in (getattr(check, "run", None) or "") for check in exercise.checks)
     tidy = f"sync={'yes' if sync else ''}\n{TIDY}"
-    run_steps(env, exercise, [Step(on=(ALL,), run=REFORMAT), Step(on=(ALL,), run=tidy, timeout=300)])
+    run_steps(
+        env, exercise, [ExerciseStep(on=(ALL,), run=REFORMAT), ExerciseStep(on=(ALL,), run=tidy, timeout=300)]
+    )

@@ -12,7 +12,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.course.environment import ExerciseEnv
 from labctl.course.resource_names import resource_of
 from labctl.diagnose.checks.resource_state import short
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
 from labctl.pacemaker.scheduler.simulation import live_cib, simulate
@@ -72,7 +72,7 @@ def move_through_nodes(
         _return(env, node, left)
 
 
-def _leave(env: ExerciseEnv, node: Node, resource: str, at: str) -> None:
+def _leave(env: ExerciseEnv, node: NodeAccess, resource: str, at: str) -> None:
     words = {"node": shlex.quote(at), "resource": shlex.quote(resource)}
     script = LEAVE
     for name, word in words.items():
@@ -84,7 +84,7 @@ def _leave(env: ExerciseEnv, node: Node, resource: str, at: str) -> None:
         raise ActionFailed(done.stderr.strip())
 
 
-def _return(env: ExerciseEnv, node: Node, left: list[str]) -> None:
+def _return(env: ExerciseEnv, node: NodeAccess, left: list[str]) -> None:
     """Take the nodes out of standby."""
     with contextlib.suppress(LabError):
         for name in left:
@@ -98,19 +98,19 @@ def _move_timeout(env: ExerciseEnv) -> float:
     return 2 * float(env.variables.get("pace.operation", 60))
 
 
-def _wanted(node: Node, resource: str) -> bool:
+def _wanted(node: NodeAccess, resource: str) -> bool:
     """Whether the resource would run on some node if it had never failed."""
     cib = live_cib(node)
     forget(cib, FAILURES)
     return bool(simulate(node, cib).where.get(resource))
 
 
-def _located(node: Node, resource: str) -> str:
+def _located(node: NodeAccess, resource: str) -> str:
     argv = ["crm_resource", "--resource", resource, "--locate", "--quiet"]
     return node.run(argv, timeout=SECONDS).stdout.strip()
 
 
-def _failures(node: Node) -> Iterator[str]:
+def _failures(node: NodeAccess) -> Iterator[str]:
     """The failed actions that the cluster has recorded."""
     view = parse_crm_mon(node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
     for failure in view.failures if view else ():

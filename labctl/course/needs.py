@@ -16,7 +16,7 @@ from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.course.exercise import Exercise
 from labctl.labfile.family import auto_families, families, load_family
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 # These need a node with its own kernel.
 NEED_VM = frozenset({"lvm", "nfs", "pr", "dlm", "drbd", "vm"})
@@ -32,11 +32,11 @@ NEED_SCENARIO = {
 MACHINES = {"mode": "vm", "storage": "auto"}
 MAX_PREFIX = 19  # leaves room for "-nodes-16-99" in a lab name of 31 characters
 # The labs of this host by name; None for one that cannot be used.
-Labs = Mapping[str, Lab | None]
+Labs = Mapping[str, LabSpec | None]
 NO_LABS: Labs = MappingProxyType({})
 
 
-def unmet(exercise: Exercise, lab: Lab) -> str:
+def unmet(exercise: Exercise, lab: LabSpec) -> str:
     """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
     lacks: list[str] = []
     if (needs := sorted(NEED_VM.intersection(exercise.needs))) and lab.has_containers:
@@ -77,7 +77,7 @@ class OtherLab:
         return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}"
 
 
-def other_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS, name: str = "") -> OtherLab:
+def other_lab(exercise: Exercise, lab: LabSpec, existing: Labs = NO_LABS, name: str = "") -> OtherLab:
     """The lab for an exercise that this one cannot run. name: instead of the suggested one.
 
     Capabilities are fixed when a lab is created, and this lab holds the learner's work. An existing lab with
@@ -96,12 +96,12 @@ def other_lab(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS, name: str 
     return OtherLab(name, {} if name in taken else options)
 
 
-def options_for(exercise: Exercise, lab: Lab) -> dict[str, str | int]:
+def options_for(exercise: Exercise, lab: LabSpec) -> dict[str, str | int]:
     """The options of `up`, except --family, that a lab like this one needs to run the exercise."""
     return _options(exercise, lab)[1]
 
 
-def require(exercise: Exercise, lab: Lab, existing: Labs = NO_LABS) -> None:
+def require(exercise: Exercise, lab: LabSpec, existing: Labs = NO_LABS) -> None:
     """Raises UsageError, naming the command, if the lab lacks something for this exercise."""
     if what := unmet(exercise, lab):
         raise UsageError(
@@ -127,7 +127,7 @@ def _name_next_to(lab: str, kind: str) -> str:
     return f"{lab}-{kind}"
 
 
-def _options(exercise: Exercise, lab: Lab) -> tuple[str, dict[str, str | int]]:
+def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int]]:
     """A word for a lab that fits, and the options of `up` that it needs; "" and none if this one fits."""
     names = []
     options: dict[str, str | int] = {}
@@ -148,13 +148,13 @@ def _options(exercise: Exercise, lab: Lab) -> tuple[str, dict[str, str | int]]:
     return next(iter(names), ""), options
 
 
-def _family_for(exercise: Exercise, lab: Lab) -> str:
+def _family_for(exercise: Exercise, lab: LabSpec) -> str:
     """The lab's own family comes first: its image exists, and works on this host."""
     candidates = [name for name in (lab.family, *auto_families(), *families()) if name != "auto"]
     return next((name for name in candidates if not absent_from(name, exercise)), lab.family)
 
 
-def _lacks_disks(exercise: Exercise, lab: Lab) -> bool:
+def _lacks_disks(exercise: Exercise, lab: LabSpec) -> bool:
     return "block" in exercise.needs and lab.storage.driver == "none"
 
 
@@ -162,12 +162,12 @@ def _scenario(exercise: Exercise) -> str:
     return next((need for need in exercise.needs if need in NEED_SCENARIO), "")
 
 
-def _missing_nodes(exercise: Exercise, lab: Lab) -> list[str]:
+def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
     present = {node.name for node in lab.nodes}
     return [name for name in exercise.nodes if name not in present]
 
 
-def _has(lab: Lab, scenario: str) -> bool:
+def _has(lab: LabSpec, scenario: str) -> bool:
     """Whether a lab has the machines and clusters that a scenario is for."""
     roles = {node.role for node in lab.others}
     return {

@@ -9,7 +9,7 @@ from labctl.course.catalog import PATH, Catalog
 from labctl.course.exercise import Exercise
 from labctl.course.needs import unmet
 from labctl.course.progress import CourseProgress
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 
 @dataclass(frozen=True)
@@ -23,7 +23,7 @@ class NextExercise:
     skipped: tuple[Exercise, ...] = ()
 
 
-def of_day(day: Iterable[Exercise], known: CourseProgress, lab: Lab) -> NextExercise:
+def of_day(day: Iterable[Exercise], known: CourseProgress, lab: LabSpec) -> NextExercise:
     """The day's active exercise, or else its first unpassed one that the lab can run."""
     left = [each for each in day if not known.of(each.id).passed]
     for each in left:
@@ -37,7 +37,7 @@ def of_day(day: Iterable[Exercise], known: CourseProgress, lab: Lab) -> NextExer
     return NextExercise(None, tuple(elsewhere))
 
 
-def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
+def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> str:
     """The first day, from this one on and wrapping around, with an exercise left that the lab can run."""
     days = course.days
     here = days.index(day)
@@ -47,7 +47,7 @@ def next_day(course: Catalog, known: CourseProgress, lab: Lab, day: str) -> str:
     return ""
 
 
-def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise) -> str:
+def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
     """The argument of `labctl exercise` to suggest next: a day or the beginners' path; "" at the end.
 
     If the learner named the exercise itself, their track is inferred from the exercises they have left out.
@@ -66,7 +66,7 @@ def following(course: Catalog, known: CourseProgress, lab: Lab, chosen: Exercise
     return day if beyond_path and _in_order(course.of_day(chosen.day), known, lab, chosen) else PATH
 
 
-def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: Lab, chosen: Exercise) -> bool:
+def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise) -> bool:
     """Whether the exercise is in this list, and all earlier ones that the lab can run are passed."""
     ids = [each.id for each in exercises]
     if chosen.id not in ids:
@@ -75,5 +75,5 @@ def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: Lab, 
     return all(known.of(each.id).passed or not _fits(each, lab) for each in before)
 
 
-def _fits(exercise: Exercise, lab: Lab) -> bool:
+def _fits(exercise: Exercise, lab: LabSpec) -> bool:
     return not unmet(exercise, lab)

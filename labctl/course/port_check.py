@@ -5,7 +5,7 @@ from __future__ import annotations
 from labctl.base.errors import LabError
 from labctl.base.text import Text, recognised
 from labctl.guest import scripts
-from labctl.nodes.engine.base import TIMEOUT_CODES, Node
+from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
 
 SECONDS = 15.0
 SLOW = Text("no answer within {seconds:.0f} s", seconds=SECONDS)
@@ -21,7 +21,13 @@ SOCKETS = (
 
 
 def try_port(
-    source: Node, target: Node, address: str, port: int, protocol: str, *, timeout_factor: float = 1.0
+    source: NodeAccess,
+    target: NodeAccess,
+    address: str,
+    port: int,
+    protocol: str,
+    *,
+    timeout_factor: float = 1.0,
 ) -> tuple[str, str]:
     """Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). Never raises.
 

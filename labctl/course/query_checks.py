@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.course import event_checks
@@ -31,7 +31,7 @@ from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
-from labctl.nodes.engine.base import TIMEOUT_CODES, Node
+from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -127,7 +127,7 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
     return []
 
 
-def cut_off(answer: Result, seconds: float, limit: float) -> bool:
+def cut_off(answer: RunResult, seconds: float, limit: float) -> bool:
     """Whether the command hit our time limit, rather than an earlier timeout(1) of its own."""
     return answer.rc in TIMEOUT_CODES and seconds >= limit
 
@@ -288,7 +288,7 @@ def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
 
 
-def _actual_values(node: Node, xpath: str) -> list[str]:
+def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
     """If the XPath ends in a comparison of an attribute: the values of the elements that match the rest."""
     last = LAST_COMPARISON.fullmatch(xpath.strip())
     if last is None or "|" in xpath or last["attribute"] in IDENTIFYING:

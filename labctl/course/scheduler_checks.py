@@ -16,7 +16,7 @@ from labctl.base.text import Joined, Text
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.constraints import named_nodes
@@ -24,7 +24,7 @@ from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
 
-def problems(observed: ExerciseFacts, check: SchedulerCheck, node: Node) -> list[str]:
+def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:
     """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
         cib = live_cib(node)
@@ -51,7 +51,7 @@ def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
                 )
 
 
-def ineffective_constraints_on(node: Node) -> list[str]:
+def ineffective_constraints_on(node: NodeAccess) -> list[str]:
     """ineffective_constraints() of the node's cluster; [] if it has none."""
     try:
         return list(ineffective_constraints(live_cib(node)))
@@ -62,7 +62,9 @@ def ineffective_constraints_on(node: Node) -> list[str]:
 class _Evaluation:
     """Evaluates one check on a copy of the CIB."""
 
-    def __init__(self, observed: ExerciseFacts, check: SchedulerCheck, node: Node, cib: ET.Element) -> None:
+    def __init__(
+        self, observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess, cib: ET.Element
+    ) -> None:
         self._scene = observed
         self._check = check
         self._node = node

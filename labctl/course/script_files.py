@@ -15,7 +15,7 @@ from typing import Final
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
 from labctl.base.yamlfile.read import read_text
-from labctl.base.yamlfile.tree import Entry, Item
+from labctl.base.yamlfile.tree import Item, MappingEntry
 
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
@@ -50,11 +50,11 @@ class _Expander:
         if _has_commands(item.value, path):
             return replace(item, value=self._commands(item.value, path))
         entries = {
-            key: Entry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
+            key: MappingEntry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
         }
         return replace(item, value=entries)
 
-    def _commands(self, original: Mapping[str, Entry], path: KeyPath) -> dict[str, Entry]:
+    def _commands(self, original: Mapping[str, MappingEntry], path: KeyPath) -> dict[str, MappingEntry]:
         entries = dict(original)
         for key in COMMAND_KEYS:
             if key in entries:
@@ -66,13 +66,13 @@ class _Expander:
                 entries["run"] = self._script(script, (*path, KEY))
         return entries
 
-    def _with_includes(self, entry: Entry, path: KeyPath) -> Entry:
+    def _with_includes(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
         if not isinstance(entry.item.value, str):
             return entry
         command = INCLUDE.sub(lambda match: self._read(match[1], entry, path), entry.item.value)
         return self._command(entry, path, command, entry.where)
 
-    def _script(self, entry: Entry, path: KeyPath) -> Entry:
+    def _script(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
         """The `run` entry that replaces `script: FILE [ARGUMENT...]`."""
         value = entry.item.value
         name, _, arguments = value.strip().partition(" ") if isinstance(value, str) else ("", "", "")
@@ -91,12 +91,12 @@ class _Expander:
         where = Where(str(Path(entry.where.file).parent / name), 0 if prefix else 1)
         return self._command(entry, path, prefix + source, where)
 
-    def _command(self, entry: Entry, path: KeyPath, command: str, where: Where) -> Entry:
+    def _command(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
         if command != entry.item.value and len(command.encode()) > MAX_BYTES:
             self._report(entry, path, Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
-        return Entry(entry.where, replace(entry.item, where=where, value=command))
+        return MappingEntry(entry.where, replace(entry.item, where=where, value=command))
 
-    def _read(self, name: str, entry: Entry, path: KeyPath) -> str:
+    def _read(self, name: str, entry: MappingEntry, path: KeyPath) -> str:
         """The content of a file, or "" after reporting an error."""
         try:
             file = (Path(entry.where.file).parent / name).resolve()
@@ -115,11 +115,11 @@ class _Expander:
             self._report(entry, path, Text("{file}: {problem}", file=name, problem=problem))
         return (source or "").replace("\r\n", "\n").rstrip()
 
-    def _report(self, entry: Entry, path: KeyPath, text: str) -> None:
+    def _report(self, entry: MappingEntry, path: KeyPath, text: str) -> None:
         self.mistakes.append(Mistake(entry.where, path, "script", text))
 
 
-def _has_commands(entries: Mapping[str, Entry], path: KeyPath) -> bool:
+def _has_commands(entries: Mapping[str, MappingEntry], path: KeyPath) -> bool:
     """Whether the mapping at this path is a step, or a check that runs a command."""
     if len(path) < 2 or not isinstance(path[-1], int):
         return False

@@ -11,7 +11,7 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise, Step
+from labctl.course.exercise import HOST, Exercise, ExerciseStep
 from labctl.pacemaker.idle import wait_until_idle
 
 UNLESS_SECONDS = 30.0
@@ -29,7 +29,7 @@ class StepResult:
 
 
 def run_steps(
-    env: ExerciseEnv, exercise: Exercise, steps: Iterable[Step], *, keep_going: bool = False
+    env: ExerciseEnv, exercise: Exercise, steps: Iterable[ExerciseStep], *, keep_going: bool = False
 ) -> None:
     """Run steps in order. Raises LabError at the first one that fails, unless keep_going is set."""
     for step in steps:
@@ -40,7 +40,7 @@ def run_steps(
                 raise
 
 
-def run_step(env: ExerciseEnv, exercise: Exercise, step: Step) -> list[StepResult]:
+def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
         return [_on_host(env, exercise, env.fill(step.run))]
@@ -70,7 +70,7 @@ def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:
     return StepResult(HOST)
 
 
-def _on_node(env: ExerciseEnv, exercise: Exercise, step: Step, name: str) -> StepResult:
+def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str) -> StepResult:
     node, command = env.node(name), env.fill(step.run)
     if (
         step.unless

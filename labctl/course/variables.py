@@ -14,13 +14,13 @@ from typing import Final
 
 from labctl.base.errors import did_you_mean
 from labctl.base.text import Text
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 VARIABLE: Final = re.compile(r"(?<!\$)\{([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\}")
 
 
 def of_lab(
-    lab: Lab, family: Mapping[str, Mapping[str, str]], machine: Mapping[str, str] = MappingProxyType({})
+    lab: LabSpec, family: Mapping[str, Mapping[str, str]], machine: Mapping[str, str] = MappingProxyType({})
 ) -> dict[str, str]:
     """All variables by name.
 

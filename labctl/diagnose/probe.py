@@ -13,8 +13,8 @@ from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
 from labctl.guest import scripts
 from labctl.guest.scripts.probe import nameserver_answers
-from labctl.labfile.model import Lab, NodeSpec
-from labctl.nodes.engine.base import TIMEOUT_CODES, Engine, Machine, State
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.nodes.engine.base import TIMEOUT_CODES, Engine, ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.pacemaker.commands import FOR_GUEST
 from labctl.pacemaker.log_events import EVENT_MARKERS
@@ -44,7 +44,7 @@ NOT_ON = {
 
 def gather(
     engine: Engine,
-    lab: Lab,
+    lab: LabSpec,
     nodes: Iterable[str] | None = None,
     *,
     timeout: float,
@@ -55,7 +55,7 @@ def gather(
     question: str = "",
     since: float = 0.0,
     resources_only: bool = False,
-    machines: Mapping[str, Machine] | None = None,
+    machines: Mapping[str, ObservedMachine] | None = None,
 ) -> dict[str, NodeFacts | ProbeFailure]:
     """Facts of the named nodes (None: all), in the lab's order. Never raises for a node's state.
 
@@ -106,7 +106,7 @@ def gather(
 
 
 def request(
-    lab: Lab,
+    lab: LabSpec,
     node: NodeSpec,
     on: list[NodeSpec],
     *,
@@ -169,7 +169,7 @@ def script_source() -> str:
     return scripts.source("probe.py")
 
 
-def _pcsds(lab: Lab, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
+def _pcsds(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
     """The names and addresses by which pcs may know this node and the next nodes that are on."""
     position = next((position for position, other in enumerate(on) if other.name == node.name), 0)
     return [
@@ -179,11 +179,11 @@ def _pcsds(lab: Lab, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
     ]
 
 
-def _qnetds(lab: Lab) -> list[str]:
+def _qnetds(lab: LabSpec) -> list[str]:
     return [str(node.address(lab.cluster.links[0])) for node in lab.others if node.role == "qnetd"]
 
 
-def _bmc_client(lab: Lab, target: NodeSpec, on: list[NodeSpec]) -> str:
+def _bmc_client(lab: LabSpec, target: NodeSpec, on: list[NodeSpec]) -> str:
     """The next member that is on. A user may have added a machine of the role client to a cluster."""
     members = [node for node in lab.members if node.cluster == target.cluster] or lab.members
     after = sorted(members, key=lambda node: node.index <= target.index)

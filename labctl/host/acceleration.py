@@ -41,7 +41,7 @@ def cache_file() -> Path:
     return vm_images() / "acceleration.json"
 
 
-class Runner(Protocol):
+class TrialVmRunner(Protocol):
     """Starts test VMs.
 
     version: the part of the cache key that identifies QEMU. unusable: why KVM need not be tested, or "".
@@ -80,7 +80,7 @@ def detect(
     factor: float = 1.0,
     device: Path = KVM,
     limits: Mapping[Kind, float] = LIMITS,
-    by: Runner | None = None,
+    by: TrialVmRunner | None = None,
 ) -> Acceleration:
     """The acceleration for this image, tested once per host boot, QEMU version, image and timeout.
 
@@ -120,7 +120,7 @@ def unusable(device: Path = KVM) -> str:
 
 
 def _try(
-    by: Runner, image: Bootable, device: Path, limits: Mapping[Kind, float], say: ProgressCallback
+    by: TrialVmRunner, image: Bootable, device: Path, limits: Mapping[Kind, float], say: ProgressCallback
 ) -> Acceleration:
     why = by.unusable
     if not why:

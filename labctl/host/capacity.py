@@ -44,7 +44,7 @@ class Guest:
 
 
 @dataclass(frozen=True)
-class Host:
+class HostCapacity:
     """The host's total and available memory, its free disk space, and its usable CPUs."""
 
     memory_mib: int
@@ -76,7 +76,7 @@ def target_guest() -> Guest:
     return Guest("target", TARGET_MIB, 1, node=False, floor_mib=TARGET_MIB)
 
 
-def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib: int = 0) -> Fit:
+def fit(guests: Sequence[Guest], host: HostCapacity, kind: str, *, disk: Path, disks_mib: int = 0) -> Fit:
     """Size the VMs that are about to be started.
 
     kind: kvm or tcg.  disk: the directory of the lab, for words; disks_mib: what the shared disks may grow
@@ -140,7 +140,7 @@ def fit(guests: Sequence[Guest], host: Host, kind: str, *, disk: Path, disks_mib
     return Fit(given, Joined(" ", reasons), translations)
 
 
-def require_memory(memory: Mapping[str, int], host: Host, overhead: int, lab: str) -> None:
+def require_memory(memory: Mapping[str, int], host: HostCapacity, overhead: int, lab: str) -> None:
     """Whether machines whose sizes were chosen earlier can be started now. memory: MiB by name.
 
     overhead: what QEMU takes besides, for each.
@@ -170,14 +170,14 @@ def require_memory(memory: Mapping[str, int], host: Host, overhead: int, lab: st
         )
 
 
-def read_host(folder: Path, *, meminfo: str | None = None, processors: int = 0) -> Host:
+def read_host(folder: Path, *, meminfo: str | None = None, processors: int = 0) -> HostCapacity:
     """This host, now. folder: where the lab's disks are to be, made or not.
 
     meminfo, processors: another host's, which is to run the machines.
     """
     kib = _meminfo(meminfo)
     there = next(path for path in (folder, *folder.parents) if path.is_dir())
-    return Host(
+    return HostCapacity(
         memory_mib=kib["MemTotal"] // 1024,
         available_mib=kib["MemAvailable"] // 1024,
         disk_mib=shutil.disk_usage(there).free // 1024**2,
@@ -196,14 +196,14 @@ def _meminfo(text: str | None = None) -> dict[str, int]:
     return {line.split(":")[0]: int(line.split()[1]) for line in lines if line.endswith(" kB")}
 
 
-def _most_cpus(guests: int, host: Host, kind: str) -> int:
+def _most_cpus(guests: int, host: HostCapacity, kind: str) -> int:
     """Emulated processors that outnumber the real ones wait for each other's locks, and all get slower."""
     if kind == "tcg":
         return max(1, host.processors // max(1, guests))
     return max(1, host.processors)
 
 
-def _require_disk(guests: int, host: Host, folder: Path, disks_mib: int) -> None:
+def _require_disk(guests: int, host: HostCapacity, folder: Path, disks_mib: int) -> None:
     needed = guests * DISK_PER_GUEST_MIB + disks_mib + DISK_KEEPS_MIB
     if host.disk_mib < needed:
         raise HostLacks(
@@ -223,7 +223,7 @@ def _require_disk(guests: int, host: Host, folder: Path, disks_mib: int) -> None
         )
 
 
-def _memory_fix(guests: Sequence[Guest], host: Host, overhead: int) -> str:
+def _memory_fix(guests: Sequence[Guest], host: HostCapacity, overhead: int) -> str:
     """The fix for insufficient memory: the largest smaller lab that fits, or containers."""
     nodes = [guest for guest in guests if guest.node]
     others = [guest for guest in guests if not guest.node]

@@ -25,7 +25,7 @@ from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.host.needs import Cgroups, Finding
+from labctl.host.needs import Cgroups, RequirementFinding
 
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
@@ -41,7 +41,7 @@ _LINKS = (
 _NFT = "table ip labctl { chain out { type nat hook postrouting priority 100; masquerade; }; }"
 
 
-def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
+def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
     """All findings, most basic first. state: the state directory, which need not exist.
 
     Problems are returned, not raised. Without root, checks that require it are omitted.
@@ -55,12 +55,13 @@ def examine(state: Path, *, nodes: int = 4) -> list[Finding]:
     findings += _surroundings()
     findings.append(filesystems.finding())
     findings += [
-        Finding(name, True, Text("this check is no longer needed"), required=False) for name in RETIRED
+        RequirementFinding(name, True, Text("this check is no longer needed"), required=False)
+        for name in RETIRED
     ]
     return findings
 
 
-def fix(findings: Sequence[Finding], on_line: ProgressCallback) -> None:
+def fix(findings: Sequence[RequirementFinding], on_line: ProgressCallback) -> None:
     """Fix what a command can fix; each command goes to on_line.
 
     Raises HostLacks when a command fails.  The caller shows what has no fix.
@@ -108,33 +109,33 @@ def try_out(argv: Sequence[str | Path], *, stdin: str | None = None) -> str | No
     return output[-1] if output else f"exit code {result.rc}"
 
 
-def _root() -> Finding:
+def _root() -> RequirementFinding:
     if os.geteuid() != 0:
-        return Finding(
+        return RequirementFinding(
             "root",
             False,
             Text("not running as root, which is required to create namespaces, networks and mounts."),
             Text("run labctl with sudo"),
         )
     if not has_capability("SYS_ADMIN") or not has_capability("NET_ADMIN"):
-        return Finding(
+        return RequirementFinding(
             "root",
             False,
             Text("running as root, but without CAP_SYS_ADMIN or CAP_NET_ADMIN."),
             Text("if labctl runs in a container, start that container with --privileged"),
         )
     if has_capability("SYS_RESOURCE"):
-        return Finding("root", True, Text("running as root"))
-    return Finding(
+        return RequirementFinding("root", True, Text("running as root"))
+    return RequirementFinding(
         "root",
         True,
         Text("running as root, but without CAP_SYS_RESOURCE, so resource limits cannot be raised"),
     )
 
 
-def _python() -> Finding:
+def _python() -> RequirementFinding:
     ok = sys.version_info >= (3, 11)
-    return Finding(
+    return RequirementFinding(
         "python",
         ok,
         f"Python {platform.python_version()}",
@@ -142,7 +143,7 @@ def _python() -> Finding:
     )
 
 
-def _programs() -> Iterator[Finding]:
+def _programs() -> Iterator[RequirementFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. No user needs release.
@@ -151,7 +152,7 @@ def _programs() -> Iterator[Finding]:
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)
         if found:
-            yield Finding(
+            yield RequirementFinding(
                 f"program-{Path(need.programs[0]).name}",
                 True,
                 Text("found at {path} (purpose: {purposes})", path=found, purposes=need.purpose),
@@ -159,7 +160,7 @@ def _programs() -> Iterator[Finding]:
             )
             continue
         wanted = packages.packages_for([need], name)
-        yield Finding(
+        yield RequirementFinding(
             f"program-{Path(need.programs[0]).name}",
             False if required else None,
             Text(
@@ -174,15 +175,17 @@ def _programs() -> Iterator[Finding]:
         )
 
 
-def _podman() -> Iterator[Finding]:
+def _podman() -> Iterator[RequirementFinding]:
     if packages.find_program("podman"):
         try:
             yield needs.judge_podman(run(["podman", "--version"], timeout=needs.VERSION_SECONDS).stdout)
         except LabError as error:
-            yield Finding("podman-version", False, error.message, Text("run podman --version for details"))
+            yield RequirementFinding(
+                "podman-version", False, error.message, Text("run podman --version for details")
+            )
 
 
-def _kernel(state: Path) -> Iterator[Finding]:
+def _kernel(state: Path) -> Iterator[RequirementFinding]:
     alone = try_out(["true"])
     yield needs.judge_trial(
         "namespaces",
@@ -220,7 +223,7 @@ def _kernel(state: Path) -> Iterator[Finding]:
     )
 
 
-def _resources(state: Path, nodes: int) -> Iterator[Finding]:
+def _resources(state: Path, nodes: int) -> Iterator[RequirementFinding]:
     yield needs.judge_disk(shutil.disk_usage(existing(state)).free, str(state))
     yield needs.judge_memory(available_memory(), nodes)
     yield needs.judge_nofile(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
@@ -230,19 +233,19 @@ def _resources(state: Path, nodes: int) -> Iterator[Finding]:
             yield needs.judge_inotify(name, int(value))
 
 
-def _surroundings() -> Iterator[Finding]:
+def _surroundings() -> Iterator[RequirementFinding]:
     if _runs_here("corosync"):
         other = Text("corosync is running on this host; labs do not affect it")
-        yield Finding("host-cluster", None, other, required=False)
+        yield RequirementFinding("host-cluster", None, other, required=False)
     if _read(Path("/sys/fs/selinux/enforce")) == "1":
-        yield Finding(
+        yield RequirementFinding(
             "selinux",
             True,
             Text("SELinux is enforcing; builds and nodes run with SELinux container labelling disabled"),
             required=False,
         )
     if _read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
-        yield Finding(
+        yield RequirementFinding(
             "apparmor",
             True,
             Text(
@@ -253,10 +256,10 @@ def _surroundings() -> Iterator[Finding]:
         )
     for name, device in (("fuse", "/dev/fuse"), ("loop", "/dev/loop-control")):
         if Path(device).exists():
-            yield Finding(name, True, Text("{device} exists", device=device), required=False)
+            yield RequirementFinding(name, True, Text("{device} exists", device=device), required=False)
         else:
             lacks = Text("{device} does not exist", device=device)
-            yield Finding(name, None, lacks, f"modprobe {name}", required=False)
+            yield RequirementFinding(name, None, lacks, f"modprobe {name}", required=False)
 
 
 def existing(folder: Path) -> Path:

@@ -8,7 +8,7 @@ from pathlib import Path
 from labctl.base.errors import LabError
 from labctl.base.run import run
 from labctl.base.text import Text
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 
 REGISTERED = Path("/proc/filesystems")
 # Those of the course, and of most clusters.
@@ -26,13 +26,13 @@ def load() -> None:
             _modprobe(name)
 
 
-def finding() -> Finding:
+def finding() -> RequirementFinding:
     """For `doctor`. Loads nothing."""
     missing = [name for name in NAMES if not _is_registered(name) and not _modprobe("--dry-run", name)]
     if not missing:
         message = Text("container nodes can mount these file systems: {names}", names=", ".join(NAMES))
-        return Finding("filesystems", True, message, required=False)
-    return Finding(
+        return RequirementFinding("filesystems", True, message, required=False)
+    return RequirementFinding(
         "filesystems",
         None,
         Text("container nodes cannot mount these file systems: {names}", names=", ".join(missing)),

@@ -28,7 +28,7 @@ INOTIFY_GOOD = {"max_user_watches": 524_288, "max_user_instances": 512}
 
 
 @dataclass(frozen=True)
-class Finding:
+class RequirementFinding:
     """The result of one check of the host.
 
     id: stable, for scripts.  ok: True, False, or None for a warning.
@@ -74,12 +74,12 @@ def parse_version(text: str) -> tuple[int, ...] | None:
     return tuple(int(part) for part in found.group().split(".")) if found else None
 
 
-def judge_podman(output: str) -> Finding:
+def judge_podman(output: str) -> RequirementFinding:
     """Check the version in the output of `podman --version`."""
     version = parse_version(output)
     if version is None:
         problem = Text("podman does not report its version: {output!r}.", output=output.strip())
-        return Finding("podman-version", False, problem, Text("reinstall podman"))
+        return RequirementFinding("podman-version", False, problem, Text("reinstall podman"))
     shown = ".".join(map(str, version))
     if version < PODMAN_AT_LEAST:
         least = ".".join(map(str, PODMAN_AT_LEAST))
@@ -87,18 +87,18 @@ def judge_podman(output: str) -> Finding:
             "podman {version} is too old; version {least} or newer is required.", version=shown, least=least
         )
         fix = Text("upgrade the distribution (Debian 12, Ubuntu 24.04, RHEL 9, or newer)")
-        return Finding("podman-version", False, problem, fix)
-    return Finding("podman-version", True, f"podman {shown}")
+        return RequirementFinding("podman-version", False, problem, fix)
+    return RequirementFinding("podman-version", True, f"podman {shown}")
 
 
-def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
+def judge_cgroups(mode: Cgroups, mountable: bool) -> RequirementFinding:
     """Check cgroup support. mountable: cgroup2 could be mounted in a private mount namespace."""
     if mountable:
         if mode is Cgroups.UNIFIED:
-            return Finding("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
+            return RequirementFinding("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
         own = Text("cgroup mode: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
-        return Finding("cgroups", True, own)
-    return Finding(
+        return RequirementFinding("cgroups", True, own)
+    return RequirementFinding(
         "cgroups",
         False,
         Text("cgroup mode: {mode}; a cgroup2 file system cannot be mounted.", mode=mode),
@@ -109,19 +109,25 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> Finding:
     )
 
 
-def judge_disk(free: int, folder: str) -> Finding:
+def judge_disk(free: int, folder: str) -> RequirementFinding:
     """Check free disk space. free: bytes available to the state directory."""
     good, enough = free >= DISK_GOOD, free >= DISK_NEEDED
     values = {"free": free / GIB, "folder": folder, "wanted": (DISK_GOOD if enough else DISK_NEEDED) / GIB}
     if good:
-        return Finding("disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **values))
+        return RequirementFinding(
+            "disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **values)
+        )
     little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **values)
     short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **values)
     fix = Text("free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl …")
-    return Finding("disk", None, little, fix) if enough else Finding("disk", False, short, fix)
+    return (
+        RequirementFinding("disk", None, little, fix)
+        if enough
+        else RequirementFinding("disk", False, short, fix)
+    )
 
 
-def judge_memory(available: int, nodes: int) -> Finding:
+def judge_memory(available: int, nodes: int) -> RequirementFinding:
     """Check memory. available: MemAvailable, in bytes."""
     needed = MEMORY_BASE + nodes * MEMORY_PER_NODE
     shown = Text(
@@ -131,15 +137,15 @@ def judge_memory(available: int, nodes: int) -> Finding:
         needed=needed / GIB,
     )
     ok = True if available >= needed else None
-    return Finding(
+    return RequirementFinding(
         "memory", ok, shown, "" if ok else Text("close other programs, or use --nodes 2"), required=False
     )
 
 
-def judge_nofile(hard: int) -> Finding:
+def judge_nofile(hard: int) -> RequirementFinding:
     """Check the open file limit. hard: this process's hard limit, -1 if unlimited."""
     ok = hard < 0 or hard >= NOFILE_NEEDED
-    return Finding(
+    return RequirementFinding(
         "open-files",
         ok,
         Text("open file limit: unlimited") if hard < 0 else Text("open file limit: {limit}", limit=hard),
@@ -147,7 +153,7 @@ def judge_nofile(hard: int) -> Finding:
     )
 
 
-def judge_inotify(name: str, value: int) -> Finding:
+def judge_inotify(name: str, value: int) -> RequirementFinding:
     """Check an inotify limit. name: a key of INOTIFY_GOOD. value: from /proc/sys/fs/inotify/NAME."""
     good = INOTIFY_GOOD[name]
     ok = True if value >= good else None
@@ -160,21 +166,23 @@ def judge_inotify(name: str, value: int) -> Finding:
             good=good,
         )
     )
-    return Finding(f"inotify-{name.replace('_', '-')}", ok, f"inotify {name}: {value}", fix, required=False)
+    return RequirementFinding(
+        f"inotify-{name.replace('_', '-')}", ok, f"inotify {name}: {value}", fix, required=False
+    )
 
 
 def judge_trial(
     finding_id: str, what: str, failure: str | None, fix: str, *, required: bool = True
-) -> Finding:
+) -> RequirementFinding:
     """The finding for a tested kernel feature. failure: the error output, or None on success."""
     if failure is None:
-        return Finding(finding_id, True, Text("{what}: works", what=what), required=required)
+        return RequirementFinding(finding_id, True, Text("{what}: works", what=what), required=required)
     said = (
         Text("{what}: does not work ({failure})", what=what, failure=failure)
         if failure
         else Text("{what}: does not work", what=what)
     )
-    return Finding(finding_id, False if required else None, said, fix, required=required)
+    return RequirementFinding(finding_id, False if required else None, said, fix, required=required)
 
 
 def require_podman() -> None:

@@ -17,7 +17,7 @@ from labctl.base.context import current
 from labctl.base.deadline import Deadline
 from labctl.base.errors import HostLacks
 from labctl.base.paths import state_root
-from labctl.base.run import Result, run, spawn
+from labctl.base.run import RunResult, run, spawn
 from labctl.base.text import Joined, ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
@@ -171,7 +171,7 @@ def install(packages: Sequence[str], *, on_line: ProgressCallback) -> None:
         )
 
 
-def _run_logged(argv: tuple[str, ...], log: Path, on_line: ProgressCallback) -> Result:
+def _run_logged(argv: tuple[str, ...], log: Path, on_line: ProgressCallback) -> RunResult:
     """Run a package manager. It is never killed, because that would leave packages half installed."""
     from labctl.base.wait import wait_until  # slow to import, and rarely needed
 
@@ -189,7 +189,7 @@ def _run_logged(argv: tuple[str, ...], log: Path, on_line: ProgressCallback) -> 
             current().note(Text("Waiting for {program} to finish.", program=argv[0]))
             wait()
             raise
-        return Result(argv, process.returncode, output.read(), "")
+        return RunResult(argv, process.returncode, output.read(), "")
 
 
 def refresh_command(

@@ -15,7 +15,7 @@ from typing import Literal, Protocol
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import HostLacks, TimedOut
-from labctl.base.run import Result, kill_group, run, spawn
+from labctl.base.run import RunResult, kill_group, run, spawn
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.host import packages, processes
@@ -114,7 +114,7 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
                     lambda: process.poll() is not None,
                     timeout=Deadline.fixed(KILL_SECONDS),
                 )
-        return Trial(None, _ended(Result(tuple(words), process.returncode, _text(serial), _text(said))))
+        return Trial(None, _ended(RunResult(tuple(words), process.returncode, _text(serial), _text(said))))
 
 
 def timed_out(serial: str, limit: float) -> Trial:
@@ -130,7 +130,7 @@ def timed_out(serial: str, limit: float) -> Trial:
     return Trial(None, why, still_booting=True)
 
 
-def _ended(result: Result) -> str:
+def _ended(result: RunResult) -> str:
     """Describe an unexpected exit, with the last line from QEMU or else from the guest."""
     last = _last(result.stderr) or _last(result.stdout)
     exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc)

@@ -13,7 +13,7 @@ from labctl.host import packages
 from labctl.host.acceleration import KVM, cache_file, remembered, unusable
 from labctl.host.capacity import Guest, fit, read_host
 from labctl.host.libvirt_binding import agent_binding
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 
 ARCHITECTURE = "x86_64"  # the node image has a kernel for machines of no other
 
@@ -60,12 +60,12 @@ def _unbound() -> HostLacks | None:
 
 def findings(
     state: Path, guests: Sequence[Guest], *, cache: Path | None = None, device: Path = KVM
-) -> Iterator[Finding]:
+) -> Iterator[RequirementFinding]:
     """Notes for doctor: none of them is required, since containers need none of this.
 
     state: the directory of labs.  guests: what `up --mode vm` would start.  cache: acceleration's.
     """
-    note = partial(Finding, required=False)
+    note = partial(RequirementFinding, required=False)
     if error := lacks():
         yield note("vm-programs", None, error.message, error.fix)
     else:

@@ -28,7 +28,7 @@ RUN . /usr/lib/labctl/family.sh && begin && install_packages {packages} && tidy 
 
 
 @dataclass(frozen=True)
-class Wanted:
+class CustomImageSpec:
     """image: a name.  build: a Containerfile, in the directory context.  packages: on top of either."""
 
     image: str = ""
@@ -38,7 +38,7 @@ class Wanted:
 
 
 def custom_image(
-    wanted: Wanted, base: BuiltImage, store: ImageStore, say: ProgressCallback, *, make: bool = True
+    wanted: CustomImageSpec, base: BuiltImage, store: ImageStore, say: ProgressCallback, *, make: bool = True
 ) -> str:
     """The image's id; "" where there is none, or labctl's own will do. make: build what is missing.
 
@@ -148,7 +148,7 @@ def _images(storage: Path) -> list[dict[str, Any]]:
     return found
 
 
-def _require_family(found: str, wanted: Wanted, base: BuiltImage, store: ImageStore) -> None:
+def _require_family(found: str, wanted: CustomImageSpec, base: BuiltImage, store: ImageStore) -> None:
     labels = (store.inspect(found) or {}).get("Labels") or {}
     if labels.get(FAMILY) != base.family:
         raise BadFile(

@@ -31,7 +31,7 @@ class Sandbox:
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> run.Result:
+    ) -> run.RunResult:
         """Run a command as Node.run() does, but as the user nobody and without a network.
 
         It starts in /tmp, which is the only writable directory, and empty for each command.

@@ -77,13 +77,13 @@ class ImageStore:
     def environment(self) -> dict[str, str]:
         return {**environment(self.root / "containers.conf"), "TMPDIR": str(self.run_root)}
 
-    def podman(self, *words: str, timeout: float, check: bool = True) -> run.Result:
+    def podman(self, *words: str, timeout: float, check: bool = True) -> run.RunResult:
         """Run podman for this store. Raises as labctl.base.run.run."""
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
         return run.run(argv, timeout=timeout, check=check, env=self.environment)
 
-    def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.Result:
+    def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.RunResult:
         """Run podman for this store, its lines handed on as they come. Raises as watchdog.stream."""
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
@@ -103,7 +103,7 @@ class ImageStore:
         timeout: float,
         on_line: ProgressCallback,
         context: Path | None = None,
-    ) -> run.Result:
+    ) -> run.RunResult:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
         context: the directory that COPY takes files from.  The caller must hold the store's lock.

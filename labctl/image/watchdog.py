@@ -28,7 +28,7 @@ class BuildStalled(TimedOut):
 
 
 @dataclass(frozen=True)
-class Usage:
+class ProcessUsage:
     """The totals of a process and its descendants, including those that have exited.
 
     transferred: bytes read and written (rchar and wchar of proc_pid_io(5)).
@@ -39,7 +39,7 @@ class Usage:
     cpu_seconds: float = 0.0
     in_io: bool = False
 
-    def shows_progress(self, earlier: Usage) -> bool:
+    def shows_progress(self, earlier: ProcessUsage) -> bool:
         return (
             self.in_io
             or abs(self.transferred - earlier.transferred) > IDLE_BYTES
@@ -47,7 +47,7 @@ class Usage:
         )
 
 
-def usage(pid: int) -> Usage:
+def usage(pid: int) -> ProcessUsage:
     import psutil
 
     transferred, cpu_seconds, in_io = 0, 0.0, False
@@ -61,7 +61,7 @@ def usage(pid: int) -> Usage:
             with contextlib.suppress(psutil.Error, AttributeError):  # a kernel without I/O accounting
                 counters = process.io_counters()
                 transferred += counters.read_chars + counters.write_chars
-    return Usage(transferred, cpu_seconds, in_io)
+    return ProcessUsage(transferred, cpu_seconds, in_io)
 
 
 class Watchdog:
@@ -83,7 +83,7 @@ class Watchdog:
 
     def _watch(self, process: run.Process) -> None:
         # Samples are counted instead of seconds, so that the time in which labctl is stopped does not count.
-        earlier, lines, idle_samples = Usage(), 0, 0
+        earlier, lines, idle_samples = ProcessUsage(), 0, 0
         while not self.finished.wait(IDLE_SECONDS / SAMPLES):
             latest = usage(process.pid)
             idle_samples += 1
@@ -122,7 +122,7 @@ def watching() -> Iterator[Watchdog]:
 
 def stream(
     argv: Sequence[str], *, timeout: float, on_line: ProgressCallback, env: Mapping[str, str]
-) -> run.Result:
+) -> run.RunResult:
     """labctl.base.run.stream with a watchdog. Raises BuildStalled, too."""
     with watching() as watchdog:
 
@@ -133,7 +133,7 @@ def stream(
         return run.stream(argv, timeout=timeout, on_line=line, env=env, on_start=watchdog.watch)
 
 
-def capture(argv: Sequence[str], *, timeout: float, env: Mapping[str, str]) -> run.Result:
+def capture(argv: Sequence[str], *, timeout: float, env: Mapping[str, str]) -> run.RunResult:
     """The same for a step whose output is not shown. The result has its standard error apart."""
     with watching() as watchdog:
         result = run.stream(

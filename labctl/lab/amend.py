@@ -8,30 +8,30 @@ from typing import Final
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import daemon
 from labctl.lab import own_cib
-from labctl.lab.apply import Context, together
+from labctl.lab.apply import UpContext, together
 from labctl.lab.bubble import prepare
-from labctl.lab.changes import OF_CLUSTER, Changes, Component
+from labctl.lab.changes import OF_CLUSTER, Component, LabChanges
 from labctl.lab.heal import member, write_fence_devices
-from labctl.lab.plan import Action, Do, Until
+from labctl.lab.plan import Do, PlanAction, Until
 from labctl.labfile.family import load_family
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.cib import cluster_properties, fence_monitor
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import chrony_conf
 from labctl.nodes.cluster.passwords import set_passwords
 from labctl.nodes.cluster.stubs import agent_files
-from labctl.nodes.engine.base import File, Node
+from labctl.nodes.engine.base import File, NodeAccess
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
 SECONDS: Final = 60.0
 
 
-def planned(changes: Changes | None, until: Until) -> list[Action]:
+def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
     """The actions that represent amend() in a plan: one per component, with the changed keys as reason."""
     if changes is None:
         return []
     return [
-        Action(
+        PlanAction(
             Do.CHANGE_LAB, reason=Text("these settings changed in the lab file: {keys}", keys=", ".join(keys))
         )
         for part, keys in changes.parts.items()
@@ -39,7 +39,7 @@ def planned(changes: Changes | None, until: Until) -> list[Action]:
     ]
 
 
-def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallback) -> set[str]:
+def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: ProgressCallback) -> set[str]:
     """Apply the changes. Returns the keys that could not be applied, which are also reported to `note`.
 
     before: the lab before the change. Raises LabError; the next `up` then retries.
@@ -69,23 +69,23 @@ def amend(changes: Changes, context: Context, before: Lab, note: ProgressCallbac
     return left
 
 
-def _of_clusters(context: Context, before: Lab) -> list[tuple[Context, Lab]]:
+def _of_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
     """Each cluster that existed before the change, paired with its previous description."""
     old = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
     found = [(own, old.get(own.lab.nodes[0].cluster)) for own in context.clusters]
     return [(own, cluster) for own, cluster in found if cluster]
 
 
-def _everywhere(context: Context, work: Callable[[Node, Lab], None]) -> None:
+def _everywhere(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:
     together(context.lab.nodes, lambda node: work(context.engine.node(node.name), context.lab))
 
 
-def _hosts(context: Context, _: Lab) -> None:
+def _hosts(context: UpContext, _: LabSpec) -> None:
     table = File("/etc/hosts", context.lab.hosts_table().encode())
     _everywhere(context, lambda node, _: node.put([table]))
 
 
-def _passwords(context: Context, before: Lab) -> None:
+def _passwords(context: UpContext, before: LabSpec) -> None:
     old, new = before.credentials, context.lab.credentials
     wanted = {
         "root": new.root_password if new.root_password != old.root_password else "",
@@ -94,57 +94,57 @@ def _passwords(context: Context, before: Lab) -> None:
     _everywhere(context, lambda node, _: set_passwords(node, wanted))
 
 
-def _time(context: Context, _: Lab) -> None:
+def _time(context: UpContext, _: LabSpec) -> None:
     family = load_family(context.lab.family)
 
-    def follow(node: Node, lab: Lab) -> None:
+    def follow(node: NodeAccess, lab: LabSpec) -> None:
         node.put([File(family.paths["chrony_conf"], chrony_conf(lab, lab.node(node.name)).encode())])
         node.run(["systemctl", "restart", family.units["chrony"]], timeout=SECONDS)
 
     _everywhere(context, follow)
 
 
-def _daemon(context: Context, _: Lab) -> None:
+def _daemon(context: UpContext, _: LabSpec) -> None:
     settings = prepare(context.lab, context.paths, context.images, context.known.machines)
     daemon.renew(context.paths, settings)
     if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
         _everywhere(context, lambda node, _: node.put(files))
 
 
-def _corosync(context: Context, _: Lab) -> None:
+def _corosync(context: UpContext, _: LabSpec) -> None:
     """corosync reads its file again while it runs (corosync.conf(5))."""
     new = File(COROSYNC_CONF, _conf(context, context.lab))
     _everywhere(context, lambda node, _: node.put([new]))
     member(context).run(["corosync-cfgtool", "-R"], timeout=SECONDS)
 
 
-def _is_edited(context: Context, before: Lab) -> bool:
+def _is_edited(context: UpContext, before: LabSpec) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
     ours = {_conf(context, lab) for lab in (before, context.lab)}
     nodes = [context.engine.node(node.name) for node in context.lab.nodes]
     return any(_is_removed(node) or node.get(COROSYNC_CONF) not in ours for node in nodes)
 
 
-def _is_removed(node: Node) -> bool:
+def _is_removed(node: NodeAccess) -> bool:
     """`pcs cluster node remove` deletes the node's corosync.conf."""
     return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=SECONDS, check=False).ok
 
 
-def _conf(context: Context, lab: Lab) -> bytes:
+def _conf(context: UpContext, lab: LabSpec) -> bytes:
     uuid, log = context.secrets.cluster_uuid, context.family_paths["corosync_log"]
     return corosync_conf(lab, cluster_uuid=uuid, logfile=log).encode()
 
 
-def _properties(context: Context, before: Lab) -> None:
+def _properties(context: UpContext, before: LabSpec) -> None:
     _set(context, "crm_config", cluster_properties(before), cluster_properties(context.lab))
 
 
-def _defaults(context: Context, before: Lab) -> None:
+def _defaults(context: UpContext, before: LabSpec) -> None:
     old, new = before.cluster.op_timeout, context.lab.cluster.op_timeout
     _set(context, "op_defaults", {"timeout": old} if old else {}, {"timeout": new} if new else {})
 
 
-def _set(context: Context, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
+def _set(context: UpContext, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
     """Update only the attributes that changed in the file; users may have set others manually."""
     for name in sorted({**old, **new}):
         if old.get(name) != new.get(name):
@@ -153,7 +153,7 @@ def _set(context: Context, kind: str, old: Mapping[str, str], new: Mapping[str, 
             member(context).run(argv, timeout=SECONDS)
 
 
-def _devices(context: Context, before: Lab) -> None:
+def _devices(context: UpContext, before: LabSpec) -> None:
     """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
     lab = context.lab
     if not lab.fencing.enabled or lab.cib_text:
@@ -164,7 +164,7 @@ def _devices(context: Context, before: Lab) -> None:
     write_fence_devices(context)
 
 
-_DO: Final[Mapping[Component, Callable[[Context, Lab], None]]] = {
+_DO: Final[Mapping[Component, Callable[[UpContext, LabSpec], None]]] = {
     Component.HOSTS: _hosts,
     Component.PASSWORDS: _passwords,
     Component.TIME: _time,

@@ -21,10 +21,10 @@ from labctl.diagnose.checks.roster import rosters_from
 from labctl.image.build import BuiltImage
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
-from labctl.lab.plan import Action, ClusterSetup, Do, Until
+from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.family import load_family
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.nodes.cluster.secrets import Secrets
@@ -62,7 +62,7 @@ Contents = Mapping[str, bytes]  # of files, by path
 
 
 @dataclass(frozen=True)
-class Context:
+class UpContext:
     """What actions need besides the plan.
 
     images: the shared image store's graph root.  driver: None for a lab without storage.
@@ -80,19 +80,19 @@ class Context:
     fencing: bool = True
 
     @property
-    def lab(self) -> Lab:
+    def lab(self) -> LabSpec:
         return self.known.lab
 
     @property
-    def clusters(self) -> tuple[Context, ...]:
+    def clusters(self) -> tuple[UpContext, ...]:
         """One context per cluster, each limited to that cluster's nodes."""
         return tuple(self._of(cluster) for cluster in self.lab.clusters)
 
-    def of_cluster(self, node: NodeSpec) -> Context:
+    def of_cluster(self, node: NodeSpec) -> UpContext:
         """The context limited to this member's cluster."""
         return self._of(self.lab.cluster_of(node))
 
-    def _of(self, cluster: Lab) -> Context:
+    def _of(self, cluster: LabSpec) -> UpContext:
         if cluster is self.lab:
             return self
         known = self.known.model_copy(update={"lab": cluster})
@@ -125,7 +125,7 @@ class Context:
         return Deadline(base + PER_NODE_SECONDS * len(self.lab.nodes), self)
 
 
-def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Member]) -> None:
+def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[str, Member]) -> None:
     """Perform the actions; members is what was observed. Errors of several nodes come as one.
 
     Raises LabError.
@@ -165,7 +165,7 @@ def apply(actions: Sequence[Action], context: Context, members: Mapping[str, Mem
 
 
 def _cluster_configuration(
-    joining: Sequence[str], context: Context, members: Mapping[str, Member]
+    joining: Sequence[str], context: UpContext, members: Mapping[str, Member]
 ) -> dict[str, Contents]:
     """For each joining node, the corosync.conf and the keys of a member: a user's cluster has its own."""
     found: dict[str, Contents] = {}
@@ -184,7 +184,7 @@ def _cluster_configuration(
     return found
 
 
-def _by_node(actions: Sequence[Action], perform: Callable[[Action], None]) -> None:
+def _by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None]) -> None:
     """Perform each node's actions in order, and all nodes concurrently."""
 
     def on_node(name: str) -> None:
@@ -195,12 +195,12 @@ def _by_node(actions: Sequence[Action], perform: Callable[[Action], None]) -> No
     together(dict.fromkeys(action.node for action in actions if action.node), on_node)
 
 
-def _announce(action: Action, context: Context) -> None:
+def _announce(action: PlanAction, context: UpContext) -> None:
     if doing := DOING.get(action.do):
         context.say(Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason))
 
 
-def _build(action: Action, context: Context, living: Mapping[str, Contents]) -> None:
+def _build(action: PlanAction, context: UpContext, living: Mapping[str, Contents]) -> None:
     """Remove a node, or create it powered off. living: see _cluster_configuration()."""
     _announce(action, context)
     if action.do is Do.REMOVE_NODE:
@@ -211,7 +211,7 @@ def _build(action: Action, context: Context, living: Mapping[str, Contents]) -> 
 
 
 def _perform(
-    action: Action, context: Context, living: Mapping[str, Contents], peers: Collection[str]
+    action: PlanAction, context: UpContext, living: Mapping[str, Contents], peers: Collection[str]
 ) -> None:
     engine, name = context.engine, action.node
     if action.do not in BUILDING:
@@ -245,7 +245,7 @@ def _perform(
         _on_storage(action, context)
 
 
-def _on_storage(action: Action, context: Context) -> None:
+def _on_storage(action: PlanAction, context: UpContext) -> None:
     """What concerns the shared disks; context.driver is there whenever the plan asks for it."""
     driver, lab = context.driver, context.lab
     if driver is None:
@@ -290,7 +290,7 @@ def _on_storage(action: Action, context: Context) -> None:
         driver.log_in(context.engine, lab, lab.node(action.node))
 
 
-def _await_gate(context: Context, name: str, peers: Collection[str]) -> None:
+def _await_gate(context: UpContext, name: str, peers: Collection[str]) -> None:
     """Wait until a node whose corosync is gone may rejoin these peers."""
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
@@ -306,11 +306,11 @@ def _await_gate(context: Context, name: str, peers: Collection[str]) -> None:
         cancellation().sleep(delay)
 
 
-def _systemctl_start(context: Context, name: str, *units: str) -> None:
+def _systemctl_start(context: UpContext, name: str, *units: str) -> None:
     context.engine.node(name).run(["systemctl", "start", *units], timeout=SYSTEMCTL_SECONDS)
 
 
-def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: Contents) -> None:
+def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> None:
     """Create a node with all its files, powered off."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
@@ -327,13 +327,13 @@ def _create(context: Context, node: NodeSpec, setup: ClusterSetup, living: Conte
     engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
 
 
-def _start(context: Context, node: NodeSpec) -> None:
+def _start(context: UpContext, node: NodeSpec) -> None:
     context.engine.start(node.name)
     if context.driver and node.is_member and context.until.with_storage:
         context.driver.started(context.engine, context.lab, node)
 
 
-def _cluster_files(context: Context, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
+def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
     own = context.of_cluster(node)
     return cluster_files(
         own.lab,

@@ -12,7 +12,7 @@ from labctl.base import files
 from labctl.base.paths import LabPaths
 from labctl.bubble import outside
 from labctl.bubble.bmc.spec import BmcSpec
-from labctl.bubble.settings import Bridge, Forward, Settings
+from labctl.bubble.settings import Bridge, BubbleForward, BubbleSettings
 from labctl.host.callers import callers
 from labctl.host.containers_conf import (
     LAB_TMP_DIR,
@@ -23,7 +23,7 @@ from labctl.host.containers_conf import (
     programs,
 )
 from labctl.lab import machines
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisors import hypervisor_of
@@ -61,8 +61,8 @@ esac
 
 
 def prepare(
-    lab: Lab, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
-) -> Settings:
+    lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
+) -> BubbleSettings:
     """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
     hardware: of the lab's VMs. timeout_factor: of a lab without VMs.
@@ -76,7 +76,7 @@ def prepare(
     containers.write_text(_containers_conf(paths))
     if lab.has_containers:
         _write_networks(lab, paths)
-    return Settings(
+    return BubbleSettings(
         lab=lab.name,
         root=str(paths.root),
         socket=str(paths.socket),
@@ -89,7 +89,7 @@ def prepare(
         callers=callers(),
         outside=[] if lab.isolated else outside.outbound_command(),
         forwards=[
-            Forward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
+            BubbleForward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
             for node in lab.nodes
             for port in node.ports
         ],
@@ -108,14 +108,14 @@ def prepare(
     )
 
 
-def _ssh_listeners(lab: Lab, paths: LabPaths) -> dict[str, Forward]:
+def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     """A port for each node, mostly the same ones after every start: the user may have written them down."""
     lowest, highest = SSH_PORTS
     slots = (highest + 1 - lowest) // lab.scale.max
     slot = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % slots
     first, link = lowest + slot * lab.scale.max, lab.cluster.links[0]
     return {
-        node.name: Forward(first + number, highest, str(node.address(link)), SSH_PORT)
+        node.name: BubbleForward(first + number, highest, str(node.address(link)), SSH_PORT)
         for number, node in enumerate(lab.nodes)
     }
 
@@ -148,7 +148,7 @@ def _stub_directory(paths: LabPaths) -> Path:
     return paths.conf / "bin"
 
 
-def _write_networks(lab: Lab, paths: LabPaths) -> None:
+def _write_networks(lab: LabSpec, paths: LabPaths) -> None:
     """podman's networks on the bubble's bridges, which machines use, too.
 
     As files: asked by its API, podman refuses a subnet that a bridge of the bubble has already.
@@ -160,7 +160,7 @@ def _write_networks(lab: Lab, paths: LabPaths) -> None:
             files.write(path, json.dumps(of_network(network), indent=1) + "\n")
 
 
-def _bridges(lab: Lab) -> list[Bridge]:
+def _bridges(lab: LabSpec) -> list[Bridge]:
     return [
         Bridge(
             bridge_name(network.name),

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Final
 
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 
 class Component(StrEnum):
@@ -62,7 +62,7 @@ _PLACES: Final = re.compile(
 
 
 @dataclass(frozen=True)
-class Changes:
+class LabChanges:
     """The differences between a lab and its lab file, with keys as the file names them.
 
     described: the new description, without the changes that cannot be applied.
@@ -71,13 +71,13 @@ class Changes:
     nodes: the changed keys of each node that may have to be recreated.
     """
 
-    described: Lab
+    described: LabSpec
     parts: Mapping[Component, tuple[str, ...]] = field(default_factory=dict)
     held: tuple[str, ...] = ()
     nodes: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
-def compare(before: Lab, now: Lab, *, made: Lab, whole: bool = False) -> Changes:
+def compare(before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool = False) -> LabChanges:
     """Classify the changes from one description to the next.
 
     made: the lab with the values chosen at its creation. whole: nodes may also be added and removed.
@@ -106,14 +106,14 @@ def compare(before: Lab, now: Lab, *, made: Lab, whole: bool = False) -> Changes
             nodes[name] = tuple(dict.fromkeys([*nodes.get(name, ()), word]))
     described = merged(before, now, held) if held else now
     ordered = {part: parts[part] for part in Component if part in parts}
-    return Changes(described, ordered, tuple(dict.fromkeys(map(told, sorted(held)))), nodes)
+    return LabChanges(described, ordered, tuple(dict.fromkeys(map(told, sorted(held)))), nodes)
 
 
 def _parts(key: str) -> tuple[Component, ...] | None:
     return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
 
 
-def _can_change(key: str, before: Lab, now: Lab, *, made: Lab, whole: bool) -> bool:
+def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
     if key.startswith("nodes.") and key.split(".")[1] in _names(before) ^ _names(now):
         return whole
     if key in ("family", "storage.driver"):
@@ -127,11 +127,11 @@ def _can_change(key: str, before: Lab, now: Lab, *, made: Lab, whole: bool) -> b
     return _parts(key) is not None
 
 
-def _names(lab: Lab) -> set[str]:
+def _names(lab: LabSpec) -> set[str]:
     return {node.name for node in lab.nodes}
 
 
-def _value(lab: Lab, key: str) -> str:
+def _value(lab: LabSpec, key: str) -> str:
     return lab.family if key == "family" else lab.storage.driver
 
 
@@ -164,7 +164,7 @@ class _Named(dict[str, Any]):
     """A list of named entries, keyed by name so that reordering does not count as a change."""
 
 
-def differences(before: Lab, now: Lab) -> dict[str, tuple[Any, Any]]:
+def differences(before: LabSpec, now: LabSpec) -> dict[str, tuple[Any, Any]]:
     """What differs between two descriptions, by key: {"nodes.node2.memory_mib": (2048, 4096)}.
 
     None stands for what one of them lacks.
@@ -173,7 +173,7 @@ def differences(before: Lab, now: Lab) -> dict[str, tuple[Any, Any]]:
     return {key: (old.get(key), new.get(key)) for key in {**old, **new} if old.get(key) != new.get(key)}
 
 
-def merged(before: Lab, now: Lab, held: set[str]) -> Lab:
+def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
     """The new description with the old values of these keys."""
     old, new = _tree(before), _tree(now)
     paths = set()
@@ -186,10 +186,10 @@ def merged(before: Lab, now: Lab, held: set[str]) -> Lab:
         _put(new, each, _get(old, each))
     plain = _plain(new)
     plain["nodes"].sort(key=lambda node: node["index"])
-    return Lab.model_validate({**plain, "source": now.source})
+    return LabSpec.model_validate({**plain, "source": now.source})
 
 
-def _tree(lab: Lab) -> Any:
+def _tree(lab: LabSpec) -> Any:
     return _by_name(lab.model_dump(mode="json", exclude={"source"}))
 
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 TERMINAL_ENVIRONMENT = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}
 
 
-class Channel(Protocol):
+class CommandChannel(Protocol):
     """A command's input and output on one non-blocking file descriptor. A read error means its end."""
 
     def fileno(self) -> int: ...
@@ -84,7 +84,7 @@ class HostPipe:
 
 def open_channel(
     transport: Transport, node: NodeSpec, argv: Sequence[str], size: tuple[int, int] | None = None
-) -> Channel:
+) -> CommandChannel:
     """Start a command in a node; with a size (columns, rows), on a terminal. Raises LabError."""
     if node.mode == "container":
         paths, environment = transport.paths, TERMINAL_ENVIRONMENT if size else {}

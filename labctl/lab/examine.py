@@ -17,8 +17,8 @@ from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.probe import gather, why_no_outside
 from labctl.lab import storage, verdicts
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.model import Lab
-from labctl.nodes.engine.base import Engine, Machine
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import Engine, ObservedMachine
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.log_events import LogEvent, history
@@ -32,7 +32,7 @@ NOT_REQUESTED = Text("this test was not requested")
 class Examined:
     """The state of a lab, and the results of its checks."""
 
-    machines: Mapping[str, Machine]
+    machines: Mapping[str, ObservedMachine]
     facts: Facts
     storage: StorageFacts
     results: tuple[CheckResult, ...]
@@ -67,7 +67,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
 
 
-def _why_no_outside(lab: Lab, active_tests: bool) -> str:
+def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
     if lab.isolated:
         return Text("the lab is isolated")
     return why_no_outside() if active_tests else NOT_REQUESTED
@@ -108,7 +108,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
 
 
-def _events(lab: Lab, facts: Facts) -> tuple[LogEvent, ...]:
+def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:
     """Cluster by cluster, because corosync logs node ids, which each cluster assigns itself."""
     journals = {name: own.journal for name, own in facts.items() if isinstance(own, NodeFacts)}
     first, *others = rosters(lab, facts)

@@ -19,15 +19,15 @@ from labctl.diagnose.checks import fencing, pcs
 from labctl.diagnose.checks.lab_checks import OF_MACHINE
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import Roster
-from labctl.lab.apply import Context, together
+from labctl.lab.apply import UpContext, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
-from labctl.lab.plan import Action, Do, Until
-from labctl.labfile.model import Lab
+from labctl.lab.plan import Do, PlanAction, Until
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_devices
 from labctl.nodes.cluster.files import PCS_FILES, hosts_with, pcs_token_files
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.idle import is_idle
 
@@ -50,24 +50,24 @@ DOING = {
 }
 
 
-def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Action]:
+def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[PlanAction]:
     """The repairs for these failed checks, without duplicates. Until.NODES leaves a cluster to its user."""
-    actions: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
+    actions: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     for result in wrong:
         if until is Until.NODES and result.id not in OF_MACHINE:
             continue
         found = []
         if result.restorable and (do := RESTORED.get(result.id)):
             node = (result.node or "") if do is Do.RESTORE_NAMES else ""
-            found.append(Action(do, node, result.message))
+            found.append(PlanAction(do, node, result.message))
         if result.fix:
-            found.append(Action(Do.REPAIR, result.fix.node, result.message, argv=result.fix.argv))
+            found.append(PlanAction(Do.REPAIR, result.fix.node, result.message, argv=result.fix.argv))
         for action in found:
             actions.setdefault(_key(action), action)
     return list(actions.values())
 
 
-def unrepaired(wrong: Iterable[CheckResult], done: Iterable[Action] = ()) -> tuple[CheckResult, ...]:
+def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) -> tuple[CheckResult, ...]:
     """The failed checks as `up` reports them: no hint is `up` itself, or a command that it has just run."""
     tried = {(action.node, action.argv) for action in done}
     return tuple(
@@ -78,12 +78,12 @@ def unrepaired(wrong: Iterable[CheckResult], done: Iterable[Action] = ()) -> tup
     )
 
 
-def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list[Action], Examined]:
+def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[list[PlanAction], Examined]:
     """Repair what can be repaired. Returns the actions taken and the final state.
 
     seen: the current state, if the caller has just examined it.
     """
-    done: dict[tuple[Do, str, tuple[str, ...]], Action] = {}
+    done: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     seen = seen or examine(context.engine, context.known, active_tests=True)
     if repair and any(one.do is Do.RESTORE_FENCING for one in repairs(seen.failures, context.until)):
         # A fence device that moves to a node that has just come back is stopped for a moment.
@@ -100,11 +100,11 @@ def heal(context: Context, seen: Examined | None, *, repair: bool) -> tuple[list
     return list(done.values()), seen
 
 
-def _key(action: Action) -> tuple[Do, str, tuple[str, ...]]:
+def _key(action: PlanAction) -> tuple[Do, str, tuple[str, ...]]:
     return action.do, action.node, action.argv
 
 
-def perform(actions: Sequence[Action], context: Context) -> None:
+def perform(actions: Sequence[PlanAction], context: UpContext) -> None:
     """Run the repairs. One that fails is reported, and its check fails again."""
     for action in actions:
         context.say(
@@ -123,7 +123,7 @@ def perform(actions: Sequence[Action], context: Context) -> None:
         _await_idle(context)
 
 
-def _await_idle(context: Context) -> None:
+def _await_idle(context: UpContext) -> None:
     what = Text("the cluster to become idle")
     for _, node in _responding(context):
         deadline = Deadline(SETTLE_SECONDS, context)
@@ -131,13 +131,13 @@ def _await_idle(context: Context) -> None:
             wait_until(what, partial(is_idle, node), timeout=deadline, every=0.5, at_most=2.0)
 
 
-def _responding(context: Context) -> list[tuple[Roster, Node]]:
+def _responding(context: UpContext) -> list[tuple[Roster, NodeAccess]]:
     """Each cluster that responds, with a node for its commands."""
     found = current_rosters(context.engine, context.lab)
     return [(roster, context.engine.node(roster.reference)) for roster in found if roster.reference]
 
 
-def _perform(action: Action, context: Context) -> None:
+def _perform(action: PlanAction, context: UpContext) -> None:
     lab, engine = context.lab, context.engine
     if action.do is Do.REPAIR:
         engine.node(action.node).run(action.argv, timeout=COMMAND_SECONDS)
@@ -150,7 +150,7 @@ def _perform(action: Action, context: Context) -> None:
         write_fence_devices(context)
 
 
-def _authorise_pcs(context: Context) -> None:
+def _authorise_pcs(context: UpContext) -> None:
     """Give every machine the lab's token for the others, also by their names in their clusters."""
     lab, engine = context.lab, context.engine
     names = {
@@ -159,7 +159,7 @@ def _authorise_pcs(context: Context) -> None:
         for name, node in pcs.wanted_hosts(lab, roster, labs_own=False).items()
     }
 
-    def one(node: Node) -> None:
+    def one(node: NodeAccess) -> None:
         present = {}
         for path in PCS_FILES:
             with contextlib.suppress(LabError):  # pcsd writes each at its first use
@@ -169,7 +169,7 @@ def _authorise_pcs(context: Context) -> None:
     together([engine.node(node.name) for node in lab.nodes if engine.is_on(node.name)], one)
 
 
-def write_fence_devices(context: Context) -> None:
+def write_fence_devices(context: UpContext) -> None:
     """Write the lab's fence devices into each CIB, except for nodes that a user's own devices fence."""
     if context.lab.cib_text:  # all devices of a lab with its own CIB are the user's
         return
@@ -182,7 +182,7 @@ def write_fence_devices(context: Context) -> None:
             node.run(words, stdin=fence_devices(_named(context.lab, roster, names)), timeout=COMMAND_SECONDS)
 
 
-def _named(lab: Lab, roster: Roster, names: Mapping[str, str]) -> Lab:
+def _named(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
     """The cluster's view of the lab with only these machines, which have their names in the cluster."""
     nodes = [
         lab.node(machine).model_copy(update={"node_name": name, "role": "member"})
@@ -191,7 +191,7 @@ def _named(lab: Lab, roster: Roster, names: Mapping[str, str]) -> Lab:
     return roster.lab.model_copy(update={"nodes": tuple(nodes), "remotes_of_view": ()})
 
 
-def member(context: Context) -> Node:
+def member(context: UpContext) -> NodeAccess:
     """A node whose Pacemaker answers, or else one that is on."""
     engine, names = context.engine, [node.name for node in context.lab.nodes]
     return engine.node(state.responsive_node(engine, names) or next(filter(engine.is_on, names), names[0]))

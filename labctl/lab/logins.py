@@ -16,11 +16,11 @@ from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble.start import Bubble
 from labctl.diagnose.checks.causes import of_machine
-from labctl.diagnose.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, failed, in_node, passed, skipped
 from labctl.guest import scripts
 from labctl.guest.scripts.log_in import KEYS, REJECTED
 from labctl.lab.transport import root_at, ssh_options
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
@@ -40,7 +40,7 @@ PARALLEL_NODES = 4  # password hashing is slow by design
 class Logins:
     """Tests the logins of a running lab. facts: show which daemons are running."""
 
-    lab: Lab
+    lab: LabSpec
     paths: LabPaths
     bubble: Bubble
     engine: Engine
@@ -74,7 +74,9 @@ class Logins:
                 hint = in_node(node.name, "passwd", BY_PASSWORD[check][1])
             reason = Text("the password was rejected") if error == REJECTED else error
             message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
-            problem = Problem(message, after=of_machine(node.name, "reach") if check == KEY else frozenset())
+            problem = CheckProblem(
+                message, after=of_machine(node.name, "reach") if check == KEY else frozenset()
+            )
             results[check] = failed(check, node.name, problem, for_lab(self.lab.name, hint))
         return results
 

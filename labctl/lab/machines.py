@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from labctl.base.errors import HostLacks
 from labctl.base.text import ProgressCallback, Text
 from labctl.labfile.family import load_family
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
@@ -31,17 +31,17 @@ MONITOR_SECONDS = 20  # Pacemaker's own default of operations that say no timeou
 EMULATED_KERNEL_ARGUMENTS = "norandmaps"
 
 
-def nodes(lab: Lab) -> list[NodeSpec]:
+def nodes(lab: LabSpec) -> list[NodeSpec]:
     """The nodes that are virtual machines."""
     return [node for node in lab.nodes if node.mode == "vm"]
 
 
-def names(lab: Lab) -> list[str]:
+def names(lab: LabSpec) -> list[str]:
     """The names of all VMs, including the iSCSI target; empty for a lab of containers."""
     return [*(node.name for node in nodes(lab)), TARGET] if lab.has_machines else []
 
 
-def require_host(lab: Lab, hypervisor: Hypervisor) -> None:
+def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
     """Raise HostLacks for the problems of choose() that can be detected before anything is built."""
     from labctl.host import capacity, vm_needs
 
@@ -51,7 +51,7 @@ def require_host(lab: Lab, hypervisor: Hypervisor) -> None:
     capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
 
 
-def _guests(lab: Lab) -> tuple[list[Guest], int]:
+def _guests(lab: LabSpec) -> tuple[list[Guest], int]:
     """A lab's virtual machines as its file asks for them, and the MiB that their shared disks may take."""
     from labctl.host import capacity
 
@@ -62,7 +62,7 @@ def _guests(lab: Lab) -> tuple[list[Guest], int]:
 
 
 def choose(
-    lab: Lab,
+    lab: LabSpec,
     hypervisor: Hypervisor,
     image: BuiltImage,
     *,
@@ -70,7 +70,7 @@ def choose(
     say: ProgressCallback,
     base: VmImage | None = None,
     factor: float = 1.0,
-) -> tuple[Lab, Hardware]:
+) -> tuple[LabSpec, Hardware]:
     """The lab fitted to the host, and what its machines are made of. The base disk is built when missing.
 
     base: the disk to take instead of the family's own.  factor: the user's timeout factor.
@@ -111,12 +111,12 @@ def choose(
     return fitted(lab, hardware.pace, given), hardware
 
 
-def sizes(lab: Lab) -> dict[str, tuple[int, int]]:
+def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
     """Memory (MiB) and processors of each node that is a virtual machine, by name."""
     return {node.name: (node.memory_mib, node.cpus) for node in nodes(lab)}
 
 
-def fitted(lab: Lab, factor: float, given: Mapping[str, tuple[int, int]]) -> Lab:
+def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) -> LabSpec:
     """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for this factor.
 
     factor: the timeout factor.  given: as sizes() has it; a node that is not there keeps its own.
@@ -175,7 +175,7 @@ def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) ->
 
 
 def require_memory(
-    lab: Lab, hardware: Hardware, engine: Engine, hypervisor: Hypervisor, *, runs: bool
+    lab: LabSpec, hardware: Hardware, engine: Engine, hypervisor: Hypervisor, *, runs: bool
 ) -> None:
     """Raise HostLacks if the host lacks the memory to start the lab's stopped VMs.
 

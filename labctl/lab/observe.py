@@ -11,10 +11,10 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.diagnose.checks.roster import Roster, rosters_from
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member
-from labctl.nodes.engine.base import Engine, Machine, State
+from labctl.nodes.engine.base import Engine, ObservedMachine, State
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.nodes.storage import disks
 from labctl.nodes.storage.base import TARGET, NodeDisks
@@ -44,13 +44,13 @@ class ObservedStorage:
         """Names of the disks that a node has."""
         return self.nodes.get(node, NodeDisks()).disks
 
-    def lacking(self, lab: Lab, node: str) -> list[str]:
+    def lacking(self, lab: LabSpec, node: str) -> list[str]:
         """Names of the lab's disks that a node lacks, in the lab's order."""
         return [disk.name for disk in lab.storage.disks if disk.name not in self.disks(node)]
 
 
 @dataclass(frozen=True)
-class Observed:
+class ObservedLab:
     """The state of a lab.
 
     image: id of the node image, "" if it must be built.  machines, members: by node name; members holds only
@@ -59,7 +59,7 @@ class Observed:
 
     image: str
     bubble: bool
-    machines: Mapping[str, Machine] = field(default_factory=dict)
+    machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
     members: Mapping[str, Member] = field(default_factory=dict)
     storage: ObservedStorage = ObservedStorage()
 
@@ -67,12 +67,12 @@ class Observed:
         machine = self.machines.get(node)
         return machine.state if machine else State.MISSING
 
-    def rosters(self, lab: Lab) -> tuple[Roster, ...]:
+    def rosters(self, lab: LabSpec) -> tuple[Roster, ...]:
         """The clusters that the machines form."""
         return rosters_from(lab, {name: member.membership for name, member in self.members.items()})
 
 
-def current_rosters(engine: Engine, lab: Lab) -> tuple[Roster, ...]:
+def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
     """The lab's clusters, from one short command in each machine that is on. Raises LabError."""
     machines = engine.observe()
     on = [node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON]
@@ -89,13 +89,13 @@ def current_rosters(engine: Engine, lab: Lab) -> tuple[Roster, ...]:
 
 def observe(
     engine: Engine,
-    lab: Lab,
+    lab: LabSpec,
     paths: LabPaths,
     *,
     image: str,
     driver: Driver | None = None,
     facts: Facts | None = None,
-) -> Observed:
+) -> ObservedLab:
     """List the machines, and query those that are on.
 
     driver: the storage driver, if the lab should have its disks.  facts: just probed, including the driver's
@@ -141,4 +141,4 @@ def observe(
             config_current=disks.current(lab, paths, on_host=driver.disks_on_host),
             nodes={name: driver.answered(member.rest) for name, member in members.items()},
         )
-    return Observed(image=image, bubble=True, machines=machines, members=members, storage=storage)
+    return ObservedLab(image=image, bubble=True, machines=machines, members=members, storage=storage)

@@ -16,7 +16,7 @@ from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
 from labctl.labfile.family import valid_family
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
 
 Mode = Literal["container", "vm"]
@@ -102,11 +102,11 @@ class LabOptions(BasicLabOptions):
         """Whether these options name a lab file or scenario."""
         return bool(self.file or self.scenario)
 
-    def describe(self, lab: str, say: ProgressCallback = lambda _: None) -> Lab:
+    def describe(self, lab: str, say: ProgressCallback = lambda _: None) -> LabSpec:
         """Read the files. say: see load_lab.  Raises BadFile, UsageError."""
         return self.described(lab, say)[1]
 
-    def described(self, lab: str, say: ProgressCallback) -> tuple[LabOptions, Lab]:
+    def described(self, lab: str, say: ProgressCallback) -> tuple[LabOptions, LabSpec]:
         """These options with the environment variables that the files use, and the lab."""
         from labctl.labfile.load import load_lab, project
         from labctl.labfile.parser.variables import Variables, of_process
@@ -163,7 +163,7 @@ class UpKeywords(TypedDict, total=False):
     lock_timeout: float
 
 
-def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
+def _without_extras(lab: LabSpec, say: ProgressCallback) -> LabSpec:
     """The lab without the settings that its VMs do not support; these are reported."""
     nodes = []
     for node in lab.nodes:
@@ -176,7 +176,7 @@ def _without_extras(lab: Lab, say: ProgressCallback) -> Lab:
     return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
-def settled(lab: Lab, family: str, driver: str) -> Lab:
+def settled(lab: LabSpec, family: str, driver: str) -> LabSpec:
     """The lab with this family and storage driver."""
     storage = lab.storage.model_copy(update={"driver": driver})
     return lab.model_copy(update={"family": family, "storage": storage})

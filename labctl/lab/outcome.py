@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from labctl.diagnose.checks.result import CheckResult
-from labctl.lab.plan import Action
-from labctl.labfile.model import Lab
+from labctl.lab.plan import PlanAction
+from labctl.labfile.model import LabSpec
 
 
 @dataclass(frozen=True)
-class Outcome:
+class UpOutcome:
     """actions is empty if the lab needed no change.
 
     disks_refused: shared disks were requested, but this host cannot provide them.
@@ -19,10 +19,10 @@ class Outcome:
     held: changed keys of the lab file that require recreating the lab.  clusters: their own names.
     """
 
-    lab: Lab
+    lab: LabSpec
     seconds: float
     stages: Mapping[str, float]
-    actions: tuple[Action, ...]
+    actions: tuple[PlanAction, ...]
     forwards: tuple[tuple[int, int, str, int], ...]
     disks_refused: bool = False
     held: tuple[str, ...] = ()

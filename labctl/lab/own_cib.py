@@ -7,14 +7,14 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import TimedOut
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.lab.apply import Context, together
+from labctl.lab.apply import UpContext, together
 from labctl.lab.heal import member
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import own_cib
 from labctl.nodes.cluster.cib import AWAITING
 from labctl.nodes.cluster.pcs import await_pcsd
 from labctl.nodes.cluster.stubs import agent_files
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml
@@ -30,7 +30,7 @@ while read -r role name; do
 done"""
 
 
-def is_pending(context: Context) -> bool:
+def is_pending(context: UpContext) -> bool:
     """Whether the cluster lacks the lab's CIB: it is new, or it has lost its resources with its nodes."""
     if not context.lab.cib_text:
         return False
@@ -40,7 +40,7 @@ def is_pending(context: Context) -> bool:
     return live.ok and (f'id="{AWAITING}"' in live.stdout or emptied)
 
 
-def settle(context: Context) -> None:
+def settle(context: UpContext) -> None:
     """Load the CIB if it is pending, and wait for the resources. An interrupted load is repeated."""
     if not context.lab.cib_text:
         return
@@ -57,7 +57,7 @@ def settle(context: Context) -> None:
     _await_idle(context, node)
 
 
-def reload(context: Context) -> None:
+def reload(context: UpContext) -> None:
     """Replace the cluster's configuration with the changed file. Resources keep running."""
     node = member(context.clusters[0])
     configuration = _configuration(context, node, _parsed(context))
@@ -67,11 +67,11 @@ def reload(context: Context) -> None:
     _await_idle(context, node)
 
 
-def _parsed(context: Context) -> ET.Element:
+def _parsed(context: UpContext) -> ET.Element:
     return parse_xml(context.lab.cib_text)
 
 
-def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
+def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.Element:
     """The file's configuration in the schema of the nodes' Pacemaker. Raises BadFile."""
     name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
     accepted = schema.accepted(node, element, cib.get("validate-with", ""), name)
@@ -81,7 +81,7 @@ def _configuration(context: Context, node: Node, cib: ET.Element) -> ET.Element:
     return own_cib.for_lab(element, context.lab, properties)
 
 
-def _add_quorum_device(context: Context, node: Node) -> None:
+def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
     device = context.lab.cluster.quorum_device
     if device is None:
         return
@@ -94,7 +94,7 @@ def _add_quorum_device(context: Context, node: Node) -> None:
     node.run(["pcs", "quorum", "device", "add", "model", "net", f"host={host}", *options], timeout=SECONDS)
 
 
-def _restore_state(context: Context, node: Node, cib: ET.Element) -> None:
+def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> None:
     states = own_cib.initial_state(cib)
 
     def restore(machine: NodeSpec) -> None:
@@ -110,12 +110,12 @@ def _restore_state(context: Context, node: Node, cib: ET.Element) -> None:
         node.run(["crm_ticket", f"--ticket={ticket}", "--grant", "--force"], timeout=SECONDS)
 
 
-def _replace(node: Node, configuration: ET.Element) -> None:
+def _replace(node: NodeAccess, configuration: ET.Element) -> None:
     text = ET.tostring(configuration, encoding="unicode")
     node.run(["cibadmin", "--replace", "--scope=configuration", "--xml-pipe"], stdin=text, timeout=SECONDS)
 
 
-def _await_idle(context: Context, node: Node) -> None:
+def _await_idle(context: UpContext, node: NodeAccess) -> None:
     """Not is_idle(): it simulates each action, which is too slow for the start of a large CIB."""
     delay = own_cib.transition_delay(_parsed(context))
     try:

@@ -14,8 +14,8 @@ from labctl.nodes.storage.base import TARGET
 
 if TYPE_CHECKING:
     from labctl.diagnose.checks.roster import Roster
-    from labctl.lab.observe import Observed, ObservedStorage
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.lab.observe import ObservedLab, ObservedStorage
+    from labctl.labfile.model import LabSpec, NodeSpec
     from labctl.nodes.cluster.state import Member
 
 
@@ -69,7 +69,7 @@ class ClusterSetup(StrEnum):
 
 
 @dataclass(frozen=True)
-class Action:
+class PlanAction:
     """One step, for one node or (node "") for the lab, with the reason for it.
 
     argv: of REPAIR: the command to run in the node.
@@ -83,24 +83,27 @@ class Action:
 
 
 def plan(
-    lab: Lab, observed: Observed, until: Until, changed: Mapping[str, tuple[str, ...]] = MappingProxyType({})
-) -> list[Action]:
+    lab: LabSpec,
+    observed: ObservedLab,
+    until: Until,
+    changed: Mapping[str, tuple[str, ...]] = MappingProxyType({}),
+) -> list[PlanAction]:
     """The actions that take the lab from what is observed to what is wanted; none when it is there.
 
     changed: the keys of the file that have changed, by node, for the reasons.
     """
-    actions: list[Action] = []
+    actions: list[PlanAction] = []
     if not observed.image:
         actions.append(
-            Action(
+            PlanAction(
                 Do.BUILD_IMAGE, reason=Text("there is no up-to-date {family} node image", family=lab.family)
             )
         )
     if not observed.bubble:
-        actions.append(Action(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running")))
+        actions.append(PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running")))
     surplus = sorted(set(observed.machines) - {node.name for node in lab.nodes})
     actions += [
-        Action(Do.REMOVE_NODE, name, Text("the node is no longer in the lab file")) for name in surplus
+        PlanAction(Do.REMOVE_NODE, name, Text("the node is no longer in the lab file")) for name in surplus
     ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
@@ -116,61 +119,68 @@ def plan(
     return actions
 
 
-def _for_target(storage: ObservedStorage) -> list[Action]:
+def _for_target(storage: ObservedStorage) -> list[PlanAction]:
     if storage.target is State.MISSING:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target does not exist yet"))]
+        return [PlanAction(Do.SERVE_DISKS, TARGET, Text("the iSCSI target does not exist yet"))]
     if not storage.machine_current:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target's configuration changed"))]
+        return [PlanAction(Do.SERVE_DISKS, TARGET, Text("the iSCSI target's configuration changed"))]
     if storage.target is not State.ON:
-        return [Action(Do.SERVE_DISKS, TARGET, Text("the iSCSI target is {state}", state=storage.target))]
+        return [PlanAction(Do.SERVE_DISKS, TARGET, Text("the iSCSI target is {state}", state=storage.target))]
     if not storage.config_current:
-        return [Action(Do.UPDATE_TARGET, TARGET, Text("the shared disk configuration changed"))]
+        return [PlanAction(Do.UPDATE_TARGET, TARGET, Text("the shared disk configuration changed"))]
     return []
 
 
-def _for_cluster(node: NodeSpec, member: Member, roster: Roster | None, setup: ClusterSetup) -> list[Action]:
+def _for_cluster(
+    node: NodeSpec, member: Member, roster: Roster | None, setup: ClusterSetup
+) -> list[PlanAction]:
     """The actions that make a running machine take part in the cluster that lists it, if one does."""
     if not member.conf and setup is not ClusterSetup.NONE:
-        return [Action(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
+        return [PlanAction(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
     if roster and member.conf and not (member.corosync and member.pacemaker):
         reason = Text("corosync or Pacemaker is not running")
-        return [Action(Do.START_CLUSTER, node.name, reason, ClusterSetup.KEEP)]
+        return [PlanAction(Do.START_CLUSTER, node.name, reason, ClusterSetup.KEEP)]
     return []
 
 
-def _for_services(lab: Lab, node: NodeSpec, observed: Observed) -> list[Action]:
+def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[PlanAction]:
     """The actions for the other services of a running machine."""
     actions, found = [], observed.members[node.name]
     if not found.pcsd:
-        actions.append(Action(Do.START_PCSD, node.name, Text("pcsd is not running")))
+        actions.append(PlanAction(Do.START_PCSD, node.name, Text("pcsd is not running")))
     if node.role == "qnetd" and found.booted and not found.qnetd:
-        actions.append(Action(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))
+        actions.append(PlanAction(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))
     served = node.is_member and observed.storage.wanted and observed.storage.target is State.ON
     if served and found.booted and (lacking := observed.storage.lacking(lab, node.name)):
-        actions.append(Action(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking))))
+        actions.append(
+            PlanAction(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking)))
+        )
     return actions
 
 
 def _for_machine(
-    lab: Lab, node: NodeSpec, observed: Observed, changed: tuple[str, ...], setup: ClusterSetup
-) -> list[Action]:
+    lab: LabSpec, node: NodeSpec, observed: ObservedLab, changed: tuple[str, ...], setup: ClusterSetup
+) -> list[PlanAction]:
     """The actions that make the node exist, run and respond; empty if it does."""
     machine = observed.machines.get(node.name)
     if machine is None:
-        return [Action(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
+        return [PlanAction(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
     if machine.spec_hash != node.spec_hash(lab):
         reason = Text("the node's configuration changed")
         if changed:
             reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(changed))
-        return [Action(Do.REMOVE_NODE, node.name, reason), Action(Do.CREATE_NODE, node.name, reason, setup)]
+        return [
+            PlanAction(Do.REMOVE_NODE, node.name, reason),
+            PlanAction(Do.CREATE_NODE, node.name, reason, setup),
+        ]
     if machine.state is State.OFF:
-        return [Action(Do.START_NODE, node.name, Text("the node is powered off"), ClusterSetup.KEEP)]
+        return [PlanAction(Do.START_NODE, node.name, Text("the node is powered off"), ClusterSetup.KEEP)]
     if machine.state is State.FROZEN:
-        return [Action(Do.THAW_NODE, node.name, Text("the node is frozen"), ClusterSetup.KEEP)]
+        return [PlanAction(Do.THAW_NODE, node.name, Text("the node is frozen"), ClusterSetup.KEEP)]
     member = observed.members[node.name]
     if member.silent:
         return [
-            Action(
+            PlanAction(
                 Do.START_NODE,
                 node.name,
                 Text("the node is not responding: {reason}", reason=member.silent),
@@ -180,7 +190,9 @@ def _for_machine(
     return []
 
 
-def _cluster_setup(node: NodeSpec, roster: Roster | None, observed: Observed, until: Until) -> ClusterSetup:
+def _cluster_setup(
+    node: NodeSpec, roster: Roster | None, observed: ObservedLab, until: Until
+) -> ClusterSetup:
     """A node joins the existing cluster if that lists it; if there is no cluster, all nodes form one.
 
     roster: the cluster that has the machine as a member. A cluster that a user has built is left as it is.

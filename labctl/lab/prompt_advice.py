@@ -18,7 +18,7 @@ from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.guest import scripts
 from labctl.labfile.family import Family, load_family
-from labctl.nodes.engine.base import File, Node
+from labctl.nodes.engine.base import File, NodeAccess
 
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"
@@ -45,11 +45,11 @@ def profile(family: str) -> File:
     return File(PATH, "\n".join([scripts.source("prompt_advice.sh"), *lines, ""]).encode())
 
 
-def refresh(nodes: Iterable[Node], family: str) -> None:
+def refresh(nodes: Iterable[NodeAccess], family: str) -> None:
     """Rewrite the file in the nodes that answer: a snapshot may lack it, or hold another language."""
     content = profile(family).content.decode()
 
-    def write(node: Node) -> None:
+    def write(node: NodeAccess) -> None:
         with contextlib.suppress(LabError):
             node.run(["sh", "-c", 'cat >"$0"', PATH], stdin=content, timeout=SECONDS, check=False)
 

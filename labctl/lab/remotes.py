@@ -13,15 +13,15 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster, roster_of
-from labctl.lab.apply import SYSTEMCTL_SECONDS, Context, together
-from labctl.lab.observe import Observed
-from labctl.lab.plan import Action, Do, Until
-from labctl.lab.progress import Progress
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.lab.apply import SYSTEMCTL_SECONDS, UpContext, together
+from labctl.lab.observe import ObservedLab
+from labctl.lab.plan import Do, PlanAction, Until
+from labctl.lab.progress import UpProgress
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster import remote, state
 from labctl.nodes.cluster.cib import fence_device
 from labctl.nodes.cluster.files import pacemaker_key_files
-from labctl.nodes.cluster.remote import Daemon
+from labctl.nodes.cluster.remote import RemoteDaemonState
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.pacemaker.idle import dc_is_busy
@@ -44,7 +44,7 @@ class Remote:
     roster: Roster
     member: str
     key: str
-    daemon: Daemon | None
+    daemon: RemoteDaemonState | None
 
     @property
     def name(self) -> str:
@@ -52,7 +52,7 @@ class Remote:
         return self.roster.name_of(self.node.name) or self.node.member_name
 
 
-def find(engine: Engine, lab: Lab, observed: Observed) -> Iterator[Remote]:
+def find(engine: Engine, lab: LabSpec, observed: ObservedLab) -> Iterator[Remote]:
     """The remote nodes whose cluster is running. A machine that a user has made a member is left alone."""
     clusters = observed.rosters(lab)
     for node in lab.remotes:
@@ -63,29 +63,36 @@ def find(engine: Engine, lab: Lab, observed: Observed) -> Iterator[Remote]:
             yield Remote(node, roster, roster.reference, key, _daemon(engine, node))
 
 
-def _daemon(engine: Engine, node: NodeSpec) -> Daemon | None:
+def _daemon(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
     with contextlib.suppress(LabError):
         return remote.ask(engine.node(node.name), engine.timeout_factor)
     return None
 
 
-def plan(one: Remote) -> list[Action]:
+def plan(one: Remote) -> list[PlanAction]:
     """What a remote node lacks. Pure: no I/O."""
     actions, machine, daemon, view = [], one.node.name, one.daemon, one.roster.view
     if daemon and not (daemon.key and daemon.key == one.key):
-        actions.append(Action(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
+        actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
     elif daemon and not (daemon.running and daemon.enabled):
-        actions.append(Action(Do.START_REMOTE, machine, Text("Pacemaker Remote is stopped or disabled")))
+        actions.append(PlanAction(Do.START_REMOTE, machine, Text("Pacemaker Remote is stopped or disabled")))
     if one.roster.entry(machine) is None:
-        actions.append(Action(Do.ADD_REMOTE, machine, Text("the cluster has no connection to the node")))
+        actions.append(PlanAction(Do.ADD_REMOTE, machine, Text("the cluster has no connection to the node")))
     elif view and _has_failed(view, one.name) and one.name not in view.healthy:
-        actions.append(Action(Do.RECONNECT, machine, Text("the cluster's connection to the node has failed")))
+        actions.append(
+            PlanAction(Do.RECONNECT, machine, Text("the cluster's connection to the node has failed"))
+        )
     return actions
 
 
 def connect(
-    context: Context, progress: Progress, observed: Observed, earlier: Sequence[Action], *, repair: bool
-) -> list[Action]:
+    context: UpContext,
+    progress: UpProgress,
+    observed: ObservedLab,
+    earlier: Sequence[PlanAction],
+    *,
+    repair: bool,
+) -> list[PlanAction]:
     """Set up the remote nodes, wait until they are online, and return the actions taken. Raises LabError.
 
     earlier: the actions of this `up` so far. repair: also take back a node that a user has removed from its
@@ -98,8 +105,8 @@ def connect(
         return _connect(context, observed, configure=repair or is_new)
 
 
-def _connect(context: Context, observed: Observed, *, configure: bool) -> list[Action]:
-    done: list[Action] = []
+def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> list[PlanAction]:
+    done: list[PlanAction] = []
     awaited: list[Remote] = []
     for one in find(context.engine, context.lab, observed):
         actions = plan(one)
@@ -126,7 +133,7 @@ def _connect(context: Context, observed: Observed, *, configure: bool) -> list[A
     return done
 
 
-def _start(context: Context, one: Remote) -> None:
+def _start(context: UpContext, one: Remote) -> None:
     """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
     engine, machine = context.engine, context.engine.node(one.node.name)
     if one.daemon and not one.daemon.installed:
@@ -149,7 +156,7 @@ def _start(context: Context, one: Remote) -> None:
         machine.run(["systemctl", words, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
 
 
-def _add(context: Context, one: Remote) -> None:
+def _add(context: UpContext, one: Remote) -> None:
     member = context.engine.node(one.member)
     present = member.run(["cibadmin", "--query", "--scope=configuration"], timeout=SYSTEMCTL_SECONDS).stdout
     taken = {each.name.lower() for each in one.roster.entries}
@@ -179,7 +186,7 @@ def _is_disabled(view: ClusterView, connection: str) -> bool:
     return any(each.id == connection and each.disabled for each in view.resources)
 
 
-def _await(context: Context, one: Remote) -> None:
+def _await(context: UpContext, one: Remote) -> None:
     """Wait until the node is online, or until the idle cluster leaves it offline, e.g. because of a ban.
 
     The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.

@@ -10,12 +10,12 @@ from labctl.base.errors import UsageError
 from labctl.base.paths import lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.lab import defaults, machines
-from labctl.lab.changes import Changes, compare
+from labctl.lab.changes import LabChanges, compare
 from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
-from labctl.lab.progress import Progress
+from labctl.lab.progress import UpProgress
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.model import Lab, resized
+from labctl.labfile.model import LabSpec, resized
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.libvirt_uri import absolute, require_usable
 from labctl.nodes.engine.timeout_factor import configured_timeout_factor
@@ -24,7 +24,7 @@ MIXED = "mixed"
 
 
 @dataclass(frozen=True)
-class Request:
+class UpRequest:
     """How `up` was called.
 
     reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file.
@@ -44,11 +44,11 @@ class Request:
     check: bool = False
     repair: bool = True
     replaces: bool = False
-    select: Callable[[Lab, Request, Progress], Lab] | None = None
+    select: Callable[[LabSpec, UpRequest, UpProgress], LabSpec] | None = None
 
 
 def asked_for(
-    request: Request,
+    request: UpRequest,
     before: ResolvedLab | None,
     hypervisor: Hypervisor,
     note: ProgressCallback = lambda _: None,
@@ -91,7 +91,7 @@ def asked_for(
     return before.model_copy(update=new)
 
 
-def _require_same_twin(before: Lab, now: Lab, changes: Changes, options: LabOptions) -> None:
+def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
     """A CIB must never be loaded into a lab that is not the one that its file describes."""
     same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
     if (
@@ -111,7 +111,7 @@ def _require_same_twin(before: Lab, now: Lab, changes: Changes, options: LabOpti
         )
 
 
-def _as_made(described: Lab, before: ResolvedLab, *, count: int | None) -> Lab:
+def _as_made(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
     """The description with what an existing lab keeps. count: of its nodes."""
     lab = settled(described, before.lab.family, before.lab.storage.driver)
     # A cluster that loses or gains machines behind its back loses its quorum.
@@ -125,7 +125,7 @@ def _as_made(described: Lab, before: ResolvedLab, *, count: int | None) -> Lab:
     return machines.fitted(lab, before.timeout_factor, sizes)
 
 
-def mode_of(lab: Lab) -> str:
+def mode_of(lab: LabSpec) -> str:
     """container, vm, or mixed when the file gives its nodes different ones."""
     modes = {node.mode for node in lab.nodes}
     return modes.pop() if len(modes) == 1 else MIXED
@@ -157,7 +157,7 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
         )
 
 
-def _require_machines(lab: Lab, options: UpOptions) -> None:
+def _require_machines(lab: LabSpec, options: UpOptions) -> None:
     """Raises UsageError for an option that the lab's nodes cannot have."""
     if options.libvirt_uri:
         require_usable(options.libvirt_uri)

@@ -8,32 +8,32 @@ import labctl
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.image.build import BuiltImage, build, find_image, stored_image
-from labctl.image.custom import Wanted, custom_image
+from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.registry import pull_matching
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import machines, storage
 from labctl.lab.options import settled
-from labctl.lab.request import Request
+from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.hypervisors import hypervisor_of, new_hypervisor
 
 if TYPE_CHECKING:
-    from labctl.lab.progress import Progress
+    from labctl.lab.progress import UpProgress
 
 
 def with_own_images(
-    lab: Lab, base: BuiltImage, store: ImageStore, progress: Progress, *, make: bool = True
-) -> Lab:
+    lab: LabSpec, base: BuiltImage, store: ImageStore, progress: UpProgress, *, make: bool = True
+) -> LabSpec:
     """The lab with the id of the image of each node that has one of its own. make: build what is missing."""
-    found: dict[Wanted, str] = {}
+    found: dict[CustomImageSpec, str] = {}
     nodes = []
     for node in lab.nodes:
         extras = node.extras
         if extras.needs_image:
-            wanted = Wanted(extras.image, extras.build, extras.context, extras.packages)
+            wanted = CustomImageSpec(extras.image, extras.build, extras.context, extras.packages)
             if wanted not in found:
                 found[wanted] = custom_image(wanted, base, store, progress.say, make=make)
                 if wanted.image and not found[wanted]:
@@ -50,7 +50,9 @@ def with_own_images(
     return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
-def hypervisor_for(asked: ResolvedLab, request: Request, paths: LabPaths, progress: Progress) -> Hypervisor:
+def hypervisor_for(
+    asked: ResolvedLab, request: UpRequest, paths: LabPaths, progress: UpProgress
+) -> Hypervisor:
     """The lab's hypervisor; for a new lab, after checking that it is usable. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
         return hypervisor_of(paths)
@@ -59,7 +61,9 @@ def hypervisor_for(asked: ResolvedLab, request: Request, paths: LabPaths, progre
     return hypervisor
 
 
-def selected(asked: ResolvedLab, request: Request, hypervisor: Hypervisor, progress: Progress) -> ResolvedLab:
+def selected(
+    asked: ResolvedLab, request: UpRequest, hypervisor: Hypervisor, progress: UpProgress
+) -> ResolvedLab:
     """A new lab with the family and the storage driver that request.select chooses. Raises LabError."""
     if request.select is None:
         return asked
@@ -73,7 +77,7 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     return stored_image(asked.image, asked.lab.family, store=store) if asked.image else None
 
 
-def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage:
+def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:
     """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
     with progress.during(Text("image")), staged(store, progress.say) as say:
         if image := find_image(family, store=store) or pull_matching(family, store, say):
@@ -83,7 +87,7 @@ def node_image(family: str, store: ImageStore, progress: Progress) -> BuiltImage
 
 
 def resolve(
-    asked: ResolvedLab, request: Request, hypervisor: Hypervisor, store: ImageStore, progress: Progress
+    asked: ResolvedLab, request: UpRequest, hypervisor: Hypervisor, store: ImageStore, progress: UpProgress
 ) -> tuple[ResolvedLab, BuiltImage]:
     """Choose all values that are still open, and build any missing image.
 

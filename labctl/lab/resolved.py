@@ -17,10 +17,10 @@ from labctl.base.errors import BadFile, Busy
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.lab import lock, migrate_v1
-from labctl.lab.changes import Changes, merged
+from labctl.lab.changes import LabChanges, merged
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
 from labctl.nodes.engine.domain import Hardware
 
@@ -39,13 +39,13 @@ class ResolvedLab(Frozen):
     format: Literal[2] = 2
     version: str = labctl.__version__
     options: LabOptions
-    described: Lab
-    lab: Lab
+    described: LabSpec
+    lab: LabSpec
     until: Until = Until.ALL
     image: str = ""
     machines: Hardware | None = None
     container_pace: float = Field(default=1.0, ge=1.0, exclude_if=lambda factor: factor == 1)
-    changes: Changes | None = Field(default=None, exclude=True, repr=False)
+    changes: LabChanges | None = Field(default=None, exclude=True, repr=False)
 
     def without(self, before: ResolvedLab, keys: set[str]) -> ResolvedLab:
         """A copy in which these keys of the description have their values from `before`."""

@@ -12,28 +12,28 @@ from labctl.bubble import start as bubble
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab import apply, own_cib, waits
 from labctl.lab.examine import Examined
-from labctl.lab.observe import Observed, current_rosters, observe
-from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
-from labctl.lab.progress import Progress
+from labctl.lab.observe import ObservedLab, current_rosters, observe
+from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
+from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import memory
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import Facts
-from labctl.pacemaker.status import Fencing
+from labctl.pacemaker.status import FenceEvent
 
 ROUNDS = 4  # a round can reveal more to do
 
 
 def converge(
-    context: apply.Context, progress: Progress, memory_in: Path | None, examined: Examined | None
-) -> tuple[list[Action], Observed]:
+    context: apply.UpContext, progress: UpProgress, memory_in: Path | None, examined: Examined | None
+) -> tuple[list[PlanAction], ObservedLab]:
     """Plan and apply until the plan is empty. Returns the actions taken and the final state."""
     paths, until = context.paths, context.until
-    done: list[Action] = []
+    done: list[PlanAction] = []
     if bubble.find(paths) is None:
         with progress.during(Text("bubble")):
-            start = Action(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running"))
+            start = PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running"))
             apply.apply([start], context, {})
             done.append(start)
             if memory_in is not None:
@@ -78,10 +78,10 @@ def converge(
         context.engine.close()
 
 
-def _fenced_after(observed: Observed, context: apply.Context) -> list[str]:
+def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
     """The nodes fenced after this observation, or being fenced. A command in such a node fails."""
 
-    def history(rosters: Iterable[Roster]) -> set[Fencing]:
+    def history(rosters: Iterable[Roster]) -> set[FenceEvent]:
         return {one for roster in rosters if roster.view for one in roster.view.fencings}
 
     try:
@@ -92,20 +92,22 @@ def _fenced_after(observed: Observed, context: apply.Context) -> list[str]:
     return sorted({one.target for one in current - ended if one.status != "failed"})
 
 
-def _apply(actions: list[Action], context: apply.Context, seen: Observed) -> None:
+def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:
     logging_in = any(action.do is Do.LOG_IN for action in actions)
     with waits.with_target_diagnosis(context) if logging_in else contextlib.nullcontext():
         apply.apply(actions, context, seen.members)
 
 
-def _observe(context: apply.Context, facts: Facts | None = None) -> Observed:
+def _observe(context: apply.UpContext, facts: Facts | None = None) -> ObservedLab:
     driver = context.driver if context.until.with_storage else None
     return observe(
         context.engine, context.lab, context.paths, image=context.image.id, driver=driver, facts=facts
     )  # fmt: skip
 
 
-def _wait_for(context: apply.Context, actions: list[Action], progress: Progress) -> Observed | None:
+def _wait_for(
+    context: apply.UpContext, actions: list[PlanAction], progress: UpProgress
+) -> ObservedLab | None:
     """Wait for the effects of the actions, up to the stage that `until` names.
 
     Returns the last observation if it is still current, because observing emulated machines is slow.
@@ -133,7 +135,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
         if (
             context.timeout_factor > EMULATED
         ):  # slow nodes boot without pcsd (labctl.nodes.engine.guest_files)
-            apply.apply([Action(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
+            apply.apply([PlanAction(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
         own_cib.settle(context)
     if until.with_storage and context.driver:
         with progress.during(Text("storage")):
@@ -154,7 +156,7 @@ def _wait_for(context: apply.Context, actions: list[Action], progress: Progress)
     return None
 
 
-def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) -> None:
+def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpProgress) -> None:
     """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
     pending = [name for name, member in observed.members.items() if not member.pcsd_ready]
     if not pending:
@@ -180,12 +182,12 @@ def _await_pcsd(context: apply.Context, observed: Observed, progress: Progress) 
         apply.together(pending, wait)
 
 
-def _is_complete(context: apply.Context, observed: Observed) -> bool:
+def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
     converged = _is_converged(context.lab, observed, context.until)
     return converged and (context.until is Until.NODES or not own_cib.is_pending(context))
 
 
-def _is_converged(lab: Lab, observed: Observed, until: Until) -> bool:
+def _is_converged(lab: LabSpec, observed: ObservedLab, until: Until) -> bool:
     if until is Until.NODES:
         return all(member.booted for member in observed.members.values())
     return all(

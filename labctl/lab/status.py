@@ -7,8 +7,8 @@ from typing import Any, Literal
 
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.lab.clones import clone_documents
-from labctl.labfile.model import Lab, NodeSpec
-from labctl.nodes.engine.base import Machine, State
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, Resource
 
@@ -17,8 +17,8 @@ GONE = frozenset({State.OFF, State.MISSING})  # nothing runs on such a machine
 
 
 def status_document(
-    lab: Lab,
-    machines: Mapping[str, Machine],
+    lab: LabSpec,
+    machines: Mapping[str, ObservedMachine],
     facts: Facts,
     storage: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
@@ -58,7 +58,9 @@ def status_document(
     }
 
 
-def _lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts, found: Sequence[Roster]) -> LabState:
+def _lab_state(
+    lab: LabSpec, machines: Mapping[str, ObservedMachine], facts: Facts, found: Sequence[Roster]
+) -> LabState:
     """absent: no machine.  stopped: none on.  nodes: all on, none a cluster member by its files.
     up: all on and answering; each cluster has quorum, a DC, and all its nodes online.  degraded: all else.
     """
@@ -76,7 +78,7 @@ def _lab_state(lab: Lab, machines: Mapping[str, Machine], facts: Facts, found: S
     return "up" if all(_is_healthy(roster, facts) for roster in found) else "degraded"
 
 
-def machine_state(machines: Mapping[str, Machine], name: str) -> State:
+def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:
     """A machine's state; MISSING when the engine does not know it."""
     return machines[name].state if name in machines else State.MISSING
 
@@ -95,7 +97,7 @@ def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool
     }
 
 
-def _cluster_found(lab: Lab, facts: Facts) -> dict[str, Any]:
+def _cluster_found(lab: LabSpec, facts: Facts) -> dict[str, Any]:
     known = [fact for node in lab.nodes if isinstance(fact := facts.get(node.name), NodeFacts)]
     configured = any(fact.corosync_conf or fact.cluster for fact in known) if known else None
     by_corosync = [fact.corosync.cluster_name for fact in known if fact.corosync]

@@ -10,7 +10,7 @@ from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 from labctl.nodes.storage import disks, lio_host
@@ -21,7 +21,7 @@ from labctl.nodes.storage.saveconfig import stable_path
 from labctl.nodes.storage.trial import trial
 
 
-def choice(lab: Lab) -> DriverChoice:
+def choice(lab: LabSpec) -> DriverChoice:
     """The driver for this lab on this host. Raises HostLacks."""
     wanted = lab.storage.driver
     if lab.has_machines:
@@ -31,19 +31,19 @@ def choice(lab: Lab) -> DriverChoice:
     return choose(wanted, lio=lio, userspace=userspace)
 
 
-def candidates(lab: Lab) -> list[str]:
+def candidates(lab: LabSpec) -> list[str]:
     """The lab's driver, followed by the one that `auto` can fall back to. Raises HostLacks."""
     first = choice(lab).driver
     fallback = lab.storage.driver == "auto" and first == USERSPACE and not _lio_lacks(lab)
     return [first, LIO] if fallback else [first]
 
 
-def resolved(lab: Lab) -> Lab:
+def resolved(lab: LabSpec) -> LabSpec:
     """The lab with "auto" replaced by the driver that it gets. Raises HostLacks."""
     return settled(lab, lab.family, choice(lab).driver)
 
 
-def driver(lab: Lab, until: Until = Until.ALL) -> Driver | None:
+def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
     """The lab's driver; None without storage, or when `up` stops before it."""
     if lab.storage.driver == NONE or not until.with_storage:
         return None
@@ -61,7 +61,7 @@ def driver(lab: Lab, until: Until = Until.ALL) -> Driver | None:
     return Lio()
 
 
-def serve(driver: Driver, engine: Engine, lab: Lab, paths: LabPaths, image: str) -> None:
+def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: str) -> None:
     """Make the target's machine, or replace it when its description changed, and start it.
 
     image: id of the node image.  Raises ActionFailed, HostLacks.
@@ -81,7 +81,7 @@ def serve(driver: Driver, engine: Engine, lab: Lab, paths: LabPaths, image: str)
     engine.start(TARGET)
 
 
-def look(engine: Engine, lab: Lab, until: Until, *, try_it: bool) -> StorageFacts:
+def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> StorageFacts:
     """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
     if not until.with_storage:
         return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
@@ -93,7 +93,7 @@ def look(engine: Engine, lab: Lab, until: Until, *, try_it: bool) -> StorageFact
     return StorageFacts(used.name, reason_of(lab), target, trial(engine, lab, target))
 
 
-def reason_of(lab: Lab) -> str:
+def reason_of(lab: LabSpec) -> str:
     """Why a lab has the driver that it has, as this host is now."""
     try:
         again = choice(settled(lab, lab.family, "auto"))
@@ -108,7 +108,7 @@ def reason_of(lab: Lab) -> str:
     )
 
 
-def why_none(lab: Lab) -> tuple[str, str]:
+def why_none(lab: LabSpec) -> tuple[str, str]:
     """Why this host cannot give the lab shared disks, and the command that gets some."""
     reason = reason_of(lab)
     again = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
@@ -118,7 +118,7 @@ def why_none(lab: Lab) -> tuple[str, str]:
     return reason, f"modprobe -a fuse loop && {again}"
 
 
-def status(lab: Lab, storage: StorageFacts, facts: Facts) -> dict[str, Any]:
+def status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> dict[str, Any]:
     """The part "storage" of `status --json`."""
     if storage.driver == NONE:
         return {"driver": None, "reason": storage.reason, "disks": []}
@@ -155,5 +155,5 @@ def status(lab: Lab, storage: StorageFacts, facts: Facts) -> dict[str, Any]:
     }
 
 
-def _lio_lacks(lab: Lab) -> list[lio_host.Lack]:
+def _lio_lacks(lab: LabSpec) -> list[lio_host.Lack]:
     return lio_host.lacks(lio_host.inspect(lab.name, lab_paths(lab.name).root, lab.storage.target))

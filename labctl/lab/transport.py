@@ -19,7 +19,7 @@ from labctl.guest import scripts
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 # A recreated node has new host keys, and no other machine can have its address.
 UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
@@ -30,14 +30,14 @@ LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 MARKED = 'export LABCTL_EXEC="$1.$$"; shift; exec "$@"'
 
 
-class Location(NamedTuple):
+class CopyEndpoint(NamedTuple):
     """A path in a node, or on the host if `node` is None."""
 
     node: NodeSpec | None
     path: str
 
 
-def root_at(lab: Lab, node: NodeSpec) -> str:
+def root_at(lab: LabSpec, node: NodeSpec) -> str:
     """Root at a node's address on the cluster's first link, as ssh takes it."""
     return f"root@{node.address(lab.cluster.links[0])}"
 
@@ -86,7 +86,7 @@ class Transport:
 
     paths: LabPaths
     bubble: Bubble
-    lab: Lab
+    lab: LabSpec
 
     def command(
         self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
@@ -109,7 +109,7 @@ class Transport:
         options = ["-o", "BatchMode=yes", "-o", "ServerAliveInterval=15", "-e", "none"]
         return [*ssh, *options, "-tt" if terminal else "-T", root_at(self.lab, node), shlex.join(argv)]
 
-    def copy(self, source: Location, target: Location) -> list[str]:
+    def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
         """Copies a file or a directory tree."""
         if self.lab.has_machines:
             ends = [

@@ -23,7 +23,7 @@ from labctl.bubble import start as bubble
 from labctl.host import packages
 from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
-from labctl.host.needs import Finding, parse_version
+from labctl.host.needs import RequirementFinding, parse_version
 from labctl.lab.bubble import prepare
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine import container
@@ -51,7 +51,7 @@ class Program:
 
 
 @dataclass(frozen=True)
-class Verdict:
+class ContainerTrialResult:
     """The programs used and the error output. at_fault: a key of parts; empty on success or if unknown."""
 
     parts: Mapping[str, Program]
@@ -75,10 +75,12 @@ class Verdict:
             code="host.container_start_failed",
         )
 
-    def finding(self) -> Finding:
+    def finding(self) -> RequirementFinding:
         if not self.said:
             ran = ", ".join(map(str, self.parts.values()))
-            return Finding(ID, True, Text("a test container started successfully with {parts}", parts=ran))
+            return RequirementFinding(
+                ID, True, Text("a test container started successfully with {parts}", parts=ran)
+            )
         error, manager = self.error(), packages.manager()
         wanted = packages.packages_for(self._needs(), manager)
         repair = packages.install_command(manager, wanted) if manager and wanted else None
@@ -89,11 +91,13 @@ class Verdict:
         return [need for need in packages.table() if name in need.programs]
 
 
-def _failed(reason: str, fix: str, **more: Any) -> Finding:
-    return Finding(ID, False, Text("Cannot start a test container: {reason}", reason=reason), fix, **more)
+def _failed(reason: str, fix: str, **more: Any) -> RequirementFinding:
+    return RequirementFinding(
+        ID, False, Text("Cannot start a test container: {reason}", reason=reason), fix, **more
+    )
 
 
-def finding(state: Path) -> Finding:
+def finding(state: Path) -> RequirementFinding:
     """Start a container as `up` does, in a bubble of its own below this directory, and clear it all away."""
     short = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if short else None) as folder:
@@ -127,7 +131,7 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
     return verdict.error() if verdict.at_fault else None
 
 
-def _judge(paths: LabPaths, node: Mapping[str, Any]) -> Verdict:
+def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
     """Run a container like this node in the lab's podman, and where that fails find the program at fault."""
     api = Api(paths.lab, paths.socket)
     root = paths.conf / "trial"
@@ -136,16 +140,16 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> Verdict:
         document = _of_host(node, root)
         with _tried(api, document) as (said, _):
             if not said:
-                return Verdict(parts)
+                return ContainerTrialResult(parts)
         # Without a network of its own netavark has no part in it.
         alone = {key: value for key, value in document.items() if key != "networks"}
         with _tried(api, {**alone, "netns": {"nsmode": "host"}}) as (still, identity):
             if not still:
-                return Verdict(parts, "netavark", said)
+                return ContainerTrialResult(parts, "netavark", said)
             if not identity:
-                return Verdict(parts, "", said)
+                return ContainerTrialResult(parts, "", said)
             words = _by_itself(paths, parts["runtime"], identity)
-        return Verdict(parts, "runtime" if words else "conmon", words or said)
+        return ContainerTrialResult(parts, "runtime" if words else "conmon", words or said)
     finally:
         api.close()
         # Only links and empty folders: the host's are mounted there in the container's own namespace alone.

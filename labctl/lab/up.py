@@ -5,11 +5,11 @@ from __future__ import annotations
 import time
 from pathlib import Path
 
-from labctl import faults
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
+from labctl.bubble.faults import client, record
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import rosters
 from labctl.host.needs import require_podman
@@ -20,24 +20,24 @@ from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
 from labctl.lab.heal import heal, repairs, unrepaired
-from labctl.lab.observe import Observed, ObservedStorage, observe
+from labctl.lab.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.options import settled
-from labctl.lab.outcome import Outcome
-from labctl.lab.plan import Action, Do, Until, plan
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request, asked_for
+from labctl.lab.outcome import UpOutcome
+from labctl.lab.plan import Do, PlanAction, Until, plan
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, selected, with_own_images
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
 from labctl.lab.snapshots import capture, swap
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.storage.base import NONE
 
 
-def bring_up(request: Request, progress: Progress) -> Outcome:
+def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:
     """Bring the lab up, or with dry_run return the actions that this would take.
 
     Raises LabError. Completed steps are kept, and the next call continues from there.
@@ -52,7 +52,7 @@ def bring_up(request: Request, progress: Progress) -> Outcome:
         return bring_up_locked(request, progress)
 
 
-def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | None = None) -> Outcome:
+def bring_up_locked(request: UpRequest, progress: UpProgress, *, memory_in: Path | None = None) -> UpOutcome:
     """Like bring_up(), for a caller that holds the lab's lock.
 
     memory_in: the directory of a snapshot's saved VM memory, to resume the machines from.
@@ -76,10 +76,10 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         lab, actions, wrong = _dry_run(asked, request, paths, store, progress)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
         seconds = time.monotonic() - began
-        return Outcome(lab, seconds, stages={}, actions=tuple(actions), forwards=(), wrong=wrong, held=held)
+        return UpOutcome(lab, seconds, stages={}, actions=tuple(actions), forwards=(), wrong=wrong, held=held)
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
-    context = apply.Context(
+    context = apply.UpContext(
         known=known,
         paths=paths,
         image=image,
@@ -111,7 +111,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
     clusters, wrong = observed.rosters(lab), ()
-    repaired: list[Action] = []
+    repaired: list[PlanAction] = []
     if request.check and not is_new:
         with progress.during(Text("checks")):
             repaired, healed = heal(context, None if actions else examined, repair=request.repair)
@@ -124,7 +124,7 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
         and asked.described.storage.driver == "auto"
         and lab.storage.driver == NONE
     )
-    return Outcome(
+    return UpOutcome(
         lab=lab,
         seconds=time.monotonic() - began,
         stages=progress.times,
@@ -139,8 +139,8 @@ def bring_up_locked(request: Request, progress: Progress, *, memory_in: Path | N
 
 
 def _dry_run(
-    asked: ResolvedLab, request: Request, paths: LabPaths, store: ImageStore, progress: Progress
-) -> tuple[Lab, list[Action], tuple[CheckResult, ...]]:
+    asked: ResolvedLab, request: UpRequest, paths: LabPaths, store: ImageStore, progress: UpProgress
+) -> tuple[LabSpec, list[PlanAction], tuple[CheckResult, ...]]:
     """The actions of `up`, and the failed checks that it would leave. Builds and starts nothing."""
     if request.options.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
@@ -153,7 +153,7 @@ def _dry_run(
     image_id, driver = image.id if image else "", storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
     if bubble.find(paths) is None:
-        seen = Observed(image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None))
+        seen = ObservedLab(image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None))
         return lab, plan(lab, seen, asked.until, changed), ()
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
     examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
@@ -167,17 +167,17 @@ def _dry_run(
     return lab, planned, () if planned else unrepaired(examined.failures)
 
 
-def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, *, dry_run: bool) -> None:
+def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress, *, dry_run: bool) -> None:
     """Heal injected faults, which would fail the checks."""
-    active = faults.active(paths)
+    active = record.active(paths)
     if not active:
         return
-    names = faults.names_of(active)
+    names = record.names_of(active)
     if dry_run:
         progress.notes.append(Text("would heal the injected faults: {faults}", faults=names))
         return
     try:
-        faults.heal(paths, pace=known.timeout_factor if known else 1.0)
+        client.heal(paths, timeout_factor=known.timeout_factor if known else 1.0)
         progress.notes.append(Text("healed the injected faults: {faults}", faults=names))
     except LabError as error:
         progress.notes.append(
@@ -185,7 +185,7 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: Progress, 
         )
 
 
-def _recover_from_interruption(paths: LabPaths, progress: Progress) -> None:
+def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
     """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
     capture.resume_if_frozen(paths, progress.say)
     if paths.root.is_dir() and swap.finish_interrupted(paths):
@@ -200,7 +200,7 @@ def _recover_from_interruption(paths: LabPaths, progress: Progress) -> None:
         end_processes(paths)
 
 
-def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined:
+def _examine_running_lab(context: apply.UpContext, progress: UpProgress) -> Examined:
     """Examine a running lab. If it is healthy, `up` needs no other query."""
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
@@ -210,6 +210,6 @@ def _examine_running_lab(context: apply.Context, progress: Progress) -> Examined
         return examine(context.engine, context.known, active_tests=True, question=question)
 
 
-def _secrets(lab: Lab, paths: LabPaths) -> secrets.Secrets:
+def _secrets(lab: LabSpec, paths: LabPaths) -> secrets.Secrets:
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
     return secrets.load_or_make(paths.secrets, lab.name)

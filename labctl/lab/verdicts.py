@@ -52,7 +52,7 @@ def judge_digest(package: Path = Path(labctl.__file__).parent) -> str:
     return hashlib.sha256(b"".join(path.read_bytes() for path in sources)).hexdigest()[:16]
 
 
-class Verdict(Frozen):
+class AcceptanceVerdict(Frozen):
     """check, reason: the id and the message of the first failed check.
 
     tolerated_units: systemd units that failed in a test that passed, because the lab does not need them.
@@ -68,7 +68,7 @@ class Verdict(Frozen):
     judge: str = Field(default_factory=judge_digest)
 
 
-def load(combination: Combination) -> Verdict | None:
+def load(combination: Combination) -> AcceptanceVerdict | None:
     """The cached verdict; None if there is none, or if it is damaged or of another format.
 
     A pass holds for all commits of a version. A failure ends with any change of the checks, because that
@@ -78,11 +78,11 @@ def load(combination: Combination) -> Verdict | None:
     return verdict if verdict and (verdict.passed or verdict.judge == judge_digest()) else None
 
 
-def load_all() -> list[Verdict]:
+def load_all() -> list[AcceptanceVerdict]:
     return [verdict for path in sorted(directory().glob("*.json")) if (verdict := _read(path))]
 
 
-def latest_passed() -> list[Verdict]:
+def latest_passed() -> list[AcceptanceVerdict]:
     """For each family and mode, the verdict of the last test that passed."""
     try:
         oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
@@ -98,13 +98,13 @@ def tolerated_units(image: str) -> frozenset[str]:
     return frozenset(unit for verdict in tests for unit in verdict.tolerated_units)
 
 
-def save(verdict: Verdict) -> None:
+def save(verdict: AcceptanceVerdict) -> None:
     directory().mkdir(parents=True, exist_ok=True)
     files.write(verdict.combination.file, verdict.model_dump_json(indent=1) + "\n")
 
 
-def _read(path: Path) -> Verdict | None:
+def _read(path: Path) -> AcceptanceVerdict | None:
     try:
-        return Verdict.model_validate_json(path.read_bytes())
+        return AcceptanceVerdict.model_validate_json(path.read_bytes())
     except (OSError, ValueError):
         return None

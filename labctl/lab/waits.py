@@ -13,8 +13,8 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
-from labctl.diagnose.checks.roster import Entry, Roster, roster_of, rosters_from
-from labctl.lab.apply import Context, together
+from labctl.diagnose.checks.roster import ClusterMember, Roster, roster_of, rosters_from
+from labctl.lab.apply import UpContext, together
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member
@@ -48,7 +48,7 @@ SWITCHED_OFF = 128  # and more: the exit code of an init that a signal ended (pi
 class Pending:
     """Reports what a wait still lacks, at most once in REPORT_SECONDS; a quick wait prints nothing."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: UpContext) -> None:
         self._context = context
         self._due = Deadline(REPORT_SECONDS, context)
 
@@ -58,7 +58,7 @@ class Pending:
             self._context.say(Text("still waiting: {missing}", missing=missing))
 
 
-def await_boot(context: Context, nodes: Sequence[NodeSpec] | None = None) -> None:
+def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> None:
     """Wait until every node has booted; a node that does not shows its journal's last lines.
 
     nodes: only these.
@@ -140,7 +140,7 @@ def recent_log(engine: Engine, name: str) -> str:
     return "\n".join(f"  {line}" for line in text.strip().splitlines()[-15:])
 
 
-def await_cluster(context: Context, *, is_new: bool = False) -> None:
+def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
     """Wait until each cluster has its members online, a DC, quorum, and (context.fencing) its fence devices.
 
     A device that has failed or cannot start is left to the checks, except in a new cluster: ActionFailed.
@@ -214,7 +214,7 @@ def await_cluster(context: Context, *, is_new: bool = False) -> None:
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
 
 
-def _require_restarts(context: Context, restarts: dict[str, Deadline]) -> None:
+def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None:
     """Raise ActionFailed if a node stays off. restarts: kept by the caller between calls."""
     for name, machine in context.engine.observe().items():
         if machine.state is not State.OFF:
@@ -232,7 +232,7 @@ def _require_restarts(context: Context, restarts: dict[str, Deadline]) -> None:
             )
 
 
-def missing_members(roster: Roster) -> list[Entry]:
+def missing_members(roster: Roster) -> list[ClusterMember]:
     """The members that are machines of the lab and not online."""
     healthy = roster.view.healthy if roster.view else frozenset()
     return [one for one in roster.members if one.machine and one.name not in healthy]
@@ -246,7 +246,7 @@ def is_formed(roster: Roster) -> bool:
     return view.quorate or not all(one.machine for one in roster.members)
 
 
-def _devices_may_start(context: Context, node: str, view: ClusterView, *, is_new: bool) -> bool:
+def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_new: bool) -> bool:
     """Whether a fence device is stopped that the cluster may still start."""
     failures = [one for one in view.failures if one.resource in view.stopped_devices]
     awaited = set(view.stopped_devices) - (set() if is_new else {one.resource for one in failures})
@@ -268,7 +268,7 @@ def _devices_may_start(context: Context, node: str, view: ClusterView, *, is_new
 
 
 @contextlib.contextmanager
-def with_target_diagnosis(context: Context) -> Iterator[None]:
+def with_target_diagnosis(context: UpContext) -> Iterator[None]:
     """Add the target's console output to errors in the block if the iSCSI target is not responding."""
     try:
         yield
@@ -284,7 +284,7 @@ def with_target_diagnosis(context: Context) -> Iterator[None]:
         raise _with(error, *told, fix=f"labctl logs {TARGET} --lab {context.lab.name}") from None
 
 
-def await_storage(context: Context) -> None:
+def await_storage(context: UpContext) -> None:
     """Wait until every node has all disks of the lab's target."""
     driver = context.driver
     if driver is None:

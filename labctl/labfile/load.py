@@ -1,4 +1,4 @@
-"""Loads compose.yaml and its overrides into a Lab, or reports all errors in them."""
+"""Loads compose.yaml and its overrides into a LabSpec, or reports all errors in them."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Data, Item
 from labctl.base.yamlfile.validate import key_path, validated
-from labctl.labfile.model import Interface, Lab, Network, NodeSpec, PortForward, resized
+from labctl.labfile.model import Interface, LabSpec, Network, NodeSpec, PortForward, resized
 from labctl.labfile.parser.complete import completed
 from labctl.labfile.parser.crosscheck import crosscheck
 from labctl.labfile.parser.extras import Project
@@ -48,7 +48,7 @@ def load_lab(
     nodes: int | None = None,
     environment: Mapping[str, str] | None = None,
     say: ProgressCallback = lambda _: None,
-) -> Lab:
+) -> LabSpec:
     """Read a lab's description.
 
     name: the lab's own name (`--lab`).  file: its main file, the packaged one when None.
@@ -178,7 +178,7 @@ def scenario_file(name: str) -> Path:
     return SCENARIOS / f"{name}.yaml"
 
 
-def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
+def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec:
     """The model of a form without errors."""
     part = form.x_lab
     nodes = []
@@ -225,4 +225,4 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> Lab:
         for network, shape in form.networks.items()
     ]
     sections = dict(part)
-    return Lab(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)
+    return LabSpec(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)

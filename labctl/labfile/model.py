@@ -126,7 +126,7 @@ class NodeSpec(Frozen):
 
     @property
     def member_name(self) -> str:
-        """The name that `up` gives it in its cluster; labctl.diagnose.checks.roster knows the name that it has."""
+        """The name that `up` gives it in its cluster; labctl.diagnose.checks.roster knows its actual one."""
         return self.node_name or self.hostname
 
     @property
@@ -145,7 +145,7 @@ class NodeSpec(Frozen):
             code="network.not_found",
         )
 
-    def spec_hash(self, lab: Lab) -> str:
+    def spec_hash(self, lab: LabSpec) -> str:
         """16 hex digits over all that, when changed, requires a new machine.
 
         Family counts as lab.family says it: resolve "auto" before comparing.  Names in
@@ -167,7 +167,7 @@ class NodeSpec(Frozen):
         return hashlib.sha256(json.dumps(facts, sort_keys=True).encode()).hexdigest()[:16]
 
 
-class Lab(LabSections):
+class LabSpec(LabSections):
     """A whole lab.  source: the main file it was read from.  nodes: the members come first.
 
     What is written for one cluster takes that cluster's view of the lab (docs/adr/0021-cluster-views.md).
@@ -204,16 +204,16 @@ class Lab(LabSections):
         return not self.others and len(self.clusters) == 1
 
     @property
-    def clusters(self) -> tuple[Lab, ...]:
+    def clusters(self) -> tuple[LabSpec, ...]:
         """One view of the lab per cluster, in the order of the clusters' first nodes."""
         names = dict.fromkeys(node.cluster for node in self.members)
         return tuple(self._cluster(name) for name in names)
 
-    def cluster_of(self, node: NodeSpec) -> Lab:
+    def cluster_of(self, node: NodeSpec) -> LabSpec:
         """The view of the lab that contains only this member's cluster."""
         return self._cluster(node.cluster)
 
-    def _cluster(self, name: str) -> Lab:
+    def _cluster(self, name: str) -> LabSpec:
         """With the members of one cluster alone, and its name; the lab itself where there is nothing else."""
         nodes = tuple(node for node in self.members if node.cluster == name)
         if len(nodes) == len(self.nodes):
@@ -280,14 +280,14 @@ class Lab(LabSections):
         lines += [f"{node.address(link)} {' '.join(self.host_names(node))}" for node in self.nodes]
         return "\n".join(lines) + "\n"
 
-    def with_mode(self, mode: Mode) -> Lab:
+    def with_mode(self, mode: Mode) -> LabSpec:
         """The same lab with every node a container, or every node a VM."""
         return self.model_copy(
             update={"nodes": tuple(node.model_copy(update={"mode": mode}) for node in self.nodes)}
         )
 
 
-def resized(lab: Lab, count: int) -> Lab:
+def resized(lab: LabSpec, count: int) -> LabSpec:
     """The lab with its first `count` members, or with members added after its last; it has one cluster.
 
     Aliases and the time service of a node that goes fall to the last that stays.
@@ -319,7 +319,7 @@ def resized(lab: Lab, count: int) -> Lab:
     return lab.model_copy(update={"nodes": tuple(kept), "time": time})
 
 
-def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
+def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     """One more node after the given ones, like `template`, at the next free addresses."""
     index = len(nodes) + 1
     name = f"node{index}"
@@ -356,7 +356,7 @@ def _next_node(lab: Lab, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
     )
 
 
-def _next_interface(lab: Lab, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
+def _next_interface(lab: LabSpec, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
     """An interface at the last node's address in that network plus the step, past any taken address."""
     network = lab.network(nic.network)
     taken = {other.address for node in (*nodes, *lab.others) for other in node.interfaces}

@@ -107,7 +107,7 @@ class QuorumDevice(Frozen):
     tie_breaker: QuorumValue = "lowest"
 
 
-class Cluster(Section):
+class ClusterSpec(Section):
     """The cluster: links are network names, the first is corosync's link 0.
 
     dc_deadtime: Pacemaker's own notation; token_ms, token_coefficient_ms: corosync's totem token and what
@@ -138,7 +138,7 @@ class Credentials(Section):
     hacluster_password: Secret = "centos"  # noqa: S105
 
 
-class Fencing(Section):
+class FencingSpec(Section):
     """Node n's BMC listens at UDP first_port + n - 1 on the bridge of `network`.
 
     monitor: the time between two looks at a fence device; MONITOR when None.
@@ -161,14 +161,14 @@ class Vips(Section):
     web_exercise: Address = left_open(OPEN_ADDRESS)
 
 
-class Disk(Frozen):
+class DiskSpec(Frozen):
     """One file-backed disk of the target; size in MiB."""
 
     name: DiskName
     size: Size
 
 
-class Chap(Frozen):
+class ChapSpec(Frozen):
     """CHAP for the target's portal; with mutual_userid and mutual_password the target proves itself, too."""
 
     userid: ChapWord
@@ -177,8 +177,8 @@ class Chap(Frozen):
     mutual_password: ChapWord | None = None
 
 
-def _disks() -> tuple[Disk, ...]:
-    return tuple(Disk.model_validate({"name": name, "size": "2GiB"}) for name in ("sdb", "sdc", "sdd"))
+def _disks() -> tuple[DiskSpec, ...]:
+    return tuple(DiskSpec.model_validate({"name": name, "size": "2GiB"}) for name in ("sdb", "sdc", "sdd"))
 
 
 class Storage(Section):
@@ -191,9 +191,9 @@ class Storage(Section):
     target: Iqn = "iqn.2023-02.com.example:blocks"
     network: str = left_open("")
     address: Address = left_open(OPEN_ADDRESS)
-    disks: Annotated[tuple[Disk, ...], Field(min_length=1)] = Field(default_factory=_disks)
+    disks: Annotated[tuple[DiskSpec, ...], Field(min_length=1)] = Field(default_factory=_disks)
     initiator: IqnTemplate = "iqn.2023-02.com.example:{node}.init"
-    chap: Chap | None = None
+    chap: ChapSpec | None = None
 
 
 class Time(Section):
@@ -225,9 +225,9 @@ class LabSections(Section):
     family: Family = "auto"
     packages: tuple[PackageName, ...] = ()
     isolated: Flag = False
-    cluster: Cluster = Field(default_factory=Cluster)
+    cluster: ClusterSpec = Field(default_factory=ClusterSpec)
     credentials: Credentials = Field(default_factory=Credentials)
-    fencing: Fencing = Field(default_factory=Fencing)
+    fencing: FencingSpec = Field(default_factory=FencingSpec)
     vips: Vips = Field(default_factory=Vips)
     storage: Storage = Field(default_factory=Storage)
     time: Time = Field(default_factory=Time)

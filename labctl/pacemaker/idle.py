@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
-from labctl.base.run import Result
-from labctl.pacemaker.cib.schema import Runner
+from labctl.base.run import RunResult
+from labctl.pacemaker.cib.schema import CommandRunner
 
 S_IDLE, S_NOT_DC = "S_IDLE", "S_NOT_DC"
 CHEAP_SECONDS, EXACT_SECONDS = 5.0, 15.0
@@ -41,7 +41,7 @@ def is_busy_state(state: str, *, of_dc: bool) -> bool:
     return state not in ("", S_IDLE) and (of_dc or state != S_NOT_DC)
 
 
-def dc_is_busy(node: Runner) -> bool:
+def dc_is_busy(node: CommandRunner) -> bool:
     """Cheap: whether the node's cluster is in a transition. False if it does not answer."""
     try:
         result = node.run(["sh", "-c", DC_STATE], timeout=CHEAP_SECONDS, check=False)
@@ -50,19 +50,21 @@ def dc_is_busy(node: Runner) -> bool:
     return result.ok and is_busy_state(controller_state(result.stdout), of_dc=True)
 
 
-def dc_stays_idle(node: Runner, transition_delay: float, *, timeout: float) -> bool:
+def dc_stays_idle(node: CommandRunner, transition_delay: float, *, timeout: float) -> bool:
     """Cheap: whether the DC is idle for longer than a change can wait for its transition. Raises LabError."""
     polls = 3 + round(transition_delay / POLL_SECONDS)
     script = f"for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done"
     return node.run(["sh", "-c", script], timeout=timeout, check=False).ok
 
 
-def is_idle(node: Runner) -> bool:
+def is_idle(node: CommandRunner) -> bool:
     """Exact: whether the node's cluster has no action to run. Raises LabError."""
     return node.run(["sh", "-c", IDLE], timeout=EXACT_SECONDS, check=False).ok
 
 
-def wait_until_idle(node: Runner, *, timeout_factor: float, timeout: float, first: str = "") -> Result:
+def wait_until_idle(
+    node: CommandRunner, *, timeout_factor: float, timeout: float, first: str = ""
+) -> RunResult:
     """Exact: poll in the node. first: shell code to run beforehand; {pause} in it is the polling interval."""
     script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace(
         "{pause}", f"{scaled(0.2, timeout_factor):.1f}"

@@ -90,7 +90,7 @@ class Resource:
 
 
 @dataclass(frozen=True)
-class FailedAction:
+class ActionFailure:
     """An action in crm_mon's list of failures; reason may be empty.
 
     at: seconds since 1970, 0 if unknown.  key: Pacemaker's name of the action, such as web_start_0.
@@ -120,7 +120,7 @@ class FailCount:
 
 
 @dataclass(frozen=True)
-class Fencing:
+class FenceEvent:
     """A fence action of the cluster's history.
 
     status: "success", "failed" or "pending".  by: the node that carried it out, or was to.
@@ -153,10 +153,10 @@ class ClusterView:
     maintenance: bool
     nodes: tuple[ClusterNode, ...] = ()
     resources: tuple[Resource, ...] = ()
-    failures: tuple[FailedAction, ...] = ()
+    failures: tuple[ActionFailure, ...] = ()
     being_fenced: tuple[str, ...] = ()
     counts: tuple[FailCount, ...] = ()
-    fencings: tuple[Fencing, ...] = ()
+    fencings: tuple[FenceEvent, ...] = ()
     no_quorum: str = "stop"
     stops_all: bool = False
     tickets: frozenset[str] = frozenset()
@@ -291,8 +291,8 @@ def _counts(root: ET.Element) -> Iterator[FailCount]:
                 yield FailCount(item.get("id", ""), node.get("name", ""), count, threshold)
 
 
-def _fencing(item: ET.Element) -> Fencing:
-    return Fencing(
+def _fencing(item: ET.Element) -> FenceEvent:
+    return FenceEvent(
         target=item.get("target", ""),
         action=item.get("action", ""),
         status=item.get("status", ""),
@@ -303,10 +303,10 @@ def _fencing(item: ET.Element) -> Fencing:
     )
 
 
-def _failure(item: ET.Element) -> FailedAction:
+def _failure(item: ET.Element) -> ActionFailure:
     key = item.get("op_key", item.get("id", ""))
     parts = OPERATION.fullmatch(key)
-    return FailedAction(
+    return ActionFailure(
         resource=parts["resource"] if parts else key,
         task=item.get("task", parts["task"] if parts else ""),
         node=item.get("node", ""),

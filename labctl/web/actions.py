@@ -12,7 +12,7 @@ from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
 from labctl.web.protocol import Incoming
-from labctl.web.settings import Settings
+from labctl.web.settings import WebSettings
 
 # It cannot be taken for an option, in the command that is shown or in one that labctl runs.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
@@ -20,7 +20,7 @@ Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
 Words = Annotated[tuple[Word, ...], Field(max_length=64)]
 
 
-class Action(Incoming):
+class PageAction(Incoming):
     action: str
 
     @property
@@ -32,20 +32,20 @@ class Action(Incoming):
         """The arguments of the equivalent command, without --lab."""
         raise NotImplementedError
 
-    def run(self, lab: Lab, settings: Settings) -> Result:
+    def run(self, lab: Lab, settings: WebSettings) -> Result:
         raise NotImplementedError
 
 
-class LabAction(Action):
-    def run(self, lab: Lab, settings: Settings) -> Result:  # noqa: ARG002
+class LabAction(PageAction):
+    def run(self, lab: Lab, settings: WebSettings) -> Result:  # noqa: ARG002
         return self.on_lab(lab)
 
     def on_lab(self, lab: Lab) -> Result:
         raise NotImplementedError
 
 
-class CourseAction(Action):
-    def run(self, lab: Lab, settings: Settings) -> Result:
+class CourseAction(PageAction):
+    def run(self, lab: Lab, settings: WebSettings) -> Result:
         return self.on_course(settings.course(lab.context))
 
     def on_course(self, course: Course) -> Result:
@@ -84,7 +84,7 @@ class Validate(LabAction):
         return lab.validate()
 
 
-class Power(LabAction):
+class PowerRequest(LabAction):
     action: Literal["power"]
     node: Word
     switch: PowerAction
@@ -166,7 +166,7 @@ class UseSnapshot(LabAction):
         return lab.delete_snapshot(self.name)
 
 
-class Drill(LabAction):
+class DrillRequest(LabAction):
     """There is no `probe`, which is a command on the host."""
 
     action: Literal["drill"]
@@ -177,7 +177,7 @@ class Drill(LabAction):
     faults: Annotated[int, Field(gt=0)] | None = None
 
     @model_validator(mode="after")
-    def _has_only_its_options(self) -> Drill:
+    def _has_only_its_options(self) -> DrillRequest:
         from labctl.api.drills import SEQUENCE_OPTIONS
 
         if extra := self._given().keys() - SEQUENCE_OPTIONS[self.name] - {"resource"}:
@@ -211,7 +211,7 @@ class ExerciseAction(CourseAction):
         return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
 
 
-class StartExercise(ExerciseAction):
+class StartRequest(ExerciseAction):
     action: Literal["course.start"]
 
     def on_course(self, course: Course) -> Result:
@@ -226,7 +226,7 @@ class ContinueElsewhere(ExerciseAction):
     def words(self) -> list[str]:
         return [*super().words(), "--yes"]
 
-    def run(self, lab: Lab, settings: Settings) -> Result:
+    def run(self, lab: Lab, settings: WebSettings) -> Result:
         return start_anywhere(settings.course(lab.context), self.name, reset=self.reset)
 
 
@@ -261,10 +261,10 @@ class OnExercise(CourseAction):
         return course.hint() if self.action == "course.hint" else course.finish()
 
 
-ACTION: TypeAdapter[Action] = TypeAdapter(
+ACTION: TypeAdapter[PageAction] = TypeAdapter(
     Annotated[
-        Up | Validate | Power | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | Drill
-        | StartExercise | ContinueElsewhere | SolveExercise | OnExercise,
+        Up | Validate | PowerRequest | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | DrillRequest
+        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise,
         Field(discriminator="action"),
     ]
 )  # fmt: skip

@@ -21,8 +21,8 @@ from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, NotPermitted, UsageError
 from labctl.web import routes, sockets
 from labctl.web.guard import LOOPBACK, OwnUsers, PeerFilter, RequireToken, SameOrigin, error_response
-from labctl.web.settings import Settings
-from labctl.web.site import Site
+from labctl.web.settings import WebSettings
+from labctl.web.site import WebSite
 
 STATIC = Path(__file__).with_name("static")
 
@@ -42,7 +42,9 @@ def create_app(
     hosts: see SameOrigin.  peers: restricts the API to some local users.  courses: a teacher's exercises.
     program: labctl as the user calls it.  more_routes: served without a token, e.g. page_routes().
     """
-    site = Site(Settings(lab.with_context(cancel=Cancellation(), on_event=None), tuple(courses), program))
+    site = WebSite(
+        WebSettings(lab.with_context(cancel=Cancellation(), on_event=None), tuple(courses), program)
+    )
 
     @contextlib.asynccontextmanager
     async def lifespan(_: Starlette) -> AsyncIterator[None]:

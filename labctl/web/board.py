@@ -13,7 +13,7 @@ from labctl.web.protocol import encoded
 class Reader:
     """One tab's unread messages."""
 
-    def __init__(self, board: Board, language: Code) -> None:
+    def __init__(self, board: MessageBoard, language: Code) -> None:
         self._board = board
         self._unread: dict[str, None] = {}
         self._wake = asyncio.Event()
@@ -40,7 +40,7 @@ class Reader:
         return self._board.text(key, self._language)
 
 
-class Board:
+class MessageBoard:
     """Use it from the event loop only. A message is encoded once for each language."""
 
     def __init__(self) -> None:

@@ -13,10 +13,10 @@ from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
-from labctl.web.board import Board
+from labctl.web.board import MessageBoard
 from labctl.web.calls import call, until_set
-from labctl.web.protocol import CourseState, Problem
-from labctl.web.settings import Settings
+from labctl.web.protocol import CourseState, ErrorMessage
+from labctl.web.settings import WebSettings
 
 SETTLE_SECONDS = 0.5
 # After a change: a command's effect may come later. The last one repeats, for changes that nothing reports.
@@ -31,8 +31,8 @@ class LiveGrading:
     def __init__(
         self,
         lab: Lab,
-        settings: Settings,
-        board: Board,
+        settings: WebSettings,
+        board: MessageBoard,
         *,
         may_grade: Callable[[], bool],
         on_start: Callable[[], object],
@@ -64,7 +64,7 @@ class LiveGrading:
                     if state.lab == self._lab.name and state.active and is_due and self._may_grade():
                         state = await self._graded(course, state)
                 except LabError as error:
-                    state = state.model_copy(update={"problem": Problem.of(error)})
+                    state = state.model_copy(update={"problem": ErrorMessage.of(error)})
                 self._post(state, cancel)
                 left = max(self._due, self._rest_until) - time.monotonic()
                 await until_set(self._wake, left if 0 < left < PROGRESS_SECONDS else PROGRESS_SECONDS)

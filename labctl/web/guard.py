@@ -14,7 +14,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from labctl.base.errors import Busy, LabError, NotPermitted
 from labctl.base.language import Code, known
 from labctl.base.text import Text
-from labctl.web.protocol import MAX_SOCKETS, Problem, encoded
+from labctl.web.protocol import MAX_SOCKETS, ErrorMessage, encoded
 
 LOOPBACK = ("127.0.0.1", "localhost", "[::1]")
 HOST = re.compile(r"(?P<name>[a-z0-9.-]+|\[[0-9a-f:]+\])(?::\d{1,5})?")
@@ -44,7 +44,7 @@ def json_response(value: object, language: Code, status: int = 200) -> Response:
 
 
 def error_response(connection: HTTPConnection, error: LabError, status: int) -> Response:
-    return json_response({"error": Problem.of(error)}, language_of(connection), status)
+    return json_response({"error": ErrorMessage.of(error)}, language_of(connection), status)
 
 
 async def refuse(scope: Scope, receive: Receive, send: Send, error: LabError, status: int) -> None:

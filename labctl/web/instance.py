@@ -53,7 +53,7 @@ class Address:
         return f"{issued}.{hmac.new(self.token.encode(), issued.encode(), hashlib.sha256).hexdigest()[:32]}"
 
 
-class Record:
+class ServerRecord:
     """The file is locked while its server runs. Its modification time is the server's last sign of life."""
 
     def __init__(self, paths: LabPaths, owner: int, directory: Path = DIRECTORY) -> None:

@@ -16,11 +16,11 @@ from labctl.base import events
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, Cancelled, LabError, UsageError
 from labctl.base.text import Text
-from labctl.web.actions import Action, CourseAction
-from labctl.web.board import Board
+from labctl.web.actions import CourseAction, PageAction
+from labctl.web.board import MessageBoard
 from labctl.web.calls import call
-from labctl.web.protocol import LogEntry, Operation, Problem, Step
-from labctl.web.settings import Settings
+from labctl.web.protocol import ErrorMessage, LogEntry, Operation, OperationStep
+from labctl.web.settings import WebSettings
 
 MAX_RUNNING, MAX_KEPT, MAX_LOG_ENTRIES = 8, 20, 300
 
@@ -28,19 +28,21 @@ MAX_RUNNING, MAX_KEPT, MAX_LOG_ENTRIES = 8, 20, 300
 class Operations:
     """The operations of one lab, which outlive the tab that started them. on_end: called after each."""
 
-    def __init__(self, lab: Lab, settings: Settings, board: Board, on_end: Callable[[], object]) -> None:
+    def __init__(
+        self, lab: Lab, settings: WebSettings, board: MessageBoard, on_end: Callable[[], object]
+    ) -> None:
         self._lab, self._settings, self._board, self._on_end = lab, settings, board, on_end
         self._all: dict[str, Operation] = {}
         self._running: dict[str, tuple[Cancellation, asyncio.Task[None]]] = {}
 
-    def command(self, action: Action) -> str:
+    def command(self, action: PageAction) -> str:
         lab = self._settings.home if isinstance(action, CourseAction) else self._lab
         return f"{self._settings.program} {shlex.join(action.words())}{lab.flag}"
 
     def running(self) -> list[Operation]:
         return [self._all[name] for name in self._running]
 
-    def start(self, action: Action) -> Operation:
+    def start(self, action: PageAction) -> Operation:
         """Raises Busy."""
         if len(self._running) >= MAX_RUNNING:
             raise Busy(
@@ -81,7 +83,7 @@ class Operations:
             self.cancel(name)
         await asyncio.gather(*tasks)
 
-    async def _run(self, name: str, action: Action, cancel: Cancellation) -> None:
+    async def _run(self, name: str, action: PageAction, cancel: Cancellation) -> None:
         loop = asyncio.get_running_loop()
         lab = self._lab.with_context(
             cancel=cancel, on_event=lambda event: loop.call_soon_threadsafe(self._note, name, event)
@@ -91,7 +93,7 @@ class Operations:
             outcome = {"state": "succeeded", "result": await call(action.run, lab, self._settings)}
         except LabError as error:
             outcome = {"state": "cancelled" if isinstance(error, Cancelled) else "failed"}
-            outcome["error"] = Problem.of(error)
+            outcome["error"] = ErrorMessage.of(error)
         del self._running[name]
         self._change(name, ended=time.time(), progress=None, **outcome)
         self._on_end()
@@ -100,7 +102,9 @@ class Operations:
         if name not in self._running:
             return
         if isinstance(event, events.Progress):
-            self._change(name, progress=Step(message=event.message, done=event.done, total=event.total))
+            self._change(
+                name, progress=OperationStep(message=event.message, done=event.done, total=event.total)
+            )
             return
         stage = {"stage": event.message, "progress": None} if isinstance(event, events.StageStarted) else {}
         self._change(name, log=[*self._all[name].log, _entry(event)][-MAX_LOG_ENTRIES:], **stage)

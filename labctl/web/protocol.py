@@ -37,7 +37,7 @@ class Served(Result):
     port: int
 
 
-class Problem(Result):
+class ErrorMessage(Result):
     """A LabError."""
 
     code: str
@@ -55,7 +55,7 @@ class CourseState(AttemptState):
     """The active exercise and its live grade."""
 
     marks: Marks | None = None
-    problem: Problem | None = None
+    problem: ErrorMessage | None = None
 
 
 class LogEntry(Result):
@@ -64,7 +64,7 @@ class LogEntry(Result):
     data: Result | None = None
 
 
-class Step(Result):
+class OperationStep(Result):
     message: Message
     done: int | None
     total: int | None
@@ -82,10 +82,10 @@ class Operation(Result):
     started: float
     ended: float | None = None
     stage: Message | None = None
-    progress: Step | None = None
+    progress: OperationStep | None = None
     log: list[LogEntry] = Field(default_factory=list)
     result: Result | None = None
-    error: Problem | None = None
+    error: ErrorMessage | None = None
 
 
 class Incoming(BaseModel):

@@ -18,7 +18,7 @@ from labctl.api.result import Result
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web import guide, protocol
-from labctl.web.actions import ACTION, Action, Word
+from labctl.web.actions import ACTION, PageAction, Word
 from labctl.web.calls import call
 from labctl.web.guard import json_response
 from labctl.web.site import site_of
@@ -71,7 +71,7 @@ async def body_of(request: Request) -> bytes:
     return body
 
 
-async def _action(request: Request) -> Action:
+async def _action(request: Request) -> PageAction:
     return protocol.parsed(ACTION, await body_of(request))
 
 

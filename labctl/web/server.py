@@ -27,7 +27,7 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.web import npm, vendor
 from labctl.web.app import create_app, page_routes
 from labctl.web.guard import OwnUsers, PeerFilter
-from labctl.web.instance import Address, Record, listen
+from labctl.web.instance import Address, ServerRecord, listen
 from labctl.web.protocol import MAX_MESSAGE_BYTES
 
 SHUTDOWN_SECONDS = 2  # for open requests; operations are cancelled and awaited afterwards
@@ -84,7 +84,9 @@ def ticket_route(address: Address, peers: PeerFilter) -> Route:
 class Server:
     """A lab's server. If `is_ours` is false, another process runs it at `address`."""
 
-    def __init__(self, lab: Lab, record: Record, address: Address, listener: socket.socket | None) -> None:
+    def __init__(
+        self, lab: Lab, record: ServerRecord, address: Address, listener: socket.socket | None
+    ) -> None:
         self.address, self.is_ours = address, listener is not None
         self._lab, self._record, self._listener = lab, record, listener
 
@@ -115,7 +117,7 @@ class Server:
 def reserved(lab: Lab, port: int | None) -> Iterator[Server]:
     """Reserve the port, or find the lab's running server. Raises HostLacks, Busy."""
     require_root()
-    record = Record(lab.paths, host_user.user_id())
+    record = ServerRecord(lab.paths, host_user.user_id())
     with record.claimed() as is_ours:
         if is_ours:
             listener, address = listen(port, record.read())

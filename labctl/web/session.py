@@ -11,11 +11,11 @@ from labctl.api.lab import Lab
 from labctl.api.live_result import LiveState, Update
 from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
-from labctl.web.board import Board
+from labctl.web.board import MessageBoard
 from labctl.web.calls import call
 from labctl.web.grading import LiveGrading
 from labctl.web.operations import Operations
-from labctl.web.settings import Settings
+from labctl.web.settings import WebSettings
 from labctl.web.terminals import Terminals
 
 LINGER_SECONDS = 5.0  # a reload closes the last tab for a moment
@@ -23,8 +23,8 @@ RESTART_SECONDS = 5.0
 
 
 class LabSession:
-    def __init__(self, lab: Lab, settings: Settings) -> None:
-        self.lab, self.board = lab, Board()
+    def __init__(self, lab: Lab, settings: WebSettings) -> None:
+        self.lab, self.board = lab, MessageBoard()
         self._grading = LiveGrading(
             lab, settings, self.board, may_grade=self._may_grade, on_start=self._renew_shells
         )

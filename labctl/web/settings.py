@@ -11,7 +11,7 @@ from labctl.base.context import Context
 
 
 @dataclass(frozen=True)
-class Settings:
+class WebSettings:
     """home: the server's own lab.  courses: a teacher's exercises.  program: labctl as the user calls it."""
 
     home: Lab

@@ -15,11 +15,11 @@ from labctl.base.text import Text
 from labctl.web.calls import call
 from labctl.web.guard import language_of
 from labctl.web.session import LabSession
-from labctl.web.settings import Settings
+from labctl.web.settings import WebSettings
 
 
-class Site:
-    def __init__(self, settings: Settings) -> None:
+class WebSite:
+    def __init__(self, settings: WebSettings) -> None:
         self.settings = settings
         self.id = secrets.token_hex(8)
         self._labs: list[str] = []
@@ -48,6 +48,6 @@ class Site:
         await asyncio.gather(*(session.close() for session in self._sessions.values()))
 
 
-def site_of(connection: HTTPConnection) -> Site:
-    site: Site = connection.app.state.site
+def site_of(connection: HTTPConnection) -> WebSite:
+    site: WebSite = connection.app.state.site
     return site

@@ -27,7 +27,7 @@ async def _accepted(socket: WebSocket) -> AsyncIterator[None]:
         try:
             yield
         except LabError as error:
-            await _send(socket, type="error", error=protocol.Problem.of(error))
+            await _send(socket, type="error", error=protocol.ErrorMessage.of(error))
             await socket.close(protocol.CLOSE_REFUSED)
 
 
@@ -97,7 +97,7 @@ async def _type(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:
                 await _send(
                     socket,
                     type="error",
-                    error=protocol.Problem.of(UsageError(full, code="web.input_dropped")),
+                    error=protocol.ErrorMessage.of(UsageError(full, code="web.input_dropped")),
                 )
         elif isinstance(control := protocol.parsed(protocol.TERMINAL_CONTROL, message), protocol.Size):
             opened.resize((control.cols, control.rows))

@@ -8,7 +8,7 @@ import os
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from labctl.api.shell import Channel
+from labctl.api.shell import CommandChannel
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.web.calls import call, until_set
@@ -39,7 +39,7 @@ class Terminal:
 
     def __init__(
         self,
-        connect: Callable[[tuple[int, int]], Channel],
+        connect: Callable[[tuple[int, int]], CommandChannel],
         size: tuple[int, int],
         *,
         on_state: Callable[[], object],

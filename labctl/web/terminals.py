@@ -14,9 +14,9 @@ from labctl.api.live_result import LiveState
 from labctl.base.errors import Busy, unknown
 from labctl.base.language import Code
 from labctl.base.text import Text
-from labctl.web.board import Board
+from labctl.web.board import MessageBoard
 from labctl.web.protocol import MAX_TERMINALS
-from labctl.web.settings import Settings
+from labctl.web.settings import WebSettings
 from labctl.web.terminal import Terminal
 
 LABCTL = "_labctl"  # no node's name has an underscore
@@ -26,7 +26,9 @@ TERMINAL_ID = re.compile(r"(?P<target>[\w.-]+)(?:~[2-9])?")
 class Terminals:
     """on_command: see Terminal."""
 
-    def __init__(self, lab: Lab, settings: Settings, board: Board, on_command: Callable[[], object]) -> None:
+    def __init__(
+        self, lab: Lab, settings: WebSettings, board: MessageBoard, on_command: Callable[[], object]
+    ) -> None:
         self._lab, self._settings, self._board, self._on_command = lab, settings, board, on_command
         self._language = os.memfd_create("language")  # the labctl terminal reads it before each command
         self._terminals: dict[str, Terminal] = {}
@@ -88,10 +90,10 @@ class Terminals:
         await asyncio.gather(*map(self.end, list(self._terminals)))
         os.close(self._language)
 
-    def _shell(self, node: str, size: tuple[int, int]) -> shell.Channel:
+    def _shell(self, node: str, size: tuple[int, int]) -> shell.CommandChannel:
         return shell.open_shell(self._lab, node, size)
 
-    def _prompt(self, size: tuple[int, int]) -> shell.Channel:
+    def _prompt(self, size: tuple[int, int]) -> shell.CommandChannel:
         language, home = f"/proc/{os.getpid()}/fd/{self._language}", self._settings.home
         command = ["labctl.cli.prompt", self._lab.name, home.name, language]
         environment = {

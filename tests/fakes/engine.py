@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from labctl.base.errors import ActionFailed, CommandFailed
-from labctl.base.run import Result
-from labctl.labfile.model import Lab, NodeSpec
-from labctl.nodes.engine.base import Appliance, File, Machine, State
+from labctl.base.run import RunResult
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.nodes.engine.base import Appliance, File, ObservedMachine, State
 
-Answer = Result | Callable[[tuple[str, ...], str | None], Result]
+Answer = RunResult | Callable[[tuple[str, ...], str | None], RunResult]
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class FakeEngine:
         self.calls: list[Call] = []
         self.failures: dict[str, Exception] = {}
         self.closed = False
-        self._machines = {name: Machine(name, State.ON) for name in on}
+        self._machines = {name: ObservedMachine(name, State.ON) for name in on}
         self._files: dict[str, dict[str, File]] = {name: {} for name in on}
         self._appliances: set[str] = set()
         self._answers: list[tuple[str, tuple[str, ...], Answer]] = []
@@ -55,19 +55,19 @@ class FakeEngine:
         """(method, node) of all calls of these methods, in order."""
         return [(call.method, call.node) for call in self.calls if call.method in methods]
 
-    def observe(self) -> Mapping[str, Machine]:
+    def observe(self) -> Mapping[str, ObservedMachine]:
         with self._call("observe"):
             return {name: each for name, each in self._machines.items() if name not in self._appliances}
 
-    def appliances(self) -> Mapping[str, Machine]:
+    def appliances(self) -> Mapping[str, ObservedMachine]:
         with self._call("appliances"):
             return {name: each for name, each in self._machines.items() if name in self._appliances}
 
-    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+    def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         with self._call("create", node.name, image, tuple(file.path for file in files)):
             if node.name in self._machines:
                 raise ActionFailed(f"The machine {node.name} is there already.")
-            self._machines[node.name] = Machine(node.name, State.OFF, image, node.spec_hash(lab))
+            self._machines[node.name] = ObservedMachine(node.name, State.OFF, image, node.spec_hash(lab))
             self._files[node.name] = {file.path: file for file in files}
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
@@ -75,7 +75,7 @@ class FakeEngine:
             if appliance.name in self._machines:
                 raise ActionFailed(f"The machine {appliance.name} is there already.")
             spec = appliance.spec_hash(image)
-            self._machines[appliance.name] = Machine(appliance.name, State.OFF, image, spec)
+            self._machines[appliance.name] = ObservedMachine(appliance.name, State.OFF, image, spec)
             self._files[appliance.name] = {file.path: file for file in files}
             self._appliances.add(appliance.name)
 
@@ -140,7 +140,7 @@ class FakeEngine:
                 raise self.failures[method]
         return self._lock
 
-    def _machine(self, name: str) -> Machine:
+    def _machine(self, name: str) -> ObservedMachine:
         if name not in self._machines:
             raise ActionFailed(f"{name} does not exist.", fix="labctl up", code="node.missing")
         return self._machines[name]
@@ -154,7 +154,7 @@ class FakeEngine:
 
 
 class FakeNode:
-    """labctl.nodes.engine.base.Node of a FakeEngine."""
+    """labctl.nodes.engine.base.NodeAccess of a FakeEngine."""
 
     def __init__(self, engine: FakeEngine, name: str) -> None:
         self._engine = engine
@@ -166,7 +166,7 @@ class FakeNode:
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> Result:
+    ) -> RunResult:
         words = tuple(argv)
         with self._engine._call("run", self._name, words, stdin):
             self._engine._need_on(self._name)
@@ -188,10 +188,10 @@ class FakeNode:
             raise ActionFailed(f"There is no file {path} on {self._name}.")
         return self.get(file.link_to) if file.link_to else file.content
 
-    def _answer(self, words: tuple[str, ...], stdin: str | None) -> Result:
+    def _answer(self, words: tuple[str, ...], stdin: str | None) -> RunResult:
         for node, beginning, answer in self._engine._answers:
             if node in {"", self._name} and words[: len(beginning)] == beginning:
-                return answer if isinstance(answer, Result) else answer(words, stdin)
+                return answer if isinstance(answer, RunResult) else answer(words, stdin)
         if self._engine.strict:
             raise AssertionError(f"unscripted command on {self._name}: {words}")
-        return Result(words, 0, "", "")
+        return RunResult(words, 0, "", "")

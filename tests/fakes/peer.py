@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.nodes.cluster.state import MEMBERSHIP
 from labctl.pacemaker.idle import DC_STATE
 from tests.fakes.engine import FakeEngine
@@ -15,10 +15,14 @@ class Peer:
         self.is_member = self.is_fencing = False
         self.dc_state = "S_IDLE"
         self._address = address
-        engine.script(["corosync-cmapctl"], lambda argv, _: Result(argv, 0, self._members(), ""), node=name)
-        engine.script(["sh", "-c", DC_STATE], lambda argv, _: Result(argv, 0, self.dc_state, ""), node=name)
         engine.script(
-            ["sh", "-c", MEMBERSHIP], lambda argv, _: Result(argv, 0, self._status(), ""), node=name
+            ["corosync-cmapctl"], lambda argv, _: RunResult(argv, 0, self._members(), ""), node=name
+        )
+        engine.script(
+            ["sh", "-c", DC_STATE], lambda argv, _: RunResult(argv, 0, self.dc_state, ""), node=name
+        )
+        engine.script(
+            ["sh", "-c", MEMBERSHIP], lambda argv, _: RunResult(argv, 0, self._status(), ""), node=name
         )
 
     def _members(self) -> str:

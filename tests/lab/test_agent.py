@@ -14,11 +14,11 @@ from labctl.base.errors import INTERRUPTED
 from labctl.base.wait import wait_until
 from labctl.lab import resolved
 from labctl.trials.agents import cleanup
-from labctl.trials.agents.agent import Agent
-from labctl.trials.agents.cluster import Cluster
+from labctl.trials.agents.agent import AgentUnderTest
+from labctl.trials.agents.cluster import AgentTestCluster
 from labctl.trials.agents.environment import PROBE
 from labctl.trials.agents.preflight import find_site
-from labctl.trials.agents.resource import ID, Request
+from labctl.trials.agents.resource import ID, AgentTestRequest
 from labctl.trials.agents.standalone import read_meta_data
 from tests.rig.agents import NODES, assert_no_traces, run_test, small_lab
 from tests.rig.driver import FQDN, LABCTL, Begun
@@ -293,10 +293,10 @@ def recorded_calls(lab):
 def test_direct_calls_get_pacemakers_environment(lab, write, mode, notify, kinds):
     site = find_site(lab.engine, resolved.known(lab.paths).lab.clusters[0])
     host = site.hosts[0]
-    request = Request({"log": "/run/replica-log"}, {"notify": notify} if notify else {})
+    request = AgentTestRequest({"log": "/run/replica-log"}, {"notify": notify} if notify else {})
     edits = [ANY_MODE] if mode == "promotable" else [ANY_MODE, NO_SCORE]
-    agent = Agent(write("replica", *edits), request, lab.engine, replace(site, hosts=(host,)))
-    cluster = Cluster(agent)
+    agent = AgentUnderTest(write("replica", *edits), request, lab.engine, replace(site, hosts=(host,)))
+    cluster = AgentTestCluster(agent)
     agent.install()
     try:
         read_meta_data(agent, host)

@@ -14,7 +14,7 @@ import pytest
 from labctl import Context, Lab
 from labctl.api.course import students
 from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.course import catalog
 from tests.rig.course import COURSE, LONG, graded, wrong
 from tests.rig.driver import LABCTL, ROOT, Driver, labctl, refused
@@ -184,7 +184,7 @@ def test_the_advice_for_a_lab_without_disks_works(image: str) -> None:
         second.down()
 
 
-def on_a_terminal(lab: Driver, words: list[str], typed: str) -> Result:
+def on_a_terminal(lab: Driver, words: list[str], typed: str) -> RunResult:
     command = shlex.join([*LABCTL, *words, "--lab", lab.name])
     return run(["script", "-qec", command, "/dev/null"], stdin=typed, timeout=LONG, check=False, cwd=ROOT)
 

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import File
 from tests.fakes.engine import FakeEngine
 from tests.rig.driver import TIMEOUT, Driver
@@ -30,18 +30,18 @@ from tests.rig.engine_contract import (
 )
 
 
-def _fake(lab: Lab) -> Iterator[Bench]:
+def _fake(lab: LabSpec) -> Iterator[Bench]:
     engine = FakeEngine(strict=False)
-    engine.script(TROUBLE, Result(tuple(TROUBLE), 3, "out\n", "err\n"))
-    engine.script(["cat"], lambda words, stdin: Result(words, 0, stdin or "", ""))
-    engine.script(CHECKSUM, lambda words, stdin: Result(words, 0, f"{checksum(stdin)}  -\n", ""))
+    engine.script(TROUBLE, RunResult(tuple(TROUBLE), 3, "out\n", "err\n"))
+    engine.script(["cat"], lambda words, stdin: RunResult(words, 0, stdin or "", ""))
+    engine.script(CHECKSUM, lambda words, stdin: RunResult(words, 0, f"{checksum(stdin)}  -\n", ""))
     engine.script(
-        FILE_TO_STDERR, lambda words, _: Result(words, 0, "", engine.node("node1").get(words[-1]).decode())
+        FILE_TO_STDERR, lambda words, _: RunResult(words, 0, "", engine.node("node1").get(words[-1]).decode())
     )
     yield Bench(engine, lab, "an-image")
 
 
-def _podman(lab: Lab) -> Iterator[Bench]:
+def _podman(lab: LabSpec) -> Iterator[Bench]:
     driver = Driver(NAME)
     driver.up("--nodes", "2", "--until", "nodes")
     engine = driver.engine

@@ -14,7 +14,7 @@ import pytest
 
 from labctl.base.errors import HOST_LACKS
 from labctl.base.paths import state_root
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.host.containers_conf import candidates
 from tests.rig.driver import FAMILY, LABCTL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
 
@@ -28,7 +28,7 @@ case " $* " in
     *) echo "unknown version specified" >&2; exit 1 ;;
 esac
 """
-Unfit = Callable[..., Result]
+Unfit = Callable[..., RunResult]
 
 
 def container(findings: dict[str, Any]) -> dict[str, Any]:
@@ -74,7 +74,7 @@ def test_an_interrupted_doctor_leaves_nothing(tmp_path: Path) -> None:
 def with_unfit(tmp_path: Path) -> Unfit:
     """Runs labctl where a program of the host is an unfit one: in mounts of its own, which end with it."""
 
-    def call(name: str, *words: str) -> Result:
+    def call(name: str, *words: str) -> RunResult:
         unfit = tmp_path / name
         unfit.write_text(UNFIT.format(name=name))
         unfit.chmod(0o755)

@@ -19,7 +19,7 @@ from labctl.base.text import Measured
 from labctl.image import reference
 from labctl.image.identity import published_tag
 from labctl.image.registry import pull, pull_matching, push
-from labctl.lab.progress import Progress
+from labctl.lab.progress import UpProgress
 from labctl.lab.resolve import node_image
 from tests.rig.driver import TIMEOUT, refused
 from tests.rig.registry import LOGIN, plain_http, serving
@@ -110,9 +110,9 @@ def test_up_takes_the_published_image_and_asks_only_once(link, repository, monke
     image = publish(repository)
     monkeypatch.setenv("LABCTL_IMAGE_REPOSITORY", repository)
     with empty_state() as new:
-        assert node_image("debian", new.store, Progress(print)).id == image
+        assert node_image("debian", new.store, UpProgress(print)).id == image
         budget = link.budget
-        assert node_image("debian", new.store, Progress(print)).id == image
+        assert node_image("debian", new.store, UpProgress(print)).id == image
         assert link.budget == budget
 
 

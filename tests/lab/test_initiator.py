@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from labctl.base.errors import LabError
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver
 
@@ -110,7 +110,7 @@ def add_disk(lab: Driver, disk: str) -> None:
     targetcli(lab, f"{TPG}/luns/ create /backstores/fileio/{disk}")
 
 
-def iscsiadm(lab: Driver, node: str, line: str, *, rc: int = 0) -> Result:
+def iscsiadm(lab: Driver, node: str, line: str, *, rc: int = 0) -> RunResult:
     done = lab.on(node, "iscsiadm", *line.split(), check=False)
     assert done.rc == rc, done.describe()
     return done
@@ -227,7 +227,7 @@ def test_partitions(logged_in: Driver) -> None:
     )
 
 
-def lab_parted(lab: Driver, line: str) -> Result:
+def lab_parted(lab: Driver, line: str) -> RunResult:
     return lab.on("node2", "parted", "-s", "/dev/sdb", *line.split())
 
 

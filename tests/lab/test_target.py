@@ -9,7 +9,7 @@ import shlex
 import pytest
 
 from labctl.base.errors import FAILED
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.guest.command import BUNDLE
 from tests.rig import learner_target
@@ -194,7 +194,7 @@ def test_the_shell_reads_lines(lab: Driver) -> None:
 # -- cutting off ----------------------------------------------------------------------------------
 
 
-def cut(lab: Driver, *words: str) -> Result:
+def cut(lab: Driver, *words: str) -> RunResult:
     return lab.on("node1", "labctl-target", "cut", *words, check=False)
 
 

@@ -1,4 +1,4 @@
-"""Only labctl.base.deadline applies the timeout factor, and each wait states whether the factor applies to it."""
+"""Only labctl.base.deadline applies the timeout factor, and each wait states whether it applies."""
 
 from __future__ import annotations
 

@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from labctl.base.paths import lab_paths, state_root, students_root
 from labctl.base.wait import wait_until
 from labctl.lab.options import UpOptions
-from labctl.lab.request import Request, asked_for
+from labctl.lab.request import UpRequest, asked_for
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from tests.rig.web import Client
 
@@ -114,5 +114,5 @@ def certificate_for(host, directory):
 def new_lab(context, name, **options):
     """The node count, family and storage driver with which `up` would create this lab."""
     with context.active():
-        lab = asked_for(Request(name, UpOptions(**options)), None, hypervisor_of(lab_paths(name))).lab
+        lab = asked_for(UpRequest(name, UpOptions(**options)), None, hypervisor_of(lab_paths(name))).lab
     return len(lab.nodes), lab.family, lab.storage.driver

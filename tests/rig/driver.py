@@ -16,7 +16,7 @@ from typing import Any
 
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.paths import LabPaths, lab_paths, state_root
-from labctl.base.run import Result, run, spawn
+from labctl.base.run import RunResult, run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
 from labctl.bubble.start import Bubble
@@ -41,7 +41,7 @@ NO_ANSWER = 125  # podman's own exit code for a command that it could not start
 
 def labctl(
     *words: str, timeout: float = TIMEOUT, check: bool = True, env: Mapping[str, str] | None = None
-) -> Result:
+) -> RunResult:
     """Run labctl to its end. Raises CommandFailed for a non-zero exit unless check is False."""
     if env is None:
         return labctl_warm(*words, timeout=timeout, check=check)
@@ -51,7 +51,7 @@ def labctl(
 SHARE = Share(state_root(), lambda name: labctl("down", "--lab", name, "--wait", "60"))
 
 
-def refused(result: Result, code: int, *words: str, error: str = "", fix: str = "") -> None:
+def refused(result: RunResult, code: int, *words: str, error: str = "", fix: str = "") -> None:
     """It failed with this exit code and error code, printed these words and this fix, and no traceback."""
     assert "Traceback" not in result.stderr + result.stdout, result.stderr
     assert result.rc == code, result.describe()
@@ -88,7 +88,7 @@ class Driver:
         timeout: float = 0,
         check: bool = True,
         env: Mapping[str, str] | None = None,
-    ) -> Result:
+    ) -> RunResult:
         """labctl VERB --lab NAME WORDS."""
         words = ("--lab", self.name, *words)
         return labctl(verb, *words, timeout=timeout or self.timeout, check=check, env=env)
@@ -97,14 +97,14 @@ class Driver:
         """The JSON document of a verb; whatever else is on stdout makes this fail."""
         return json.loads(self(verb, "--json", *words, check=check).stdout)
 
-    def up(self, *words: str, check: bool = True, env: Mapping[str, str] | None = None) -> Result:
+    def up(self, *words: str, check: bool = True, env: Mapping[str, str] | None = None) -> RunResult:
         return self("up", "--family", FAMILY, *words, check=check, env=env)
 
     def up_json(self, *words: str) -> dict[str, Any]:
         document: dict[str, Any] = json.loads(self.up("--json", *words).stdout)
         return document
 
-    def down(self) -> Result:
+    def down(self) -> RunResult:
         """Take the lab down; the connection to its podman goes with it."""
         self.disconnect()
         return self("down", "--wait", "60")
@@ -118,7 +118,7 @@ class Driver:
         """Start labctl and go on."""
         return Begun([*LABCTL, verb, "--lab", self.name, *words], self.log / f"{self.name}.log", env)
 
-    def snapshot(self, verb: str, *words: str, timeout: float = 0, check: bool = True) -> Result:
+    def snapshot(self, verb: str, *words: str, timeout: float = 0, check: bool = True) -> RunResult:
         """labctl snapshot VERB WORDS. A restore starts the lab's podman and libvirt anew."""
         if verb == "restore":
             self.disconnect()
@@ -136,7 +136,7 @@ class Driver:
         argv = [*LABCTL, "snapshot", verb, *words, "--lab", self.name]
         return Begun(argv, self.log / f"{self.name}-snapshot.log", None)
 
-    def on(self, node: str, *argv: str, timeout: float = 0, check: bool = True) -> Result:
+    def on(self, node: str, *argv: str, timeout: float = 0, check: bool = True) -> RunResult:
         """A command in a node. Not by `labctl exec`, which has its own test: starting it takes half a second.
 
         A container goes straight to its lab's podman. A machine is asked through the command line.
@@ -149,7 +149,7 @@ class Driver:
         except ActionFailed as error:
             if check or isinstance(error, TimedOut):
                 raise
-            return Result((f"[{node}]", *argv), NO_ANSWER, "", str(error))
+            return RunResult((f"[{node}]", *argv), NO_ANSWER, "", str(error))
 
     # -- a look past the command line ---------------------------------------------------------
 
@@ -171,7 +171,7 @@ class Driver:
     def runs(self) -> bool:
         return bubble.find(self.paths) is not None
 
-    def inside(self, *argv: str, timeout: float = 30, check: bool = True) -> Result:
+    def inside(self, *argv: str, timeout: float = 30, check: bool = True) -> RunResult:
         """A host's program in the lab's namespaces."""
         words = self.bubble().enter("--mount", "--net", "--pid", "--cgroup")
         return run([*words, *argv], timeout=timeout, check=check)

@@ -15,8 +15,8 @@ import pytest
 
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.wait import wait_until
-from labctl.labfile.model import Lab
-from labctl.nodes.engine.base import Appliance, Engine, File, Node, State
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import Appliance, Engine, File, NodeAccess, State
 from tests.rig.driver import TIMEOUT
 
 NAME = "t-engine"
@@ -40,7 +40,7 @@ def checksum(data: str | bytes) -> str:
     return hashlib.sha256(data.encode() if isinstance(data, str) else data).hexdigest()
 
 
-def check_large_io(node: Node, size: int = LARGE_BYTES) -> None:
+def check_large_io(node: NodeAccess, size: int = LARGE_BYTES) -> None:
     """Input, output, both at once, unread input and files of this size pass intact. The node must be on."""
     text = large_text(size)
     data, expected = text.encode(), checksum(text)
@@ -66,7 +66,7 @@ def check_large_io(node: Node, size: int = LARGE_BYTES) -> None:
 class Bench:
     """An engine with its lab and image, whichever engine it is."""
 
-    def __init__(self, engine: Engine, lab: Lab, image: str) -> None:
+    def __init__(self, engine: Engine, lab: LabSpec, image: str) -> None:
         self.engine = engine
         self.lab = lab
         self.image = image

@@ -16,7 +16,7 @@ from itertools import pairwise
 import pytest
 
 from labctl.base.errors import HOST_LACKS, OK
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.faults import active
 from labctl.nodes.engine.base import State
@@ -25,7 +25,7 @@ from tests.rig.driver import FQDN, Driver, labctl, refused
 BEHIND = ("systemd-run", "--quiet", "--collect", "sh", "-c")  # what follows runs on by itself
 
 
-def fault(lab: Driver, verb: str, *words: str, check: bool = True) -> Result:
+def fault(lab: Driver, verb: str, *words: str, check: bool = True) -> RunResult:
     """labctl fault VERB WORDS."""
     return labctl("fault", verb, *words, "--lab", lab.name, timeout=lab.timeout, check=check)
 
@@ -237,7 +237,7 @@ def test_a_daemon_hangs(lab: Driver) -> None:
 
 
 def test_a_full_disk(lab: Driver) -> None:
-    def shell(script: str, *, check: bool = True) -> Result:
+    def shell(script: str, *, check: bool = True) -> RunResult:
         return lab.on("node2", "sh", "-c", script, check=check)
 
     shell("echo before | tee /root/kept >/root/grown")

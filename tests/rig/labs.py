@@ -13,8 +13,8 @@ from labctl.base.errors import LabError
 from labctl.base.paths import state_root
 from labctl.image.build import node_tag
 from labctl.lab.options import LabOptions
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
 from labctl.trials.acceptance.selection import select
 from tests.rig.driver import FAMILY, SHARE, Driver
 from tests.rig.schedule import uses
@@ -97,7 +97,7 @@ def image() -> str:
     """The tag of the node image that `up` selects, built and accepted. labctl's error is the failure."""
     lab = LabOptions(family=FAMILY, storage=os.environ.get("LABCTL_STORAGE")).describe("t-image")
     try:
-        family = select(lab, Request(lab.name), Progress(print)).family
+        family = select(lab, UpRequest(lab.name), UpProgress(print)).family
     except LabError as error:
         pytest.fail(str(error)[-4000:], pytrace=False)
     return node_tag(family)

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from tests.rig.driver import TIMEOUT, Driver
 
@@ -66,7 +66,7 @@ def lab(pair: Driver) -> Iterator[Driver]:
     sh(pair, "node1", "labctl-target clear; systemctl disable target; rm -rf /etc/target " + DISKS)
 
 
-def sh(lab: Driver, node: str, script: str, *, check: bool = True) -> Result:
+def sh(lab: Driver, node: str, script: str, *, check: bool = True) -> RunResult:
     return lab.on(node, "sh", "-ec", script, check=check)
 
 
@@ -83,12 +83,12 @@ def at(lun: int = 1, extra: str = "") -> str:
     return f"{where}{extra}"
 
 
-def io(lab: Driver, *commands: str, lun: int = 1) -> Result:
+def io(lab: Driver, *commands: str, lun: int = 1) -> RunResult:
     words = [word for command in commands for word in ("-c", command)]
     return lab.on("node2", "qemu-io", *words, "--image-opts", at(lun), check=False)
 
 
-def listing(lab: Driver, initiator: str = NODE2, user: str = "") -> Result:
+def listing(lab: Driver, initiator: str = NODE2, user: str = "") -> RunResult:
     """What an initiator sees of the target: its LUNs."""
     return lab.on(
         "node2", "iscsi-ls", "-s", "-i", initiator, f"iscsi://{user}{ADDRESS['node1']}", check=False

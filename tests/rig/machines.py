@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from labctl import Lab
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from tests.rig.driver import Driver
 
 UP_SECONDS = 900.0  # emulated, on a machine with other work
@@ -41,7 +41,7 @@ def node_names(vm: Driver) -> list[str]:
     return [node.name for node in Lab(vm.name).description().nodes]
 
 
-def everywhere(vm: Driver, *argv: str, nodes: Sequence[str] = ()) -> dict[str, Result]:
+def everywhere(vm: Driver, *argv: str, nodes: Sequence[str] = ()) -> dict[str, RunResult]:
     """Run a command on these nodes, by default all, at once. It may fail."""
     engine, nodes = vm.engine, nodes or node_names(vm)
     with ThreadPoolExecutor(len(nodes)) as pool:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from labctl.course.exercise import HOST, Exercise, ExplainedStep, Step
+from labctl.course.exercise import HOST, Exercise, ExerciseStep, ExplainedStep
 from labctl.course.shell import OPAQUE
 
 # Commands that only show something or wait for it, and the shell's words around them.
@@ -41,8 +41,8 @@ class Mutation:
 
     exercise: Exercise
     change: str
-    steps: tuple[Step, ...]
-    dropped: tuple[int, Step] | None = None
+    steps: tuple[ExerciseStep, ...]
+    dropped: tuple[int, ExerciseStep] | None = None
 
     @property
     def id(self) -> str:
@@ -85,7 +85,7 @@ def mutations(exercise: Exercise) -> list[Mutation]:
     return found
 
 
-def _replaced(step: ExplainedStep, pattern: str, other: str) -> Step:
+def _replaced(step: ExplainedStep, pattern: str, other: str) -> ExerciseStep:
     return step.model_copy(update={"run": re.sub(pattern, lambda _: other, step.run)})
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.course import student
 from tests.rig.driver import Begun, Driver
 from tests.rig.wheel import WITHOUT_THE_CHECKOUT
@@ -48,7 +48,7 @@ class User:
         script = re.sub(r"--family debian\b", f"--family {self.family}", script)
         return self.argv("bash", "-e", "-o", "pipefail", "-c", script)
 
-    def run(self, *lines: str, code: int = 0) -> Result:
+    def run(self, *lines: str, code: int = 0) -> RunResult:
         """Run lines in one shell, which must exit with this code."""
         script = "\n".join(lines)
         print(f"$ {script}")  # noqa: T201 - shown with a failure

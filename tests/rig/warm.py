@@ -25,7 +25,7 @@ from typing import NamedTuple, NoReturn
 
 import labctl
 from labctl.base.errors import CommandFailed, TimedOut
-from labctl.base.run import CLEAN_LOCALE, Result
+from labctl.base.run import CLEAN_LOCALE, RunResult
 
 ROOT = Path(__file__).parents[2]
 
@@ -58,7 +58,7 @@ class Warm:
             start_new_session=True,
         )
 
-    def __call__(self, words: Sequence[str], timeout: float) -> Result:
+    def __call__(self, words: Sequence[str], timeout: float) -> RunResult:
         """Run labctl to its end. Raises TimedOut, and then all that it has started is killed."""
         with tempfile.TemporaryDirectory() as folder:
             out, err = Path(folder, "out"), Path(folder, "err")
@@ -72,7 +72,7 @@ class Warm:
                     os.killpg(self._process.pid, signal.SIGKILL)
                 self._process.communicate()
                 raise
-            return Result(("labctl", *words), code, *asked.said())
+            return RunResult(("labctl", *words), code, *asked.said())
 
     def _ask(self, asked: Asked, timeout: float) -> int:
         assert self._process.stdin is not None
@@ -91,7 +91,7 @@ class Warm:
 _idle: LifoQueue[Warm] = LifoQueue()
 
 
-def labctl_warm(*words: str, timeout: float, check: bool = True) -> Result:
+def labctl_warm(*words: str, timeout: float, check: bool = True) -> RunResult:
     """Run labctl to its end. Raises TimedOut, and CommandFailed for a non-zero exit unless check is False."""
     try:
         warm = _idle.get_nowait()

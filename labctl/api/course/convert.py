@@ -13,15 +13,15 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
-from labctl.diagnose.checks.result import CheckResult, Status
-from labctl.labfile.model import Lab
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
+from labctl.labfile.model import LabSpec
 
 # The slide's Korean heading, in parentheses at the end of an exercise's `slide`.
 KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")
 
 
 def exercise_list(
-    lab: str, course: catalog.Catalog, record: CourseProgress, description: Lab | None
+    lab: str, course: catalog.Catalog, record: CourseProgress, description: LabSpec | None
 ) -> results.ExerciseList:
     """record: that of the lab with the active exercise.  description: None if the lab does not exist."""
 
@@ -87,7 +87,9 @@ def slide(topic: str) -> Text:
     return InlineTranslation(topic, ko=heading[1] if heading else topic)
 
 
-def unavailable(exercises: Iterable[Exercise], lab: Lab, existing: needs.Labs) -> list[results.Unavailable]:
+def unavailable(
+    exercises: Iterable[Exercise], lab: LabSpec, existing: needs.Labs
+) -> list[results.Unavailable]:
     def entry(exercise: Exercise) -> results.Unavailable:
         other, lacking = needs.other_lab(exercise, lab, existing), needs.unmet(exercise, lab)
         command = other.command(exercise)
@@ -125,5 +127,5 @@ def lesson(exercise: Exercise, fill_text: Callable[[str], Text]) -> results.Less
 
 
 def grade(lab: str, exercise: str | None, checks: Sequence[CheckResult], **extra: Any) -> results.Grade:
-    done = all(check.status is Status.PASSED for check in checks)
+    done = all(check.status is CheckStatus.PASSED for check in checks)
     return results.Grade.of(checks, lab=lab, exercise=exercise, done=done, **extra)

@@ -13,7 +13,7 @@ from labctl.course.variables import of_lab
 from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap
 from labctl.labfile.family import families, load_family
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.nodes.storage import saveconfig
@@ -46,11 +46,11 @@ class LocalLab:
         return swap.last(self._paths)
 
     def go_to(self, start: str, *, fencing: bool = True) -> None:
-        from labctl.lab.progress import Progress
+        from labctl.lab.progress import UpProgress
         from labctl.lab.snapshots import starts
 
         starts.go_to(
-            self._paths, start, Progress(say=self._say), fencing=fencing, lock_timeout=self._lock_timeout
+            self._paths, start, UpProgress(say=self._say), fencing=fencing, lock_timeout=self._lock_timeout
         )
 
     def create_snapshot(self, name: str, note: str = "") -> None:
@@ -59,10 +59,10 @@ class LocalLab:
         capture.create(self._paths, name, note=note, say=self._say, lock_timeout=self._lock_timeout)
 
     def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
-        from labctl.lab.progress import Progress
+        from labctl.lab.progress import UpProgress
         from labctl.lab.snapshots.restore import restore
 
-        progress = Progress(say=self._say)
+        progress = UpProgress(say=self._say)
         restore(self._paths, name, progress, discard_first=discard_first, lock_timeout=self._lock_timeout)
 
     def delete_snapshot(self, name: str) -> None:
@@ -116,7 +116,7 @@ def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
     return of_lab(lab, _family_variables(family), _machine_variables(lab, ClusterTimeouts()))
 
 
-def _machine_variables(lab: Lab, timeouts: ClusterTimeouts) -> dict[str, str]:
+def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
         "pace.operation": str(timeouts.operation_seconds(60)),

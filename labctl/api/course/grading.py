@@ -18,7 +18,7 @@ from labctl.course.grade import grade
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.scheduler_checks import ineffective_constraints_on
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
@@ -59,7 +59,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
 
 def _failing(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, record.Failure]:
     failed = {one.id: one.task for one in checks if one.failed}
-    return record.failing(history, failed, {one.id for one in checks if one.status is Status.SKIPPED})
+    return record.failing(history, failed, {one.id for one in checks if one.status is CheckStatus.SKIPPED})
 
 
 def _record(lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]) -> bool:

@@ -10,14 +10,14 @@ from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import PointResult
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 
 PRECEDENCE: tuple[results.Status, ...] = ("failed", "skipped", "passed")
 
 
 def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult]) -> results.Marks:
     deferred = _deferred_proofs(exercise, checks)
-    complete = all(check.status is Status.PASSED for check in checks)
+    complete = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
     for number, task in enumerate(exercise.tasks, start=1):
         own = [check for check in checks if check.task == number]
@@ -26,7 +26,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         if status == "failed":
             state = "failed"
         elif status == "skipped":
-            skipped = {one.id for one in own if one.status is Status.SKIPPED}
+            skipped = {one.id for one in own if one.status is CheckStatus.SKIPPED}
             state = "ready" if skipped <= deferred else "blocked"
         elif status is None and not complete:
             state = "unchecked"
@@ -46,12 +46,12 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
 
 def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[str]:
     """The proofs that wait for no failed check, so that a full grading would run them."""
-    unpassed = {check.id for check in checks if check.status is not Status.PASSED}
+    unpassed = {check.id for check in checks if check.status is not CheckStatus.PASSED}
     deferred: set[str] = set()
     for check in exercise.checks:
         if isinstance(check, Proof) and unpassed.intersection([*check.requires, *check.checks]) <= deferred:
             deferred.add(check.id)
-    return deferred & {check.id for check in checks if check.status is Status.SKIPPED}
+    return deferred & {check.id for check in checks if check.status is CheckStatus.SKIPPED}
 
 
 def _problems(checks: Sequence[PointResult]) -> list[results.Problem]:

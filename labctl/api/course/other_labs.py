@@ -17,7 +17,7 @@ from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.lab import resolved
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 
 def states(lab: LabHandle, *, mentioning: str = "") -> Iterator[tuple[LabHandle, CourseProgress]]:
@@ -60,10 +60,10 @@ def release(home: LabHandle, *, keep: str) -> None:
                 progress.update(other.paths, home="")
 
 
-def candidates(home: LabHandle, student: str) -> dict[str, Lab | None]:
+def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
     """The labs of this host by name; None for one that is unreadable, or in use for someone else."""
 
-    def described(name: str) -> Lab | None:
+    def described(name: str) -> LabSpec | None:
         paths = lab_paths(name)
         state = progress.of_lab(paths)
         if not state.belongs_to(student) or (state.active and state.home not in ("", home.name)):
@@ -71,7 +71,7 @@ def candidates(home: LabHandle, student: str) -> dict[str, Lab | None]:
         found = resolved.load(paths, paths.root)  # with a directory, it does not migrate an older format
         return found.lab if found else None
 
-    labs: dict[str, Lab | None] = dict.fromkeys(directory.name for directory in labs_root().glob("*/"))
+    labs: dict[str, LabSpec | None] = dict.fromkeys(directory.name for directory in labs_root().glob("*/"))
     for name in labs:
         with contextlib.suppress(LabError, OSError):
             labs[name] = described(name)

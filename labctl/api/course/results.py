@@ -198,7 +198,7 @@ class Grade(CheckReport):
             result.CheckResult(
                 check.id,
                 check.node,
-                result.Status(check.status),
+                result.CheckStatus(check.status),
                 translate(check.message, catalogue),
                 translate(check.hint, catalogue),
             )

@@ -26,7 +26,7 @@ from labctl.host import vm_needs
 from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab as Description
+from labctl.labfile.model import LabSpec
 
 STUDENT: Final = "exercise-test"
 JOURNAL_LINES: Final = 5000  # of each node
@@ -36,7 +36,7 @@ class LabChoice(LabOptions):
     """The user's options of `up`. An exercise adds those that it needs."""
 
     @cached_property
-    def _default_lab(self) -> Description:
+    def _default_lab(self) -> LabSpec:
         return load_lab(DEFAULT_LAB)
 
     def options_for(self, exercise: Exercise) -> dict[str, Any]:

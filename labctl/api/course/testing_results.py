@@ -12,7 +12,7 @@ from labctl.api.result import Message, Result
 from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import Joined, Text, translate
-from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
 
 
 class TestedStep(Result):
@@ -75,7 +75,7 @@ class ExerciseTestReport(Result):
             CheckResult(
                 each.id,
                 None,
-                Status(each.status),
+                CheckStatus(each.status),
                 translate(each.message, catalogue),
                 translate(each.explanation(), catalogue),
             )

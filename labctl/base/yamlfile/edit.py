@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from labctl.base.yamlfile.tree import Entry, Item
+from labctl.base.yamlfile.tree import Item, MappingEntry
 
 
 def at(item: Item, *path: str) -> Item | None:
@@ -31,5 +31,7 @@ def put(item: Item, path: tuple[str, ...], value: Item | None) -> Item:
     if value is None and len(path) == 1:
         entries.pop(path[0], None)
         return replace(item, value=entries)
-    below = entries.get(path[0]) or Entry(item.where, Item(item.where, {}))
-    return replace(item, value=entries | {path[0]: Entry(below.where, put(below.item, path[1:], value))})
+    below = entries.get(path[0]) or MappingEntry(item.where, Item(item.where, {}))
+    return replace(
+        item, value=entries | {path[0]: MappingEntry(below.where, put(below.item, path[1:], value))}
+    )

@@ -55,7 +55,7 @@ class Item:
     """
 
     where: Where
-    value: Scalar | tuple[Item, ...] | Mapping[str, Entry]
+    value: Scalar | tuple[Item, ...] | Mapping[str, MappingEntry]
     mark: str = ""
     size: int = 1
     depth: int = 1
@@ -87,7 +87,7 @@ class Item:
 
 
 @dataclass(frozen=True)
-class Entry:
+class MappingEntry:
     """A mapping's value together with the place of its key."""
 
     where: Where
@@ -200,7 +200,7 @@ class _Reader:
         if len(path) >= MAX_DEPTH:
             self.stop(where, path, "too-deep", TOO_DEEP)
         mark = self.mark(event.tag, ("map", "seq"), where, path)
-        value: tuple[Item, ...] | Mapping[str, Entry]
+        value: tuple[Item, ...] | Mapping[str, MappingEntry]
         if isinstance(event, yaml.MappingStartEvent):
             value, below = self.mapping(path)
         else:
@@ -221,9 +221,9 @@ class _Reader:
             self.stop(where, path, "too-deep", TOO_DEEP)
         return made
 
-    def mapping(self, path: KeyPath) -> tuple[dict[str, Entry], list[Item]]:
+    def mapping(self, path: KeyPath) -> tuple[dict[str, MappingEntry], list[Item]]:
         """The entries, and all keys and values."""
-        entries: dict[str, Entry] = {}
+        entries: dict[str, MappingEntry] = {}
         merged: list[Item] = []
         below: list[Item] = []
         while not isinstance(event := next(self.events), yaml.MappingEndEvent):
@@ -237,7 +237,7 @@ class _Reader:
             value = self.item(next(self.events), here)
             below += [key, value]
             if name != "<<":
-                entries.setdefault(name, Entry(key.where, value))
+                entries.setdefault(name, MappingEntry(key.where, value))
                 continue
             merged += value.value if isinstance(value.value, tuple) else [value]
             if not all(isinstance(source.value, Mapping) for source in merged):

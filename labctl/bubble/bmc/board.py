@@ -56,7 +56,7 @@ class _Action:
     asked: float = field(default_factory=time.monotonic)
 
 
-class Board(serversession.IpmiServer):  # type: ignore[misc]
+class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
     """One board controller.  Everything but the two threads' bodies runs in the loop."""
 
     def __init__(

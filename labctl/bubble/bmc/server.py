@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
-from labctl.bubble.bmc.board import Board, PowerPort
+from labctl.bubble.bmc.board import BmcBoard, PowerPort
 from labctl.bubble.bmc.ipmi_session import Address
 from labctl.bubble.bmc.spec import BmcSpec
 
@@ -40,7 +40,7 @@ def serve(
     try:
         for spec in specs:
             sock = _bind(spec)
-            board = Board(spec, sock, power, loop.post, on_event)
+            board = BmcBoard(spec, sock, power, loop.post, on_event)
             loop.watch(sock, board.receive, board.tick)
         for spec in specs:
             on_event(f"BMC of {spec.node} listens on {spec.address} port {spec.port}.")

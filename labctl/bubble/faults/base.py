@@ -13,7 +13,7 @@ from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import Engine, State
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 
 @dataclass(frozen=True)
@@ -21,7 +21,7 @@ class LabConnection:
     """A running lab, as seen by the process that requests a fault."""
 
     paths: LabPaths
-    lab: Lab
+    lab: LabSpec
     engine: Engine
 
     def command(self, arguments: str) -> str:
@@ -41,7 +41,7 @@ class Unsupported:
     fix: str
 
 
-class Power(Protocol):
+class PowerControl(Protocol):
     """Controls the nodes' power (labctl.bubble.power.PowerSupply)."""
 
     def power_off(self, name: str) -> None: ...
@@ -71,7 +71,7 @@ class DaemonAccess:
     """The controls available to the lab's daemon, inside the lab's namespaces."""
 
     engine: Engine
-    power: Power
+    power: PowerControl
     sessions: Sessions | None = None
 
     def is_running(self, node: str) -> bool:
@@ -79,7 +79,7 @@ class DaemonAccess:
         return machine is not None and machine.state is State.ON
 
 
-class Kind(ABC):
+class FaultType(ABC):
     """One kind of fault.
 
     description: one sentence for `fault list`.

@@ -14,7 +14,7 @@ from labctl.base.errors import ActionFailed, HostLacks, LabError, UsageError, un
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.bubble.faults.base import Kind, LabConnection
+from labctl.bubble.faults.base import FaultType, LabConnection
 from labctl.bubble.faults.network import sides
 from labctl.bubble.faults.record import ActiveFault, Fault, active
 from labctl.bubble.faults.registry import kind_of
@@ -140,7 +140,7 @@ def ensure_healed(
         )
 
 
-def _validated(connection: LabConnection, kind: Kind, fault: Fault) -> Fault:
+def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Fault:
     """Validate the fault and normalize its node names. Raises UsageError, HostLacks."""
     lab, command = connection.lab, connection.command(f"inject {kind.example}")
     given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
@@ -180,7 +180,7 @@ def _validated(connection: LabConnection, kind: Kind, fault: Fault) -> Fault:
     return replace(fault, nodes=tuple(dict.fromkeys(node.name for node in nodes)))
 
 
-def _require_on(connection: LabConnection, kind: Kind, nodes: Sequence[NodeSpec]) -> None:
+def _require_on(connection: LabConnection, kind: FaultType, nodes: Sequence[NodeSpec]) -> None:
     machines = connection.engine.observe()
     for node in nodes:
         state = machines[node.name].state if node.name in machines else State.MISSING
@@ -196,7 +196,7 @@ def _require_on(connection: LabConnection, kind: Kind, nodes: Sequence[NodeSpec]
             )
 
 
-def _require_no_conflict(connection: LabConnection, kind: Kind, fault: Fault) -> None:
+def _require_no_conflict(connection: LabConnection, kind: FaultType, fault: Fault) -> None:
     """Raise UsageError if a conflicting fault is active."""
     for other in active(connection.paths):
         if other.fault.kind == kind.name and kind.conflicts(fault, other.fault):

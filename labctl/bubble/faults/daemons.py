@@ -7,12 +7,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from labctl.base.errors import UsageError
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 
 SECONDS = 15.0
 START_SECONDS = 90.0
@@ -23,7 +23,7 @@ DAEMONS = (
 )  # fmt: skip
 
 
-class KillDaemon(Kind):
+class KillDaemon(FaultType):
     name = "kill-daemon"
     description = Text("Kill a process on the node (SIGKILL).")
     example = "kill-daemon node2 --daemon corosync"
@@ -86,12 +86,12 @@ class HangDaemon(KillDaemon):
                 _signal(lab.engine.node(name), signal.SIGCONT, fault.fault.daemon)
 
 
-def _signal(node: Node, number: int, daemon: str) -> Result:
+def _signal(node: NodeAccess, number: int, daemon: str) -> RunResult:
     argv = ["python3", "-IS", "-", str(int(number)), daemon]
     return node.run(argv, stdin=scripts.source("signal_daemon.py"), timeout=SECONDS, check=False)
 
 
-def _dependents(node: Node, units: list[str]) -> list[str]:
+def _dependents(node: NodeAccess, units: list[str]) -> list[str]:
     """Return the active units that require these units, e.g. pacemaker for corosync."""
     if not units:
         return []

@@ -11,7 +11,7 @@ from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.bubble.faults import nft
-from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
 from labctl.bubble.faults.network import Cut
 from labctl.bubble.faults.nft import Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
@@ -23,7 +23,7 @@ REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0
 
 
-class DiskGone(Kind):
+class DiskGone(FaultType):
     name = "disk-gone"
     description = Text("Make all I/O on one shared disk fail.")
     example = "disk-gone --disk sdb"

@@ -7,12 +7,12 @@ from typing import Any
 
 from labctl.base.text import Text
 from labctl.bubble.faults import nft
-from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection
+from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import State
 
 
-class PowerOff(Kind):
+class PowerOff(FaultType):
     name = "power-off"
     description = Text("Cut the node's power and keep it off.")
     example = "power-off node2"
@@ -32,7 +32,7 @@ class PowerOff(Kind):
             lab.power.power_on(node)
 
 
-class Crash(Kind):
+class Crash(FaultType):
     name = "crash"
     description = Text("Crash the node; it then reboots.")
     example = "crash node2"
@@ -48,7 +48,7 @@ class Crash(Kind):
             lab.power.power_on(node)
 
 
-class Freeze(Kind):
+class Freeze(FaultType):
     name = "freeze"
     description = Text("Freeze the node; its power stays on.")
     example = "freeze node2"
@@ -67,7 +67,7 @@ class Freeze(Kind):
                 lab.engine.thaw(node)
 
 
-class BmcGone(Kind):
+class BmcGone(FaultType):
     name = "bmc-gone"
     description = Text("Make the node's BMC unreachable, so that fencing the node fails.")
     example = "bmc-gone node2"

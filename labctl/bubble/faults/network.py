@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.bubble.faults import amount, nft
-from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection, Unsupported
 from labctl.bubble.faults.nft import Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.container import mac
@@ -35,7 +35,7 @@ NO_NETEM = Text("the kernel lacks netem, which is needed to delay packets")
 LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
 
 
-class Cut(Kind):
+class Cut(FaultType):
     name = "cut"
     description = Text("Drop all traffic of a node, or between two groups of nodes.")
     example = "cut --between node1,node2/node3"
@@ -101,7 +101,7 @@ class Rate(Cut):
         return f"limit rate over {size} bytes/second burst {max(size // 10, 2**17)} bytes drop"
 
 
-class Delay(Kind):
+class Delay(FaultType):
     name = "delay"
     description = Text("Delay the packets that the node sends.")
     example = "delay node2 --amount 100ms"

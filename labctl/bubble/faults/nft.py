@@ -1,6 +1,6 @@
 """nftables rules for network faults. Each fault has its own table, so it can be removed atomically.
 
-Frames are matched by MAC address, which survives a restart of the machine (labctl.nodes.engine.container.mac).
+Frames are matched by MAC address, which survives a restart of the machine (see container.mac()).
 Broadcast and multicast frames must be matched by bridge port, which changes on restart, so the rules learn
 the ports from incoming frames (nft(8), set statement).
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.bubble.faults import amount
-from labctl.bubble.faults.base import DaemonAccess, Kind, LabConnection, Unsupported
+from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
 
@@ -29,7 +29,7 @@ done
 """
 
 
-class FullDisk(Kind):
+class FullDisk(FaultType):
     name = "full-disk"
     description = Text("Fill the node's local disk.")
     example = "full-disk node2"
@@ -64,7 +64,7 @@ class FullDisk(Kind):
                 )
 
 
-class Clock(Kind):
+class Clock(FaultType):
     name = "clock"
     description = Text("Shift the node's clock.")
     example = "clock node2 --amount +5m"

@@ -3,7 +3,7 @@
 A record is written before its fault is injected and removed after it is healed, so a restarted daemon finds
 everything that it has to undo.
 
-Requests (labctl.bubble.faults.client) and replies are JSON lines on a Unix socket. A reply is {"faults": […]} or
+Requests (client.py) and replies are JSON lines on a Unix socket. A reply is {"faults": […]} or
 {"error": "…", "lacks": true if the host does not support the fault}.
 """
 

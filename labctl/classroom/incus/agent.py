@@ -18,8 +18,8 @@ from labctl.base.context import Context
 from labctl.base.errors import LabError
 from labctl.base.paths import state_root
 from labctl.classroom.incus import material
-from labctl.classroom.incus.channel import NORMAL, Channel, Kind, Stream, forward, socket_content
-from labctl.classroom.incus.messages import Failure, Report, Request, Response, Setup, Translated
+from labctl.classroom.incus.channel import NORMAL, FrameKind, Multiplexer, Stream, forward, socket_content
+from labctl.classroom.incus.messages import PageRequest, Response, Setup, TaskFailure, TaskReport, Translated
 from labctl.classroom.local import LocalPage, student_lab
 from labctl.classroom.tasks import Task
 from labctl.web.calls import call
@@ -30,20 +30,24 @@ RECORD_SECONDS = 1.0
 TASK: TypeAdapter[Task] = TypeAdapter(Task)
 
 
-class Agent:
-    def __init__(self, channel: Channel) -> None:
+class InstanceAgent:
+    def __init__(self, channel: Multiplexer) -> None:
         self._channel, self._context = channel, Context()
         self._running: set[asyncio.Task[None]] = set()
         self._revision = ""
 
-    async def handle(self, kind: Kind, number: int, payload: bytes) -> None:
-        serve = {Kind.REQUEST: self._request, Kind.SOCKET: self._socket, Kind.TASK: self._task}.get(kind)
-        if kind is Kind.SETUP:
+    async def handle(self, kind: FrameKind, number: int, payload: bytes) -> None:
+        serve = {
+            FrameKind.REQUEST: self._request,
+            FrameKind.SOCKET: self._socket,
+            FrameKind.TASK: self._task,
+        }.get(kind)
+        if kind is FrameKind.SETUP:
             try:
                 self._set_up(Setup.model_validate_json(payload))
             except Exception as error:  # on a full disk, the traceback does not reach the log
                 self._channel.write(
-                    Kind.SETUP, 0, f"{type(error).__name__}: {error}".encode(errors="replace")
+                    FrameKind.SETUP, 0, f"{type(error).__name__}: {error}".encode(errors="replace")
                 )
                 raise
         elif serve:
@@ -79,7 +83,7 @@ class Agent:
             return
         if (revision := students.revision(self._context, self._name)) != self._revision:
             self._revision = revision
-            self._channel.write(Kind.RECORD, 0, students.dump(self._context, self._name))
+            self._channel.write(FrameKind.RECORD, 0, students.dump(self._context, self._name))
 
     async def _follow_record(self) -> None:
         while not self._channel.closed:
@@ -93,12 +97,14 @@ class Agent:
     async def _task(self, stream: Stream, payload: bytes) -> None:
         loop = asyncio.get_running_loop()
 
-        def report(content: Report) -> Coroutine[Any, Any, None]:
-            return stream.send(Kind.TEXT, content.model_dump_json().encode())
+        def report(content: TaskReport) -> Coroutine[Any, Any, None]:
+            return stream.send(FrameKind.TEXT, content.model_dump_json().encode())
 
         def on_event(event: events.Event) -> None:
             if not isinstance(event, events.StageStarted):
-                asyncio.run_coroutine_threadsafe(report(Report(progress=Translated.of(event.message))), loop)
+                asyncio.run_coroutine_threadsafe(
+                    report(TaskReport(progress=Translated.of(event.message))), loop
+                )
 
         def work() -> JsonValue:
             with self._context.active():
@@ -106,12 +112,12 @@ class Agent:
                 return TASK.validate_json(payload).run(lab, self._spec)
 
         try:
-            await report(Report(result=await call(work)))
+            await report(TaskReport(result=await call(work)))
         except LabError as error:
-            await report(Report(failure=Failure.of(error)))
+            await report(TaskReport(failure=TaskFailure.of(error)))
 
     async def _request(self, stream: Stream, payload: bytes) -> None:
-        request, sent = Request.model_validate_json(payload), list[Message]()
+        request, sent = PageRequest.model_validate_json(payload), list[Message]()
 
         async def receive() -> Message:
             return {"type": "http.request", "body": request.body}
@@ -121,7 +127,9 @@ class Agent:
 
         await self._page(_scope("http", request), receive, send)
         body = b"".join(one["body"] for one in sent[1:]).decode()
-        await stream.send(Kind.TEXT, Response(status=sent[0]["status"], body=body).model_dump_json().encode())
+        await stream.send(
+            FrameKind.TEXT, Response(status=sent[0]["status"], body=body).model_dump_json().encode()
+        )
 
     async def _socket(self, stream: Stream, payload: bytes) -> None:
         first = [{"type": "websocket.connect"}]
@@ -130,7 +138,7 @@ class Agent:
             if first:
                 return first.pop()
             kind, content = await stream.receive()
-            if kind is Kind.CLOSE:
+            if kind is FrameKind.CLOSE:
                 return {"type": "websocket.disconnect", "code": NORMAL}
             return {"type": "websocket.receive", **socket_content(kind, content)}
 
@@ -140,10 +148,10 @@ class Agent:
             elif message["type"] == "websocket.close":
                 stream.close(message.get("code", NORMAL))
 
-        await self._page(_scope("websocket", Request.model_validate_json(payload)), receive, send)
+        await self._page(_scope("websocket", PageRequest.model_validate_json(payload)), receive, send)
 
 
-def _scope(kind: str, request: Request) -> Scope:
+def _scope(kind: str, request: PageRequest) -> Scope:
     return {
         "type": kind,
         "method": request.method,
@@ -160,8 +168,8 @@ async def main() -> None:
     os.dup2(2, 1)  # nothing else may write to the channel
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), source)
     transport, _ = await loop.connect_write_pipe(asyncio.Protocol, sink)
-    channel = Channel(reader, transport)
-    agent = Agent(channel)
+    channel = Multiplexer(reader, transport)
+    agent = InstanceAgent(channel)
     try:
         await channel.serve(agent.handle)
     finally:

@@ -27,7 +27,7 @@ PING_SECONDS, SILENCE_SECONDS = 5.0, 30.0
 NORMAL, LOST = 1000, 1011  # WebSocket close codes (RFC 6455, 7.4.1)
 
 
-class Kind(IntEnum):
+class FrameKind(IntEnum):
     # Of the channel
     PING = 0
     SETUP = 1  # from the agent: the reason why its setup failed
@@ -43,15 +43,15 @@ class Kind(IntEnum):
     CLOSE = 9
 
 
-Handler = Callable[[Kind, int, bytes], Awaitable[None]]
+Handler = Callable[[FrameKind, int, bytes], Awaitable[None]]
 
 
 class Stream:
     """As a context manager, it is closed after the block."""
 
-    def __init__(self, channel: Channel, number: int) -> None:
+    def __init__(self, channel: Multiplexer, number: int) -> None:
         self._channel, self._number = channel, number
-        self._queue: asyncio.Queue[tuple[Kind, bytes]] = asyncio.Queue()
+        self._queue: asyncio.Queue[tuple[FrameKind, bytes]] = asyncio.Queue()
         self._has_credit = asyncio.Event()
         self._unacknowledged = self._consumed = 0
         self.close_code: int | None = None
@@ -64,7 +64,7 @@ class Stream:
         self.close()
         self._channel.forget(self._number)
 
-    async def send(self, kind: Kind, payload: bytes) -> None:
+    async def send(self, kind: FrameKind, payload: bytes) -> None:
         """Waits while the other end is behind. Does nothing once the stream is closed."""
         while self._unacknowledged > WINDOW and self.close_code is None:
             self._has_credit.clear()
@@ -73,33 +73,33 @@ class Stream:
             self._unacknowledged += len(payload) + FRAME_COST
             self._channel.write(kind, self._number, payload)
 
-    async def receive(self) -> tuple[Kind, bytes]:
+    async def receive(self) -> tuple[FrameKind, bytes]:
         """After the last message, it returns CLOSE."""
         if self.close_code is not None and self._queue.empty():
-            return Kind.CLOSE, b""
+            return FrameKind.CLOSE, b""
         kind, payload = await self._queue.get()
-        if kind is not Kind.CLOSE:
+        if kind is not FrameKind.CLOSE:
             cost = len(payload) + FRAME_COST
             self.queued -= cost
             self._channel.queued -= cost
             self._consumed += cost
             if self._consumed > WINDOW // 4:
-                self._channel.write(Kind.ACKNOWLEDGE, self._number, NUMBER.pack(self._consumed))
+                self._channel.write(FrameKind.ACKNOWLEDGE, self._number, NUMBER.pack(self._consumed))
                 self._consumed = 0
         return kind, payload
 
     def close(self, code: int = NORMAL) -> None:
         if self.close_code is None:
-            self._channel.write(Kind.CLOSE, self._number, NUMBER.pack(code))
-            self.deliver(Kind.CLOSE, NUMBER.pack(code))
+            self._channel.write(FrameKind.CLOSE, self._number, NUMBER.pack(code))
+            self.deliver(FrameKind.CLOSE, NUMBER.pack(code))
 
-    def deliver(self, kind: Kind, payload: bytes) -> None:
+    def deliver(self, kind: FrameKind, payload: bytes) -> None:
         if self.close_code is not None:
             return
-        if kind is Kind.ACKNOWLEDGE:
+        if kind is FrameKind.ACKNOWLEDGE:
             self._unacknowledged = max(0, self._unacknowledged - NUMBER.unpack(payload)[0])
             self._has_credit.set()
-        elif kind is Kind.CLOSE:
+        elif kind is FrameKind.CLOSE:
             [self.close_code] = NUMBER.unpack(payload)
             self._has_credit.set()
             self._queue.put_nowait((kind, b""))
@@ -109,7 +109,7 @@ class Stream:
             self._queue.put_nowait((kind, payload))
 
 
-class Channel:
+class Multiplexer:
     """Only the gateway's end opens streams. before_text: called before a TEXT frame is written."""
 
     def __init__(self, reader: asyncio.StreamReader, transport: asyncio.WriteTransport) -> None:
@@ -120,7 +120,7 @@ class Channel:
         self.closed = False
         self.queued = 0
 
-    def open(self, kind: Kind, payload: bytes) -> Stream:
+    def open(self, kind: FrameKind, payload: bytes) -> Stream:
         stream = self.accept(number := next(self._numbers))
         self.write(kind, number, payload)
         return stream
@@ -134,8 +134,8 @@ class Channel:
     def forget(self, number: int) -> None:
         self.queued -= self._streams.pop(number).queued
 
-    def write(self, kind: Kind, stream: int, payload: bytes) -> None:
-        if kind is Kind.TEXT:
+    def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:
+        if kind is FrameKind.TEXT:
             self.before_text()
         if self._transport.get_write_buffer_size() > MAX_QUEUED:
             self.close()
@@ -151,14 +151,14 @@ class Channel:
         pinging, seconds = asyncio.create_task(self._ping()), first_seconds
         try:
             while not self.closed and (frame := await self._receive(seconds)):
-                if frame[0] <= Kind.TASK:
+                if frame[0] <= FrameKind.TASK:
                     await handle(*frame)
                 seconds = SILENCE_SECONDS
         finally:
             pinging.cancel()
             self.close()
 
-    async def _receive(self, seconds: float) -> tuple[Kind, int, bytes] | None:
+    async def _receive(self, seconds: float) -> tuple[FrameKind, int, bytes] | None:
         """Read a frame, and deliver it if its stream is open. None if the channel must close."""
         try:
             if self.queued > MAX_QUEUED:
@@ -167,8 +167,8 @@ class Channel:
                 number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
                 if length > MAX_FRAME:
                     raise ValueError(f"a frame has {length} bytes")
-                kind, payload = Kind(number), await self._reader.readexactly(length)
-            if kind > Kind.TASK and stream in self._streams:
+                kind, payload = FrameKind(number), await self._reader.readexactly(length)
+            if kind > FrameKind.TASK and stream in self._streams:
                 self._streams[stream].deliver(kind, payload)
         except (EOFError, ConnectionError):
             return None
@@ -187,17 +187,17 @@ class Channel:
     async def _ping(self) -> None:
         while True:
             await asyncio.sleep(PING_SECONDS)
-            self.write(Kind.PING, 0, b"")
+            self.write(FrameKind.PING, 0, b"")
 
 
-def socket_content(kind: Kind, payload: bytes) -> dict[str, str | bytes]:
+def socket_content(kind: FrameKind, payload: bytes) -> dict[str, str | bytes]:
     """A frame as the content of an ASGI WebSocket message."""
-    return {"text": payload.decode(errors="replace")} if kind is Kind.TEXT else {"bytes": payload}
+    return {"text": payload.decode(errors="replace")} if kind is FrameKind.TEXT else {"bytes": payload}
 
 
 async def forward(stream: Stream, message: Message) -> None:
     """Send the content of an ASGI WebSocket message."""
     if message.get("text") is None:
-        await stream.send(Kind.BYTES, message["bytes"])
+        await stream.send(FrameKind.BYTES, message["bytes"])
     else:
-        await stream.send(Kind.TEXT, message["text"].encode())
+        await stream.send(FrameKind.TEXT, message["text"].encode())

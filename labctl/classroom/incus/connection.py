@@ -17,9 +17,9 @@ from labctl.base.errors import ActionFailed, BadFile, LabError, TimedOut
 from labctl.base.run import Process, converse, finish
 from labctl.base.text import ProgressCallback, Text, printable
 from labctl.classroom.incus import material
-from labctl.classroom.incus.channel import Channel, Kind
-from labctl.classroom.incus.messages import Report, Setup
-from labctl.classroom.tasks import LabSpec, Task
+from labctl.classroom.incus.channel import FrameKind, Multiplexer
+from labctl.classroom.incus.messages import Setup, TaskReport
+from labctl.classroom.tasks import ClassLabSpec, Task
 from labctl.web.calls import call
 
 AGENT_LOG = "/var/log/labctl-agent.log"
@@ -32,23 +32,23 @@ BOOT_SECONDS, EXIT_SECONDS, TASK_SECONDS = 300.0, 1.0, 3600.0
 
 
 @dataclass(frozen=True)
-class Target:
+class AgentEndpoint:
     """argv, env: start the agent.  lab: also names the student's record.  fix: if the agent fails."""
 
     instance: str
     argv: Sequence[str | Path]
     env: Mapping[str, str]
     lab: str
-    spec: LabSpec
+    spec: ClassLabSpec
     fix: str = ""
 
 
-class Connection:
+class AgentConnection:
     """open() it, and close() it in any case."""
 
-    channel: Channel
+    channel: Multiplexer
 
-    def __init__(self, target: Target, context: Context) -> None:
+    def __init__(self, target: AgentEndpoint, context: Context) -> None:
         self._target = target
         self._context = replace(context, cancel=Cancellation())  # a grade is stored also after Ctrl-C
         self._has_answered = asyncio.Event()
@@ -66,8 +66,8 @@ class Connection:
         with theirs:
             process = converse(self._target.argv, theirs.fileno(), env=self._target.env)
         reader, self._writer = await asyncio.open_unix_connection(sock=ours)
-        self.channel = Channel(reader, self._writer.transport)
-        self.channel.write(Kind.SETUP, 0, setup)
+        self.channel = Multiplexer(reader, self._writer.transport)
+        self.channel.write(FrameKind.SETUP, 0, setup)
         self._serving = asyncio.create_task(self._serve(process))
         await self._has_answered.wait()
         if self.channel.closed:
@@ -85,9 +85,9 @@ class Connection:
 
     async def run(self, task: Task, say: ProgressCallback) -> JsonValue:
         """Raises the task's error as an ActionFailed with the same code."""
-        with self.channel.open(Kind.TASK, task.model_dump_json().encode()) as stream:
+        with self.channel.open(FrameKind.TASK, task.model_dump_json().encode()) as stream:
             with contextlib.suppress(ValidationError):  # also for the empty payload of CLOSE
-                while (report := Report.model_validate_json((await stream.receive())[1])).progress:
+                while (report := TaskReport.model_validate_json((await stream.receive())[1])).progress:
                     say(report.progress.text)
                 if report.failure:
                     raise report.failure.error(self._target.fix)
@@ -111,10 +111,10 @@ class Connection:
             self._reason = self._reason or self._unreachable(output)
             self._has_answered.set()
 
-    async def _handle(self, kind: Kind, _: int, payload: bytes) -> None:
-        if kind is Kind.SETUP:
+    async def _handle(self, kind: FrameKind, _: int, payload: bytes) -> None:
+        if kind is FrameKind.SETUP:
             raise self._unreachable(payload.decode(errors="replace"))
-        if kind is Kind.RECORD:
+        if kind is FrameKind.RECORD:
             try:
                 await call(lambda: students.merge(self._context, self._target.lab, payload, is_source=True))
             except BadFile as error:
@@ -130,11 +130,11 @@ class Connection:
         )
 
 
-def run_task(target: Target, task: Task, say: ProgressCallback = lambda _: None) -> JsonValue:
+def run_task(target: AgentEndpoint, task: Task, say: ProgressCallback = lambda _: None) -> JsonValue:
     """Run a task over a connection of its own. The agent cancels it if this process ends."""
 
     async def work() -> JsonValue:
-        connection, loop = Connection(target, current()), asyncio.get_running_loop()
+        connection, loop = AgentConnection(target, current()), asyncio.get_running_loop()
         try:
             async with asyncio.timeout(TASK_SECONDS) as deadline:
                 with cancellation().on_cancel(lambda: loop.call_soon_threadsafe(deadline.reschedule, 0)):

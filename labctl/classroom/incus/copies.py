@@ -14,12 +14,12 @@ from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.classroom.incus.client import Found
 from labctl.classroom.incus.instances import Instances
-from labctl.classroom.record import Copy, Instance, Student
+from labctl.classroom.record import Copy, Student, StudentInstance
 
 SNAPSHOT = "labctl-"
 
 
-def usable(instance: Instance, found: Mapping[int, Found]) -> Copy | None:
+def usable(instance: StudentInstance, found: Mapping[int, Found]) -> Copy | None:
     """The instance's copy, if its member answers."""
     copy = instance.latest_copy
     return copy if copy and copy.number in found and found[copy.number].state != "silent" else None
@@ -28,7 +28,7 @@ def usable(instance: Instance, found: Mapping[int, Found]) -> Copy | None:
 def refresh(
     instances: Instances,
     student: Student,
-    own: Instance,
+    own: StudentInstance,
     found: Mapping[int, Found],
     members: Mapping[str, str],
 ) -> Copy:

@@ -17,7 +17,7 @@ from labctl.classroom.incus.client import OWNER_KEY, WORK_SECONDS
 from labctl.classroom.incus.connection import run_task
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import ClassRecord
-from labctl.classroom.tasks import LabSpec, Remove, Start
+from labctl.classroom.tasks import ClassLabSpec, Remove, Start
 
 FAMILY_KEY, SOURCE_KEY = "user.labctl.family", "user.labctl.source"
 UNPACK = "mkdir -p /opt/labctl && tar -x -C /opt/labctl"
@@ -75,7 +75,7 @@ def _remove_builder(instances: Instances) -> None:
 
 def _build(instances: Instances, record: ClassRecord) -> None:
     """After a failure the instance stays for inspection, until the next `class up` or `class down`."""
-    incus, name, context, spec = instances.incus, _builder(instances), current(), LabSpec.of(record)
+    incus, name, context, spec = instances.incus, _builder(instances), current(), ClassLabSpec.of(record)
     context.stage(Text("building the class's image"))
     context.say(Text("starting an instance of {image}", image=instances.settings.base))
     instances.create(record, name, instances.settings.base)

@@ -15,9 +15,9 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.classroom import capacity
 from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Found, Incus
-from labctl.classroom.incus.connection import AGENT, Target
+from labctl.classroom.incus.connection import AGENT, AgentEndpoint
 from labctl.classroom.record import ClassRecord, Student
-from labctl.classroom.tasks import LabSpec
+from labctl.classroom.tasks import ClassLabSpec
 
 BOOT_SECONDS = 300.0
 # The nodes are privileged containers, and their shared disks are loop devices (major number 7).
@@ -158,6 +158,6 @@ class Instances:
         if self.incus.get(path)["status"] != "Stopped":
             self.incus.change("PUT", path, action="stop", force=True)
 
-    def target(self, name: str, lab: str, spec: LabSpec, fix: str = "") -> Target:
+    def target(self, name: str, lab: str, spec: ClassLabSpec, fix: str = "") -> AgentEndpoint:
         argv, env = self.incus.command("exec", "--force-noninteractive", name, "--", "sh", "-c", AGENT)
-        return Target(name, argv, env, lab, spec, fix)
+        return AgentEndpoint(name, argv, env, lab, spec, fix)

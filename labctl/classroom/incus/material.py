@@ -11,12 +11,12 @@ from pathlib import Path
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.classroom.tasks import LabSpec
+from labctl.classroom.tasks import ClassLabSpec
 
 MAX_BYTES = 8 * 1024 * 1024
 
 
-def pack(spec: LabSpec) -> tuple[LabSpec, bytes]:
+def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
     """The spec with relative paths, and an archive of those files. Hidden files are left out.
 
     Raises BadFile, OSError.
@@ -48,7 +48,7 @@ def pack(spec: LabSpec) -> tuple[LabSpec, bytes]:
     return spec.model_copy(update={"courses": tuple(courses), "settings": settings}), buffer.getvalue()
 
 
-def unpack(spec: LabSpec, archive: bytes, directory: Path) -> LabSpec:
+def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
     """The spec with paths below a link to the newest files, so that a running agent sees later changes."""
     directory.mkdir(parents=True, exist_ok=True)
     version, link = directory / hashlib.sha256(archive).hexdigest()[:16], directory / "current"

@@ -8,7 +8,7 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.language import load
 from labctl.base.text import InlineTranslation, printable, translate
 from labctl.classroom.record import Model
-from labctl.classroom.tasks import LabSpec
+from labctl.classroom.tasks import ClassLabSpec
 
 MAX_TEXT = 4000
 
@@ -21,12 +21,12 @@ class Setup(Payload):
     """spec: its paths are relative to `material`, a tar archive.  record: the student's, from outside."""
 
     lab: str
-    spec: LabSpec
+    spec: ClassLabSpec
     material: bytes
     record: bytes
 
 
-class Request(Payload):
+class PageRequest(Payload):
     """An HTTP request, or the start of a WebSocket."""
 
     method: str = "GET"
@@ -57,7 +57,7 @@ class Translated(Payload):
         return InlineTranslation(en, ko=ko) if en else ""
 
 
-class Failure(Payload):
+class TaskFailure(Payload):
     """Without the fix, which would be a command for the instance, from a sender whom nobody trusts."""
 
     code: str
@@ -65,7 +65,7 @@ class Failure(Payload):
     details: Translated
 
     @classmethod
-    def of(cls, error: LabError) -> Failure:
+    def of(cls, error: LabError) -> TaskFailure:
         return cls(
             code=error.code, message=Translated.of(error.message), details=Translated.of(error.details)
         )
@@ -75,9 +75,9 @@ class Failure(Payload):
         return ActionFailed(self.message.text, details=self.details.text, fix=fix, code=code)
 
 
-class Report(Payload):
+class TaskReport(Payload):
     """A task's progress, or else its end."""
 
     progress: Translated | None = None
-    failure: Failure | None = None
+    failure: TaskFailure | None = None
     result: JsonValue = None

@@ -19,9 +19,9 @@ from labctl.base.context import Context
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
-from labctl.classroom.incus.channel import LOST, NORMAL, Kind, Stream, forward, socket_content
-from labctl.classroom.incus.connection import Connection, Target
-from labctl.classroom.incus.messages import Request, Response
+from labctl.classroom.incus.channel import LOST, NORMAL, FrameKind, Stream, forward, socket_content
+from labctl.classroom.incus.connection import AgentConnection, AgentEndpoint
+from labctl.classroom.incus.messages import PageRequest, Response
 from labctl.web.calls import call, until_first_ends
 from labctl.web.guard import refuse
 from labctl.web.protocol import CLOSE_ENDED, CLOSE_REFUSED, MAX_SOCKETS, SUBPROTOCOL
@@ -35,9 +35,9 @@ log = logging.getLogger(__name__)
 class InstancePage:
     """One connection serves all tabs, and stays open so that their shells do. target: may raise LabError."""
 
-    def __init__(self, target: Callable[[], Target], context: Context) -> None:
+    def __init__(self, target: Callable[[], AgentEndpoint], context: Context) -> None:
         self._target, self._context = target, context
-        self._connection: Connection | None = None
+        self._connection: AgentConnection | None = None
         self._connecting: asyncio.Task[None] | None = None
         self._retry_at = Deadline.fixed(0)
         self._failure = ""
@@ -46,7 +46,7 @@ class InstancePage:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         is_socket = scope["type"] == "websocket"
-        request = Request(
+        request = PageRequest(
             method=scope.get("method", "GET"),
             path=scope["path"].removeprefix(scope["root_path"]),
             query=scope["query_string"],
@@ -57,7 +57,7 @@ class InstancePage:
             return await refuse(scope, receive, send, _unavailable(), 503)
         self._streams += 1
         try:
-            kind = Kind.SOCKET if is_socket else Kind.REQUEST
+            kind = FrameKind.SOCKET if is_socket else FrameKind.REQUEST
             with connection.channel.open(kind, request.model_dump_json().encode()) as stream:
                 return await (_relay if is_socket else _answer)(stream, scope, receive, send)
         finally:
@@ -70,7 +70,7 @@ class InstancePage:
         if self._connection:
             await self._connection.close()
 
-    async def _connected(self) -> Connection | None:
+    async def _connected(self) -> AgentConnection | None:
         if not self._is_connected() and not self._closed:
             if self._connecting is None or (self._connecting.done() and self._retry_at.expired):
                 self._connecting = asyncio.create_task(self._connect())
@@ -82,7 +82,7 @@ class InstancePage:
 
     async def _connect(self) -> None:
         try:
-            self._connection = Connection(await call(self._target), self._context)
+            self._connection = AgentConnection(await call(self._target), self._context)
             await self._connection.open()
             self._failure = ""
         except LabError as error:
@@ -109,7 +109,7 @@ async def _relay(stream: Stream, scope: Scope, receive: Receive, send: Send) -> 
             await forward(stream, message)
 
     async def to_browser() -> None:
-        while (frame := await stream.receive())[0] is not Kind.CLOSE:
+        while (frame := await stream.receive())[0] is not FrameKind.CLOSE:
             await send({"type": "websocket.send", **socket_content(*frame)})
         code = stream.close_code if stream.close_code in (NORMAL, CLOSE_REFUSED, CLOSE_ENDED) else LOST
         await send({"type": "websocket.close", "code": code})

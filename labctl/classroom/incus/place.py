@@ -22,19 +22,19 @@ from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.classroom.incus import copies, image, material, resources, source
 from labctl.classroom.incus.client import STANDALONE, Found, Incus
-from labctl.classroom.incus.connection import Target, run_task
+from labctl.classroom.incus.connection import AgentEndpoint, run_task
 from labctl.classroom.incus.instances import Instances
-from labctl.classroom.place import CPUS_PER_START, Page, Place, PlacedLab
-from labctl.classroom.record import ClassRecord, IncusSettings, Instance, Store, Student
-from labctl.classroom.results import LabState, Outcome
-from labctl.classroom.tasks import LabSpec, Remove, Reset, Start, StartExercise, Task
+from labctl.classroom.place import CPUS_PER_START, ClassBackend, Page, PlacedLab
+from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, StudentInstance
+from labctl.classroom.results import LabState, StudentOutcome
+from labctl.classroom.tasks import ClassLabSpec, Remove, Reset, Start, StartExerciseTask, Task
 
 MAX_WORKERS = 64
 LOCK_SECONDS = 3600.0  # the gateway may be copying the instance
 log = logging.getLogger(__name__)
 
 
-class OnIncus(Place):
+class OnIncus(ClassBackend):
     def __init__(self, store: Store, record: ClassRecord, settings: IncusSettings) -> None:
         super().__init__(store)
         self._incus = Incus(settings)
@@ -57,7 +57,7 @@ class OnIncus(Place):
 
         def is_settled() -> bool:
             nonlocal last, heartbeats
-            observed = Place.pending(self, record)
+            observed = ClassBackend.pending(self, record)
             if observed != last or any(one.state == "unknown" for one in observed.values()):
                 last, heartbeats = observed, Deadline.fixed(seconds)
             return heartbeats.expired
@@ -70,7 +70,7 @@ class OnIncus(Place):
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         resources.require_machines(self._instances)
-        material.pack(LabSpec.of(record))
+        material.pack(ClassLabSpec.of(record))
         if any(one.source != source.digest() for one in image.find(self._instances)):
             current().warn(
                 Text("The instances run another version of labctl. To replace them, run `class down` first.")
@@ -80,7 +80,7 @@ class OnIncus(Place):
             new = sum(map(_needs_image, pending.values()))
             resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
 
-    def start(self, pending: Mapping[str, PlacedLab]) -> list[Outcome]:
+    def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """All instances are created first: Incus places them by counting, and would count the copies."""
         record = self.store.load()
         if any(map(_needs_image, pending.values())):
@@ -103,7 +103,7 @@ class OnIncus(Place):
             return None
         return run_task(self._target(record, student), task)
 
-    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[Outcome]:
+    def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
         self._incus.connect()
         done = self.for_each(
             record, students, "stop" if keep else "remove", self._stop if keep else self._remove
@@ -118,7 +118,7 @@ class OnIncus(Place):
 
         context = current()
 
-        def target() -> Target:
+        def target() -> AgentEndpoint:
             with context.active():
                 self._incus.connect()
                 return self._target(record, student)
@@ -167,13 +167,13 @@ class OnIncus(Place):
         with self._locked(student) as (now, found):
             instance = now.instance
             if instance is None or _needs_image(observed):
-                instance = Instance(number=self._instances.next_number(now))
+                instance = StudentInstance(number=self._instances.next_number(now))
                 name = self._instances.name(now, instance.number)
                 with self._creating:
                     self._instances.create(self.store.load(), name, self._image.fingerprint)
             elif observed.state == "lost" and (copy := instance.latest_copy):
                 copies.restore(self._instances, now, copy)
-                instance = Instance(number=copy.number, as_of=copy.time)
+                instance = StudentInstance(number=copy.number, as_of=copy.time)
             self._remove_leftovers(self._record(now, instance=instance, ready=False), found)
 
     def _start(self, student: Student) -> None:
@@ -186,7 +186,7 @@ class OnIncus(Place):
             run_task(target, Start())
             if exercise := _missed_exercise(target.lab, now.instance):
                 try:
-                    run_task(target, StartExercise(name=exercise, restart=True))
+                    run_task(target, StartExerciseTask(name=exercise, restart=True))
                 except ActionFailed as error:  # e.g. it needs a second lab; the student can choose another
                     current().warn(
                         Text("{id} {name}: {state}", id=now.id, name=now.name, state=error.message)
@@ -241,7 +241,7 @@ class OnIncus(Place):
     def _online(self) -> list[str]:
         return [name for name, status in self._incus.members().items() if status == "Online"]
 
-    def _target(self, record: ClassRecord, student: Student) -> Target:
+    def _target(self, record: ClassRecord, student: Student) -> AgentEndpoint:
         if student.instance is None:
             raise self._not_running(student)
         name = self._instances.name(student, student.instance.number)
@@ -249,7 +249,7 @@ class OnIncus(Place):
             "run `labctl class up` again, or replace the lab: {command}",
             command=f"labctl class reset {student.id} --recreate{class_flag(record.name)}",
         )
-        return self._instances.target(name, record.lab_of(student), LabSpec.of(record), fix)
+        return self._instances.target(name, record.lab_of(student), ClassLabSpec.of(record), fix)
 
     def _not_running(self, student: Student) -> LabError:
         return ActionFailed(
@@ -288,7 +288,7 @@ def _needs_image(observed: PlacedLab) -> bool:
     return observed.state in ("absent", "lost") and observed.copied is None
 
 
-def _missed_exercise(lab: str, instance: Instance) -> str | None:
+def _missed_exercise(lab: str, instance: StudentInstance) -> str | None:
     """The student's current exercise, if they started it after the state from which the instance was made."""
     export = progress.record(current(), lab)
     name = progress.current_exercise(export)

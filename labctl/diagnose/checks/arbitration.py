@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_machines, of_unit
-from labctl.diagnose.checks.result import CheckResult, Fix, Problem, in_node, judged, skipped
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, in_node, judged, skipped
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts
 
 PORT = 5403  # corosync-qnetd(8)
 
 
-def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
+def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
     """qnetd.answers: the corosync-qnetd of this machine answers every member that is running."""
     check, address = "qnetd.answers", str(host.address(lab.cluster.links[0]))
     answers = {
@@ -29,7 +29,7 @@ def qnetd(lab: Lab, facts: Facts, host: NodeSpec) -> CheckResult:
             reasons.setdefault(reason, []).append(node)
     values = {"host": host.name, "port": PORT}
     problems = [
-        Problem(
+        CheckProblem(
             Text(
                 "{nodes} cannot connect to corosync-qnetd on {host}, TCP port {port}: {reason}",
                 **values,

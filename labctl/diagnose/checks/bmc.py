@@ -5,15 +5,15 @@ from __future__ import annotations
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_link, of_machine
 from labctl.diagnose.checks.fencing import WITHOUT
-from labctl.diagnose.checks.result import CheckResult, Problem, failed, in_node, passed, skipped
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, failed, in_node, passed, skipped
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 CHECK = "bmc.answers"
 RESTART = "labctl down --keep && labctl up"  # the daemon that serves the BMCs starts again
 
 
-def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
+def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     """A BMC may report "on" for a machine that has not booted, but never "off" for one that runs.
 
     The boot after a fencing is delayed, and the fault power-off prevents it (labctl.bubble.power).
@@ -39,7 +39,9 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
                 "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
             )
             hint = in_node(asker, "nft", "list", "ruleset") if asking.filters else RESTART
-            return failed(CHECK, node.name, Problem(found, broken, of_link(lab.fencing.network, asker)), hint)
+            return failed(
+                CHECK, node.name, CheckProblem(found, broken, of_link(lab.fencing.network, asker)), hint
+            )
         if runs and answer == "off":
             found = Text(
                 "The BMC of {node} at {address} reports that the power is {answer}, but the node is"
@@ -47,7 +49,7 @@ def bmc(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
                 **values,
                 state="on",
             )
-            return failed(CHECK, node.name, Problem(found, broken), RESTART)
+            return failed(CHECK, node.name, CheckProblem(found, broken), RESTART)
     return passed(
         CHECK,
         node.name,

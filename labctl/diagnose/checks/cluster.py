@@ -8,22 +8,22 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
 from labctl.diagnose.checks.corosync import any_ring
 from labctl.diagnose.checks.placement import out_of_standby
-from labctl.diagnose.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
-from labctl.diagnose.checks.roster import Entry, Roster, rosters
-from labctl.labfile.model import Lab
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, failed, in_node, judged
+from labctl.diagnose.checks.roster import ClusterMember, Roster, rosters
+from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
 
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
 
-def views(lab: Lab, facts: Facts) -> dict[str, ClusterView]:
+def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
     """The cluster status as each node reports it, for the nodes on which Pacemaker responds."""
     found = ((node.name, facts.get(node.name)) for node in lab.nodes)
     return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
 
 
-def reference_node(lab: Lab, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
+def reference_node(lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
     """The node whose view counts (labctl.nodes.facts.authoritative_node).
 
     seen: node → its view.  names: node → its name in the cluster, if that is known.
@@ -33,19 +33,19 @@ def reference_node(lab: Lab, seen: Mapping[str, ClusterView], names: Mapping[str
     return by_host[host] if host is not None else None
 
 
-def best(lab: Lab, seen: Mapping[str, ClusterView]) -> ClusterView | None:
+def best(lab: LabSpec, seen: Mapping[str, ClusterView]) -> ClusterView | None:
     """The authoritative one of these cluster statuses."""
     name = reference_node(lab, seen, {})
     return seen[name] if name is not None else None
 
 
-def best_view(lab: Lab, facts: Facts) -> ClusterView | None:
+def best_view(lab: LabSpec, facts: Facts) -> ClusterView | None:
     """The cluster status of the reference node."""
     seen = reference_facts(lab, facts)
     return seen[1].cluster if seen else None
 
 
-def reference_facts(lab: Lab, facts: Facts) -> tuple[str, NodeFacts] | None:
+def reference_facts(lab: LabSpec, facts: Facts) -> tuple[str, NodeFacts] | None:
     """The reference node's name and facts; None if Pacemaker responds on no node."""
     names = {one.machine: one.name for roster in rosters(lab, facts) for one in roster.members}
     name = reference_node(lab, views(lab, facts), names)
@@ -74,10 +74,10 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
     seen, anywhere = views(roster.lab, facts), any_pacemaker(roster)
     if not seen:
-        return failed("dc", None, Problem(NO_CLUSTER, anywhere, anywhere), "labctl up")
+        return failed("dc", None, CheckProblem(NO_CLUSTER, anywhere, anywhere), "labctl up")
     named = {name: view.dc for name, view in seen.items()}
     problems = [
-        Problem(
+        CheckProblem(
             Text(
                 "Pacemaker is not responding on {node} ({said})",
                 node=node.name,
@@ -102,10 +102,10 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
         text = Text(
             "the nodes disagree about which node is the DC (Designated Controller): {named}", named=listed
         )
-        problems.append(Problem(text, after=anywhere))
+        problems.append(CheckProblem(text, after=anywhere))
     else:
         problems += [
-            Problem(
+            CheckProblem(
                 Text("{node} reports no DC (Designated Controller)", node=name),
                 of_machine(name, "pacemaker"),
                 anywhere,
@@ -124,11 +124,13 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
     """
     asked, view = roster.reference, roster.view
     if asked is None or view is None:
-        return failed("nodes.online", None, Problem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up")
+        return failed(
+            "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
+        )
     known = {node.name: node for node in view.nodes}
     expected = [one for one in roster.entries if one.kind != "guest"]  # a guest is judged as a resource
     expected += [
-        Entry(node.member_name, node.name, "remote")
+        ClusterMember(node.member_name, node.name, "remote")
         for node in (roster.lab.remotes if set_up else ())
         if node.name not in roster.machines
     ]
@@ -143,7 +145,7 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
     ]
     found.sort(key=lambda each: bool(each[0].after))  # the hint is for a problem that nothing else explains
     if view.maintenance:
-        resting = Problem(
+        resting = CheckProblem(
             Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
         )
         found.insert(0, (resting, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
@@ -158,30 +160,30 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
 
 
 def _not_online(
-    roster: Roster, asked: str, view: ClusterView, entry: Entry, node: ClusterNode | None
-) -> tuple[Problem, str | Fix] | None:
+    roster: Roster, asked: str, view: ClusterView, entry: ClusterMember, node: ClusterNode | None
+) -> tuple[CheckProblem, str | Fix] | None:
     """A node's problem and its fix; None if it is online."""
     own = of_name("node", entry.name)
     down = own | of_machine(entry.machine, "ring", "pacemaker")
     if node is None:
         text = Text("{host} is not in the cluster's node list", host=entry.name)
-        return Problem(text, own, down), "labctl up"
+        return CheckProblem(text, own, down), "labctl up"
     if not (states := trouble(node)):
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=states)
     if node.online and not (node.unclean or node.pending):
         undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
-        return Problem(text, own), in_node(asked, *undo)
+        return CheckProblem(text, own), in_node(asked, *undo)
     if entry.kind == "member":
-        return Problem(text, own, down), "labctl up"
+        return CheckProblem(text, own, down), "labctl up"
     if any(one.id == entry.name and one.disabled for one in view.resources):
-        return Problem(text, own), in_node(asked, "pcs", "resource", "enable", entry.name)
+        return CheckProblem(text, own), in_node(asked, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
-        return Problem(text, own, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
-    return Problem(text, own, down | any_pacemaker(roster)), in_node(asked, "pcs", "status", "--full")
+        return CheckProblem(text, own, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
+    return CheckProblem(text, own, down | any_pacemaker(roster)), in_node(asked, "pcs", "status", "--full")
 
 
-def _stale(asked: str, name: str) -> tuple[Problem, str | Fix]:
+def _stale(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:
     """Pacemaker keeps a node that was taken out of corosync.conf until crm_node(8) removes it."""
     text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
-    return Problem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)
+    return CheckProblem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)

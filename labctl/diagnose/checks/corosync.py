@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machines, of_name
-from labctl.diagnose.checks.result import CheckResult, Fix, Part, Problem, failed, in_node, judged
-from labctl.diagnose.checks.roster import Entry, Roster
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, failed, in_node, judged
+from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.corosync_status import Corosync
@@ -24,12 +24,12 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts, *, labs_
         return _not_responding("corosync.links", node)
     hint = in_node(node.name, "corosync-cfgtool", "-s")
     by_id = {one.id: one for one in roster.members}
-    problems: list[str | Problem] = []
+    problems: list[str | CheckProblem] = []
     for link in own.corosync.links:
         for number, state in link.peers.items():
             if state in {"connected", "localhost"}:
                 continue
-            peer = by_id.get(number, Entry(f"node {number}", ""))
+            peer = by_id.get(number, ClusterMember(f"node {number}", ""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
             addresses = [_address(one, own) for one in peer.addresses[link.number : link.number + 1]]
@@ -57,7 +57,7 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts) -> Che
         return _not_responding("corosync.members", node)
     present = own.corosync.members
     absent = [one for one in roster.members if one.id not in present]
-    problems: list[str | Problem] = [_apart(_absence(one), node, one) for one in absent]
+    problems: list[str | CheckProblem] = [_apart(_absence(one), node, one) for one in absent]
     problems += [
         Text("{host} is a corosync member, but is not in the cluster's nodelist", host=name)
         for number, name in present.items()
@@ -100,7 +100,7 @@ def internal_only(roster: Roster, node: NodeSpec, own: NodeFacts, *, labs_own: b
     good = Text("corosync uses only these networks: {networks}.", networks=names)
     hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
     ring = of_machine(node.name, "ring")
-    return judged(check, node.name, [Problem(text, ring) for text in problems], good=good, hint=hint)
+    return judged(check, node.name, [CheckProblem(text, ring) for text in problems], good=good, hint=hint)
 
 
 def quorum(roster: Roster, facts: Facts) -> CheckResult:
@@ -113,9 +113,9 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
     lost = of_cluster(roster.name, "quorum")
     votes = any_ring(roster) | QUORUM_DEVICE
     if not answers:
-        silent = Problem(Text("corosync is not responding on any node."), lost, votes)
+        silent = CheckProblem(Text("corosync is not responding on any node."), lost, votes)
         return failed("quorum", None, silent, "labctl up")
-    problems: list[str | Problem] = []
+    problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
     alike: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
     for name, found in answers.items():
@@ -125,18 +125,18 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
         found = answers[names[0]]
         values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
         if found.waits_for_all:
-            problems.append(Problem(_waiting(roster, found, ", ".join(names)), lost, votes))
+            problems.append(CheckProblem(_waiting(roster, found, ", ".join(names)), lost, votes))
         elif 0 < found.votes < found.expected_votes and not found.device:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
                 **values,
                 count=found.votes,
             )
-            problems.append(Problem(text, lost))
+            problems.append(CheckProblem(text, lost))
             hint = Fix(names[0], ("corosync-quorumtool", "-e", str(found.votes)))
         elif not found.quorate:
             text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
-            problems.append(Problem(text, lost, votes))
+            problems.append(CheckProblem(text, lost, votes))
     if _ignores_quorum(roster, facts) and roster.reference:
         problems.append(
             Text(
@@ -176,22 +176,25 @@ def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:
     )
 
 
-def _absence(peer: Entry) -> str:
+def _absence(peer: ClusterMember) -> str:
     if peer.machine:
         return Text("{host} is not a corosync member", host=peer.name)
     return Text("{host} is in the cluster's nodelist, but is no machine of this lab", host=peer.name)
 
 
-def _apart(text: str, node: NodeSpec, peer: Entry) -> Problem:
+def _apart(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProblem:
     """Both ends report it, and so does every other node if the peer is gone."""
     parts = of_machines([node.name, peer.machine], "ring") if peer.machine else of_name("node", peer.name)
-    return Problem(text, parts, parts)
+    return CheckProblem(text, parts, parts)
 
 
 def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     ring = of_machine(node.name, "ring")
     return failed(
-        check, node.name, Problem(Text("corosync is not responding."), ring, ring), f"labctl logs {node.name}"
+        check,
+        node.name,
+        CheckProblem(Text("corosync is not responding."), ring, ring),
+        f"labctl logs {node.name}",
     )
 
 

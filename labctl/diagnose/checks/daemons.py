@@ -6,10 +6,10 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_unit
 from labctl.diagnose.checks.nodes import ENABLED, QDEVICE
 from labctl.diagnose.checks.result import (
+    CheckProblem,
     CheckResult,
     Fix,
     Part,
-    Problem,
     failed,
     in_node,
     in_order,
@@ -53,7 +53,7 @@ def daemons(
             breaks = frozenset() if unit and unit.active == "active" else _needing(node.name, name)
             with_all = of_cluster(roster.name, "stopped") if roster and all_stopped else frozenset()
             shared = with_all if name in OF_CLUSTER else frozenset()
-            problems.append(Problem(text, breaks | shared, shared))
+            problems.append(CheckProblem(text, breaks | shared, shared))
             commands[("enable", "--now") if at_boot else ("start",)].append(name)
             if unit and unit.enabled.startswith("masked"):
                 commands["unmask",].append(name)
@@ -90,13 +90,13 @@ def _of_role(node: NodeSpec, own: NodeFacts, roster: Roster | None, *, set_up: b
     return [*wanted, *(["pcsd"] if set_up else [])]
 
 
-def _without_conf(node: NodeSpec, roster: Roster) -> Problem:
+def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:
     parts = _needing(node.name, "corosync") | _needing(node.name, "pacemaker")
     if roster.found:
         text = Text("Cluster {name} lists this node, but the node has no corosync.conf.", name=roster.name)
-        return Problem(text, parts)
+        return CheckProblem(text, parts)
     gone = of_cluster(roster.name, "stopped")
-    return Problem(Text("There is no cluster: no node has a corosync.conf."), parts | gone, gone)
+    return CheckProblem(Text("There is no cluster: no node has a corosync.conf."), parts | gone, gone)
 
 
 def _is_stopped(roster: Roster, facts: Facts) -> bool:

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import TARGET, of_machine, of_machines
-from labctl.diagnose.checks.result import CheckResult, Problem, judged, skipped
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, judged, skipped
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import DiskFacts, Facts, NodeFacts, StorageFacts
 
 OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
@@ -16,7 +16,7 @@ MIB = 1024 * 1024
 TARGET_LOG = "labctl logs target"
 
 
-def target(lab: Lab, storage: StorageFacts) -> CheckResult:
+def target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.target: the iSCSI target responds and exports every disk with the correct size."""
     check, problems = "storage.target", []
     if storage.target.trouble:
@@ -41,10 +41,10 @@ def target(lab: Lab, storage: StorageFacts) -> CheckResult:
         target=lab.storage.target,
         disks=", ".join(disk.name for disk in lab.storage.disks),
     )
-    return judged(check, None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG)
+    return judged(check, None, [CheckProblem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG)
 
 
-def access(lab: Lab, storage: StorageFacts) -> CheckResult:
+def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.access: the ACLs list exactly the nodes' initiators, and CHAP matches the lab file."""
     problems = []
     wanted = {node.initiator: node.name for node in lab.members}
@@ -71,16 +71,16 @@ def access(lab: Lab, storage: StorageFacts) -> CheckResult:
         else Text("The iSCSI target's ACL allows {count} initiators.", count=len(wanted))
     )
     return judged(
-        "storage.access", None, [Problem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG
+        "storage.access", None, [CheckProblem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG
     )
 
 
-def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[Problem]:
+def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
     own = of_machine(node.name, "disks")
-    return [Problem(text, own, own | TARGET) for text in texts]
+    return [CheckProblem(text, own, own | TARGET) for text in texts]
 
 
-def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
+def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     """storage.session: the target sees the node under its own name, from its own address."""
     own = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
     found = {address for name, address in storage.target.sessions if name == node.initiator}
@@ -107,7 +107,7 @@ def session(lab: Lab, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     )
 
 
-def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """storage.disks: the node has every disk by its name, in its size, and can read it now."""
     problems = []
     right = {disk.name: disk.size * MIB for disk in lab.storage.disks}
@@ -136,7 +136,7 @@ def disks(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     return judged("storage.disks", node.name, _of_node(node, problems), good=good, hint=hint)
 
 
-def same(lab: Lab, facts: Facts) -> CheckResult:
+def same(lab: LabSpec, facts: Facts) -> CheckResult:
     """storage.same: a name leads to the same disk on every node, by its world-wide name.
 
     The kernel of a virtual machine names disks in the order of finding them (sd(4) is asynchronous);
@@ -192,7 +192,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
     trial = storage.trial
     if trial.untried:
         return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
-    problems = [Problem(trial.stranger, after=TARGET)] if trial.stranger else []
+    problems = [CheckProblem(trial.stranger, after=TARGET)] if trial.stranger else []
     good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
@@ -227,17 +227,21 @@ def data(storage: StorageFacts) -> CheckResult:
     )
     after = TARGET | of_machines([trial.writer, trial.reader], "disks")
     return judged(
-        "storage.data", None, [Problem(text, after=after) for text in problems], good=good, hint=TARGET_LOG
+        "storage.data",
+        None,
+        [CheckProblem(text, after=after) for text in problems],
+        good=good,
+        hint=TARGET_LOG,
     )
 
 
-def none(lab: Lab, reason: str) -> list[CheckResult]:
+def none(lab: LabSpec, reason: str) -> list[CheckResult]:
     """All storage checks, skipped for the same reason."""
     results = [skipped(check, node.name, reason) for check in OF_NODE for node in lab.members]
     return results + [skipped(check, None, reason) for check in OF_LAB]
 
 
-def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
+def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
     results = (
         [target(lab, storage), access(lab, storage)]
@@ -268,7 +272,7 @@ def every(lab: Lab, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 
 
-def _seen(lab: Lab, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
+def _seen(lab: LabSpec, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
     found = [(node.name, facts.get(node.name)) for node in lab.members]
     return [
         (name, own.disks[disk]) for name, own in found if isinstance(own, NodeFacts) and disk in own.disks

@@ -12,7 +12,7 @@ from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import roster_of, rosters
 from labctl.diagnose.checks.timeline import concerning, last_fencing
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
 
@@ -21,7 +21,7 @@ BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", 
 
 
 @dataclass(frozen=True)
-class Answer:
+class NodeAnswer:
     """runs_on: the resources on the node.  lines: sentences, each with the command that changes it, or ""."""
 
     name: str
@@ -31,8 +31,8 @@ class Answer:
 
 
 def of_node(
-    lab: Lab, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[LogEvent]
-) -> Answer:
+    lab: LabSpec, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[LogEvent]
+) -> NodeAnswer:
     """Explain a machine's state in its cluster, the root causes of its problems, and its last fencing."""
     roster, own = roster_of(rosters(lab, facts), node.name), facts.get(node.name)
     entry, view = (roster.entry(node.name), roster.view) if roster else (None, None)
@@ -67,7 +67,7 @@ def of_node(
     running = tuple(dict.fromkeys(one.id for one in there if one.runs and name in one.nodes))
     if known and known.online and not running:
         lines.append((Text("No resources are running on this node."), ""))
-    return Answer(node.name, running, tuple(lines), tuple(concerning(events, name)))
+    return NodeAnswer(node.name, running, tuple(lines), tuple(concerning(events, name)))
 
 
 def _is_about(result: CheckResult, node: NodeSpec, name: str) -> bool:

@@ -1,7 +1,7 @@
 """Divides a cluster's history into failovers, and each of those into phases. Pure: no I/O.
 
-Besides the kinds of labctl.pacemaker.log_events, events may be the host's (fault, healed, power-off, power-on,
-frozen, thawed) and those of the DC's controller (busy, idle).
+Besides the kinds of labctl.pacemaker.log_events, events may be the host's (fault, healed, power-off,
+power-on, frozen, thawed) and those of the DC's controller (busy, idle).
 """
 
 from __future__ import annotations

@@ -10,10 +10,10 @@ from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
 from labctl.diagnose.checks.cluster import any_pacemaker
 from labctl.diagnose.checks.placement import BUSY, first, on_node
 from labctl.diagnose.checks.result import (
+    CheckProblem,
     CheckResult,
     Fix,
     Part,
-    Problem,
     failed,
     in_node,
     in_order,
@@ -21,7 +21,7 @@ from labctl.diagnose.checks.result import (
     passed,
     skipped,
 )
-from labctl.diagnose.checks.roster import Entry, Roster
+from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.policy import FenceDevice, FenceSetup, is_fencing_on
 from labctl.pacemaker.status import ClusterView, Resource
@@ -48,7 +48,7 @@ def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
     return {one.machine: one.name for one in roster.entries if one.machine and _is_labs_task(one, cib)}
 
 
-def _is_labs_task(node: Entry, cib: FenceSetup) -> bool:
+def _is_labs_task(node: ClusterMember, cib: FenceSetup) -> bool:
     if any(is_labs(device, node.machine) for device in cib.devices):
         return True
     if levels := cib.topology.get(cib.target_of(node.name) or ""):  # Pacemaker then uses no other device
@@ -56,7 +56,7 @@ def _is_labs_task(node: Entry, cib: FenceSetup) -> bool:
     return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
 
 
-def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[Entry]:
+def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[ClusterMember]:
     """The nodes that a device fences."""
     devices = [one for one in (cib.devices if cib else ()) if one.id == device.partition(":")[0]]
     return [node for node in roster.entries if any(one.covers(node.name) for one in devices)]
@@ -69,7 +69,7 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, WITHOUT)
     have = setup(roster, facts)
     if have is None:
-        return failed(check, None, Problem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
+        return failed(check, None, CheckProblem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
     node, cib = have
     off = Text("the cluster property {name} is false, but must be true", name=cib.switch)
     fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
@@ -77,7 +77,7 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
     return judged(check, None, [] if cib.enabled else [off], good=good, hint=fix)
 
 
-def devices(roster: Roster, facts: Facts, node: Entry) -> CheckResult:
+def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     """fencing.devices: a device covers the node, and so does each that its topology levels name.
 
     The lab's own device must also have its level, and be banned from the node.
@@ -95,13 +95,13 @@ def devices(roster: Roster, facts: Facts, node: Entry) -> CheckResult:
     usable = listed or [device.id for device in cib.devices if device.covers(node.name)]
     if not usable and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
-    problems: list[str | Problem] = [
+    problems: list[str | CheckProblem] = [
         text for name in usable if (text := _device_problem(node, name, known.get(name), listed=bool(listed)))
     ]
     if not usable:
         none = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
         text = Text("no fence device is configured to fence {host}", host=node.name)
-        problems.append(Problem(text, none, none))
+        problems.append(CheckProblem(text, none, none))
     hint, restorable = "labctl up", _is_labs_task(node, cib)
     if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
@@ -114,7 +114,7 @@ def devices(roster: Roster, facts: Facts, node: Entry) -> CheckResult:
     return replace(result, restorable=restorable)
 
 
-def _device_problem(node: Entry, name: str, device: FenceDevice | None, *, listed: bool) -> str:
+def _device_problem(node: ClusterMember, name: str, device: FenceDevice | None, *, listed: bool) -> str:
     """listed: the node has topology levels."""
     if device is None:
         if name == "watchdog":  # pacemaker-fenced's own device for SBD
@@ -149,7 +149,7 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     # Of a clone, a started instance counts.
     state = {one.id.partition(":")[0]: one for one in sorted(view.resources, key=lambda one: one.is_started)}
     awake = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
-    problems: list[Problem] = []
+    problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []
     hint: str | Fix = "labctl up"
     look = in_node(asked, "pcs", "stonith", "status")
@@ -159,13 +159,13 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         found = state.get(device.id)
         labs = any(is_labs(device, machine) for machine in roster.machines)
         if found and (away := _banned_everywhere(asked, facts, found, device)):
-            problems.append(Problem(away[0], after=of_name("constraint", device.id)))
+            problems.append(CheckProblem(away[0], after=of_name("constraint", device.id)))
             hint = away[1] or hint
         elif found and not found.runs and not found.disabled and awake <= {*device.banned}:
             continue
         elif text := _trouble(device, found, labs=labs):
             after = _explaining(roster, cib, view, found) if found and not found.disabled else frozenset()
-            problems.append(Problem(text, after=after))
+            problems.append(CheckProblem(text, after=after))
             look, restorable = f"labctl why {device.id}", restorable or labs
             repair = _repair(view, found) if found else ()
             if found and found.disabled and not labs:  # the user's decision
@@ -178,10 +178,12 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         hint = Fix(asked, in_order(repairs))
     if not cib.devices and not cib.watchdog:
         problems.append(
-            Problem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
+            CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
         )
     for target in view.being_fenced:
-        problems.append(Problem(Text("{host} is being fenced", host=target), after=of_name("node", target)))
+        problems.append(
+            CheckProblem(Text("{host} is being fenced", host=target), after=of_name("node", target))
+        )
         hint = in_node(asked, "pcs", "stonith", "history")
     good = Text("{count} fence devices are started.", count=len(needed))
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)

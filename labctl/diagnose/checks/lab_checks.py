@@ -26,7 +26,7 @@ from labctl.diagnose.checks.bmc import bmc
 from labctl.diagnose.checks.daemons import daemons
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
@@ -47,7 +47,7 @@ NO_CLUSTER_YET = Text("The lab was started with --until nodes, so labctl has not
 
 
 def validate(
-    lab: Lab,
+    lab: LabSpec,
     facts: Facts,
     *,
     stage: Stage = "all",
@@ -71,7 +71,7 @@ def validate(
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
 
 
-def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
+def _addressed(result: CheckResult, lab: LabSpec) -> CheckResult:
     """The result with --lab added to its commands, which would otherwise address the default lab."""
     if not result.failed:
         return result
@@ -80,7 +80,7 @@ def _addressed(result: CheckResult, lab: Lab) -> CheckResult:
 
 
 def _every(
-    lab: Lab, facts: Facts, no_outside: str, tolerated_units: Collection[str], *, set_up: bool
+    lab: LabSpec, facts: Facts, no_outside: str, tolerated_units: Collection[str], *, set_up: bool
 ) -> list[CheckResult]:
     """set_up: the lab was brought up beyond bare nodes."""
     clusters = [one for one in rosters(lab, facts) if one.found or set_up]
@@ -121,7 +121,7 @@ def _every(
     ]
 
 
-def _outside(lab: Lab, clusters: Sequence[Roster], node: NodeSpec) -> str:
+def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     """Why the checks of a member do not apply to a machine that the lab file describes as one."""
     if not clusters:
         return NO_CLUSTER_YET
@@ -136,7 +136,7 @@ def _outside(lab: Lab, clusters: Sequence[Roster], node: NodeSpec) -> str:
     )
 
 
-def _of(lab: Lab, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckResult]:
+def _of(lab: LabSpec, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckResult]:
     """The checks of one whole cluster."""
     fenced = [one for one in roster.entries if one.machine and one.kind != "guest"]
     return [
@@ -152,7 +152,7 @@ def _of(lab: Lab, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckRe
     ]
 
 
-def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
+def _storage(lab: LabSpec, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
     if stage in ("nodes", "cluster"):
         why = Text(
             "The lab was started with --until {stage}, so labctl has not set up shared disks.", stage=stage
@@ -168,7 +168,7 @@ def _storage(lab: Lab, facts: Facts, stage: Stage, storage: StorageFacts | None)
 
 
 def _of_machine(
-    lab: Lab,
+    lab: LabSpec,
     facts: Facts,
     node: NodeSpec,
     roster: Roster | None,
@@ -197,7 +197,7 @@ def _of_machine(
 
 
 def _of_cluster_node(
-    lab: Lab, facts: Facts, node: NodeSpec, clusters: Sequence[Roster], *, set_up: bool
+    lab: LabSpec, facts: Facts, node: NodeSpec, clusters: Sequence[Roster], *, set_up: bool
 ) -> dict[str, OfNode]:
     """The same for the checks of corosync and pcs that apply to the machine."""
     roster = next((one for one in clusters if any(each.machine == node.name for each in one.members)), None)

@@ -7,22 +7,22 @@ from collections.abc import Collection
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_link, of_machine, of_machines
 from labctl.diagnose.checks.result import (
+    CheckProblem,
     CheckResult,
     Fix,
     Part,
-    Problem,
     failed,
     in_node,
     judged,
     passed,
     skipped,
 )
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts
 
 
 def address_problems(
-    lab: Lab, node: NodeSpec, facts: NodeFacts, networks: Collection[str] | None = None
+    lab: LabSpec, node: NodeSpec, facts: NodeFacts, networks: Collection[str] | None = None
 ) -> list[str]:
     """The problems of a node's interfaces in these networks; in all networks if None."""
     problems: list[str] = []
@@ -57,18 +57,18 @@ def address_problems(
     return problems
 
 
-def addresses(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
     problems = [
-        Problem(text, _carried(lab, nic.network, node.name))
+        CheckProblem(text, _carried(lab, nic.network, node.name))
         for nic in node.interfaces
         for text in address_problems(lab, node, facts, [nic.network])
     ]
     return judged("network.addresses", node.name, problems, good=good, hint=_interface_fix(lab, node, facts))
 
 
-def _carried(lab: Lab, network: str, *machines: str) -> frozenset[Part]:
+def _carried(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
     """What these machines lose with a network. A user's own cluster may use any but that of the disks."""
     parts = of_link(network, *machines)
     if network == lab.storage.network:
@@ -78,7 +78,7 @@ def _carried(lab: Lab, network: str, *machines: str) -> frozenset[Part]:
     return parts
 
 
-def _interface_fix(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
+def _interface_fix(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> str | Fix:
     """The fix for the first misconfigured interface. A missing interface returns after a reboot."""
     for wanted in node.interfaces:
         nic, length = facts.nics.get(wanted.name), lab.network(wanted.network).subnet.prefixlen
@@ -91,7 +91,7 @@ def _interface_fix(lab: Lab, node: NodeSpec, facts: NodeFacts) -> str | Fix:
     return ""
 
 
-def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckResult:
+def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, own: NodeFacts) -> CheckResult:
     """network.reachable: every running peer answers in every shared network.
 
     A node that is not running fails node.running; it is not counted here again.
@@ -109,7 +109,7 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
             Text("The node is not permitted to send pings (ICMP echo requests)."),
         )
     mute = [
-        Problem(
+        CheckProblem(
             Text(
                 "{node} does not respond to ping on network {network} ({address})",
                 node=other.name,
@@ -132,7 +132,7 @@ def reachable(facts: Facts, lab: Lab, node: NodeSpec, own: NodeFacts) -> CheckRe
     return judged("network.reachable", node.name, mute, good=good, hint=hint)
 
 
-def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
+def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
     """network.outside: the node has external connectivity if the host has. why_not: why the host has none."""
     check = "network.outside"
     if why_not:
@@ -148,7 +148,7 @@ def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckRe
     hint = f"labctl exec {node.name} -- ip route"
     if not facts.gateway:
         found = Text("The node has no default route, although the host has one.")
-        return failed(check, node.name, Problem(found, after=of_machine(node.name, "reach")), hint)
+        return failed(check, node.name, CheckProblem(found, after=of_machine(node.name, "reach")), hint)
     if facts.outside is None:
         return skipped(
             check,
@@ -165,5 +165,5 @@ def outside(lab: Lab, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckRe
             Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
         )
     found = Text("The host can reach a DNS server, but the node cannot.")
-    problem = Problem(found, after=of_machine(node.name, "reach"))
+    problem = CheckProblem(found, after=of_machine(node.name, "reach"))
     return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")

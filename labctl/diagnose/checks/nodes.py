@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_machine, of_unit
-from labctl.diagnose.checks.result import CheckResult, Fix, Problem, failed, judged, passed, skipped
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, failed, judged, passed, skipped
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
@@ -34,7 +34,7 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
     hint = f"labctl logs {node.name}" if facts.state == "on" else "labctl up"
     found = Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason)
     everything = of_machine(node.name, "reach", "ring", "pacemaker", "time")
-    return failed("node.running", node.name, Problem(found, everything), hint)
+    return failed("node.running", node.name, CheckProblem(found, everything), hint)
 
 
 def units(
@@ -57,7 +57,7 @@ def units(
         )
         return passed("node.units", node.name, message)
     broken = [
-        Problem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
+        CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
     ]
     # systemd starts it again and again while `pcs quorum device remove` takes the device away.
     left = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
@@ -80,7 +80,7 @@ def hostname(node: NodeSpec, facts: NodeFacts, in_cluster: str | None) -> CheckR
     return judged("names.hostname", node.name, problems, good=good, hint=fix)
 
 
-def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list[str]:
+def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list[str]:
     """Which names of these nodes a node resolves wrongly."""
     problems: list[str] = []
     for other in nodes:
@@ -97,31 +97,31 @@ def name_problems(lab: Lab, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list
     return problems
 
 
-def resolve(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
     problems = [
-        Problem(text, of_machine(node.name, "names")) for text in name_problems(lab, lab.nodes, facts)
+        CheckProblem(text, of_machine(node.name, "names")) for text in name_problems(lab, lab.nodes, facts)
     ]
     count = sum(2 + len(other.aliases) for other in lab.nodes)
     good = Text("All {count} hostnames resolve correctly.", count=count)
     return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
 
 
-def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """time.source: the time server uses its local clock, and every other node synchronises with it."""
     check, hint = "time.source", f"labctl exec {node.name} -- chronyc sources"
     daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
     stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
     if stopped or facts.stratum is None:
         own = of_machine(node.name, "time")
-        silent = Problem(Text("chronyd is not responding."), own, own)
+        silent = CheckProblem(Text("chronyd is not responding."), own, own)
         return failed(check, node.name, silent, f"labctl logs {node.name}")
     if node.name == server.name:
         if 0 < facts.stratum < 16:
             serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
             return passed(check, node.name, serves)
         found = Text("This node is the lab's time server, but its own clock is not synchronised.")
-        return failed(check, node.name, Problem(found, of_machine(node.name, "time")), hint)
+        return failed(check, node.name, CheckProblem(found, of_machine(node.name, "time")), hint)
     addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in addresses), None)
     values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
@@ -143,10 +143,10 @@ def time_source(lab: Lab, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
     path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
-    return failed(check, node.name, Problem(mute if source else unknown, after=path), hint)
+    return failed(check, node.name, CheckProblem(mute if source else unknown, after=path), hint)
 
 
-def time_agree(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:
+def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:
     """time.agree: the clock is not more than a second from the time server's.
 
     Each clock is known to be within an interval (NodeFacts.clock); only what is outside any

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_machine, of_machines, of_name, of_unit
-from labctl.diagnose.checks.result import CheckResult, Problem, in_node, judged, skipped
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts
 
 
-def wanted_hosts(lab: Lab, roster: Roster | None, *, labs_own: bool) -> dict[str, NodeSpec]:
+def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict[str, NodeSpec]:
     """The names by which a machine's pcs must know others. pcs uses the names in corosync.conf.
 
     labs_own: labctl has set the lab up, and with it the tokens for every machine.
@@ -19,24 +19,26 @@ def wanted_hosts(lab: Lab, roster: Roster | None, *, labs_own: bool) -> dict[str
     return {**({node.hostname: node for node in lab.nodes} if labs_own else {}), **members}
 
 
-def hosts(lab: Lab, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
+def hosts(lab: LabSpec, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
     """pcs.hosts: the node's pcs has a token for every wanted host."""
     missing = ", ".join(name for name in wanted if name not in (own.pcs_hosts or ()))
     # pcs passes new tokens on to the other members, so one command repairs all that lack the same.
     shared = of_name("token", missing) if own.corosync_conf else frozenset()
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
-    problems = [Problem(text, shared, shared)] if missing else []
+    problems = [CheckProblem(text, shared, shared)] if missing else []
     return judged("pcs.hosts", node.name, problems, good=good, hint=_authorise(lab, node, wanted))
 
 
-def reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
+def reach(
+    lab: LabSpec, facts: Facts, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]
+) -> CheckResult:
     """pcs.reach: each pcsd that the node has a token for answers, and accepts the token."""
     check = "pcs.reach"
     specs = {name: other for other in lab.nodes for name in lab.host_names(other)} | wanted
     tested = {host: specs[host] for host in own.pcsd if host in specs}
     hint = _authorise(lab, node, wanted | tested)
-    problems: list[Problem] = []
+    problems: list[CheckProblem] = []
     waiting: list[str] = []
     for host, spec in tested.items():
         answer, other = own.pcsd[host], facts.get(spec.name)
@@ -46,13 +48,13 @@ def reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts, wanted: dict[s
             waiting.append(spec.name)
         elif answer == "token":
             text = Text("pcsd on {node} rejects this node's authentication token", node=spec.name)
-            problems.append(Problem(text, of_name("token", host), of_name("token", host)))
+            problems.append(CheckProblem(text, of_name("token", host), of_name("token", host)))
         else:
             reason = Text("no service is listening at that address") if answer == "address" else answer
             text = Text("pcsd on {node} cannot be reached: {reason}", node=spec.name, reason=reason)
             pcsd = of_unit(spec.name, "pcsd")
             path = of_machines([node.name, spec.name], "reach") | of_machine(node.name, "names")
-            problems.append(Problem(text, pcsd, pcsd | path))
+            problems.append(CheckProblem(text, pcsd, pcsd | path))
             daemon = other.unit("pcsd")
             if daemon is None or daemon.active != "active":
                 hint = in_node(spec.name, "systemctl", "start", "pcsd")
@@ -73,7 +75,7 @@ def reach(lab: Lab, facts: Facts, node: NodeSpec, own: NodeFacts, wanted: dict[s
     return judged(check, node.name, problems, good=good, hint=hint)
 
 
-def _authorise(lab: Lab, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:
+def _authorise(lab: LabSpec, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:
     words = ["-u", "hacluster", "-p", lab.credentials.hacluster_password]
     for name, other in wanted.items():
         words += [name] if name in lab.host_names(other) else [name, f"addr={other.hostname}"]

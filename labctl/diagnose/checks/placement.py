@@ -27,7 +27,7 @@ ORDER = (
 
 
 @dataclass(frozen=True)
-class Reason:
+class PlacementReason:
     """Why a resource does not run: on a node, or (node "") anywhere.
 
     code: stable, one of ORDER.  text: a clause.  argv: the command in a node that ends it, if there is one.
@@ -40,43 +40,45 @@ class Reason:
 
 
 # Before a start, every node is asked whether it runs already: crm_mon(8) does not show that.
-BUSY = Reason(
+BUSY = PlacementReason(
     "busy",
     Text("the cluster is still running actions and may be about to start the resource"),
     ("crm_resource", "--wait"),
 )
 
 
-def anywhere(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[Reason]:
+def anywhere(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[PlacementReason]:
     """The reasons that keep a resource from running on any node."""
     yield from _by_cluster_state(view, resource)
     name = resource.id
     if is_held(view, resource):
-        yield Reason("lost", _lost(view, resource.nodes[0]))
+        yield PlacementReason("lost", _lost(view, resource.nodes[0]))
         return
     cleanup = ("pcs", _kind(resource), "cleanup", name)
     if resource.blocked:
-        yield Reason("blocked", _blocked(view, name), cleanup)
+        yield PlacementReason("blocked", _blocked(view, name), cleanup)
     for failure in view.failures:
         if failure.resource == name and failure.status.lower() in FATAL:
-            yield Reason("failed", _failed(view, name, failure.node), cleanup)
+            yield PlacementReason("failed", _failed(view, name, failure.node), cleanup)
             break
     wanted = [ticket for own in names_of(resource) for ticket in config.tickets.get(own, ())]
     for ticket in dict.fromkeys(wanted):
         if ticket not in view.tickets:
-            yield Reason("ticket", Text("ticket {ticket} is not granted to this cluster", ticket=ticket))
+            yield PlacementReason(
+                "ticket", Text("ticket {ticket} is not granted to this cluster", ticket=ticket)
+            )
     yield from _by_others(view, config, resource)
 
 
-def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[Reason]:
+def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[PlacementReason]:
     """Reasons from resources that this one depends on and that are stopped or not promoted."""
     for other, promoted in dict.fromkeys(_before(view, config, resource)):
         if not where(view, other):
-            yield Reason(
+            yield PlacementReason(
                 "after", Text("the resource must start after {other}, which is stopped", other=other)
             )
         elif promoted and not where(view, other, promoted=True):
-            yield Reason(
+            yield PlacementReason(
                 "after",
                 Text(
                     "the resource must start after {other} is promoted, but {other} is not promoted on any"
@@ -89,7 +91,7 @@ def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> 
         if not must_follow or tie.other in names_of(resource):
             continue
         if not where(view, tie.other):
-            yield Reason(
+            yield PlacementReason(
                 "with", Text("the resource is colocated with {other}, which is stopped", other=tie.other)
             )
         elif not where(view, tie.other, promoted=tie.promoted):
@@ -98,28 +100,30 @@ def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> 
                 " promoted",
                 other=tie.other,
             )
-            yield Reason("with", text)
+            yield PlacementReason("with", text)
 
 
-def _by_cluster_state(view: ClusterView, resource: Resource) -> Iterator[Reason]:
+def _by_cluster_state(view: ClusterView, resource: Resource) -> Iterator[PlacementReason]:
     """Reasons from missing quorum and from an administrator's settings."""
     if not view.quorate and view.no_quorum in ("stop", "demote", "freeze", "suicide"):
-        yield Reason("quorum", Text("the cluster has no quorum, so it starts no resources"))
+        yield PlacementReason("quorum", Text("the cluster has no quorum, so it starts no resources"))
     if view.stops_all:
         argv = ("pcs", "property", "set", "stop-all-resources=false")
-        yield Reason("stop-all", Text("the cluster property stop-all-resources is true"), argv)
+        yield PlacementReason("stop-all", Text("the cluster property stop-all-resources is true"), argv)
     if view.maintenance:
         argv = ("pcs", "property", "set", "maintenance-mode=false")
-        yield Reason(
+        yield PlacementReason(
             "maintenance", Text("the cluster is in maintenance mode, so it starts no resources"), argv
         )
     elif not resource.managed:
         argv = ("pcs", "resource", "manage", _outermost(resource))
-        yield Reason("unmanaged", Text("the resource is unmanaged"), argv)
+        yield PlacementReason("unmanaged", Text("the resource is unmanaged"), argv)
     if resource.disabled:
         # pcs enables a group without its members (pcs/lib/cib/resource/common.py), and one may be disabled.
         whole = dict.fromkeys([*resource.parents, names_of(resource)[0]])
-        yield Reason("disabled", Text("the resource is disabled"), ("pcs", _kind(resource), "enable", *whole))
+        yield PlacementReason(
+            "disabled", Text("the resource is disabled"), ("pcs", _kind(resource), "enable", *whole)
+        )
 
 
 def _kind(resource: Resource) -> str:
@@ -143,7 +147,9 @@ def _before(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Ite
     yield from ((tie.other, tie.promoted) for tie in config.orders if tie.resource in names_of(resource))
 
 
-def on_node(view: ClusterView, config: ClusterPolicy, resource: Resource, host: str) -> Iterator[Reason]:
+def on_node(
+    view: ClusterView, config: ClusterPolicy, resource: Resource, host: str
+) -> Iterator[PlacementReason]:
     """The reasons that keep a resource from running on this node."""
     yield from _by_state(view, host)
     yield from _by_policy(view, config, resource, host)
@@ -151,7 +157,7 @@ def on_node(view: ClusterView, config: ClusterPolicy, resource: Resource, host: 
     yield from by_utilization(view, config, resource, host)
     if any(count.bars and count.node == host and count.resource == resource.id for count in view.counts):
         argv = ("pcs", _kind(resource), "cleanup", resource.id)
-        yield Reason("failed", _failed(view, resource.id, host), argv, host)
+        yield PlacementReason("failed", _failed(view, resource.id, host), argv, host)
     for tie in config.together:
         there = where(view, tie.other, promoted=tie.promoted)
         if tie.resource not in names_of(resource) or not there:
@@ -163,9 +169,9 @@ def on_node(view: ClusterView, config: ClusterPolicy, resource: Resource, host: 
                 if tie.promoted
                 else Text("the resource is colocated with {other}, which is running on {nodes}", **values)
             )
-            yield Reason("with", text, node=host)
+            yield PlacementReason("with", text, node=host)
         elif tie.score <= -INFINITY and host in there:
-            yield Reason(
+            yield PlacementReason(
                 "apart",
                 Text(
                     "a colocation constraint keeps the resource off the node that runs {other}",
@@ -177,7 +183,7 @@ def on_node(view: ClusterView, config: ClusterPolicy, resource: Resource, host: 
 
 def by_utilization(
     view: ClusterView, config: ClusterPolicy, resource: Resource, host: str
-) -> Iterator[Reason]:
+) -> Iterator[PlacementReason]:
     """Reasons from utilization attributes: the node's remaining capacity is too small."""
     there = [one.id for one in view.resources if one.runs and host in one.nodes and one.id != resource.id]
     for name, needed in config.needs.get(resource.id, {}).items():
@@ -186,7 +192,7 @@ def by_utilization(
         )
         if needed > free:
             values = {"name": name, "needed": needed, "free": max(0, free)}
-            yield Reason(
+            yield PlacementReason(
                 "room",
                 Text(
                     "utilization attribute {name}: the resource needs {needed}, but the node has only"
@@ -197,29 +203,33 @@ def by_utilization(
             )
 
 
-def _by_state(view: ClusterView, host: str) -> Iterator[Reason]:
+def _by_state(view: ClusterView, host: str) -> Iterator[PlacementReason]:
     """Reasons from the node's state: offline, unclean, standby or maintenance."""
     node = next((one for one in view.nodes if one.name == host), None)
     if node is None or not node.online or node.pending:
-        yield Reason("offline", Text("the node is offline or has not joined the cluster"), node=host)
+        yield PlacementReason("offline", Text("the node is offline or has not joined the cluster"), node=host)
     elif node.unclean:
-        yield Reason("offline", Text("the node is unclean and must be fenced first"), node=host)
+        yield PlacementReason("offline", Text("the node is unclean and must be fenced first"), node=host)
     if node is not None and node.standby:
-        yield Reason("standby", Text("the node is in standby"), out_of_standby(node), host)
+        yield PlacementReason("standby", Text("the node is in standby"), out_of_standby(node), host)
     if node is not None and node.maintenance and not view.maintenance:
         argv = ("pcs", "node", "unmaintenance", host)
-        yield Reason("node-maintenance", Text("the node is in maintenance mode"), argv, host)
+        yield PlacementReason("node-maintenance", Text("the node is in maintenance mode"), argv, host)
 
 
-def _by_policy(view: ClusterView, config: ClusterPolicy, resource: Resource, host: str) -> Iterator[Reason]:
+def _by_policy(
+    view: ClusterView, config: ClusterPolicy, resource: Resource, host: str
+) -> Iterator[PlacementReason]:
     """Reasons from cluster properties: node health and symmetric-cluster."""
     health = next((node.health for node in view.nodes if node.name == host), "green")
     only_green = config.properties.get("node-health-strategy", "").lower() == "only-green"
     if health == "red" or (health == "yellow" and only_green):
-        yield Reason("health", Text("the node's health attribute is {health}", health=health), node=host)
+        yield PlacementReason(
+            "health", Text("the node's health attribute is {health}", health=health), node=host
+        )
     if config.is_opt_in and not config.allows(names_of(resource), host):
         argv = ("pcs", "constraint", "location", _outermost(resource), "prefers", f"{host}=0")
-        yield Reason(
+        yield PlacementReason(
             "opt-in",
             Text("symmetric-cluster is false, and no location constraint allows the resource on this node"),
             argv,
@@ -232,7 +242,7 @@ def out_of_standby(node: ClusterNode) -> tuple[str, ...]:
     return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)
 
 
-def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator[Reason]:
+def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator[PlacementReason]:
     """Reasons from location constraints."""
     for rule in config.locations:
         if rule.resource not in names or rule.node != host or rule.score > -INFINITY:
@@ -241,7 +251,7 @@ def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator
             continue
         if rule.by_command:
             argv = ("pcs", "resource", "clear", rule.resource)
-            yield Reason(
+            yield PlacementReason(
                 "ban",
                 Text("a constraint left by `pcs resource ban` or `move` bans the resource from this node"),
                 argv,
@@ -249,7 +259,7 @@ def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator
             )
         else:
             argv = ("pcs", "constraint", "delete", rule.id)
-            yield Reason(
+            yield PlacementReason(
                 "constraint",
                 Text("location constraint {id} bans the resource from this node", id=rule.id),
                 argv,
@@ -257,7 +267,7 @@ def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator
             )
 
 
-def why_stopped(view: ClusterView, config: ClusterPolicy, resource: Resource) -> list[Reason]:
+def why_stopped(view: ClusterView, config: ClusterPolicy, resource: Resource) -> list[PlacementReason]:
     """Why a resource runs nowhere: the cluster-wide reasons if there are any, otherwise those per node."""
     if found := list(anywhere(view, config, resource)):
         return found
@@ -267,7 +277,9 @@ def why_stopped(view: ClusterView, config: ClusterPolicy, resource: Resource) ->
     return [reason for reasons in nodes for reason in reasons]
 
 
-def missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[tuple[Resource, list[Reason]]]:
+def missing_instances(
+    view: ClusterView, config: ClusterPolicy
+) -> Iterator[tuple[Resource, list[PlacementReason]]]:
     """Running clones that are missing on some node because of a failure or a ban."""
     for resource in {one.id: one for one in view.resources if one.parents and not one.runs}.values():
         there = where(view, resource.id)
@@ -278,12 +290,12 @@ def missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[tupl
             yield resource, wrong
 
 
-def first(reasons: Iterable[Reason]) -> Reason | None:
+def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
     """The reason whose fix should be suggested first."""
     return min(reasons, key=lambda reason: (not reason.argv, ORDER.index(reason.code)), default=None)
 
 
-def summarise(reasons: Sequence[Reason]) -> str:
+def summarise(reasons: Sequence[PlacementReason]) -> str:
     """All reasons as one text, with identical reasons of several nodes merged."""
     nodes: dict[str, list[str]] = {}
     for reason in reasons:

@@ -9,7 +9,7 @@ from pathlib import Path
 from junitparser import Failure, JUnitXml, Skipped, TestCase, TestSuite
 
 from labctl.base.text import without_colours
-from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
 
 
 def write_junit(
@@ -39,7 +39,7 @@ def write_junit(
             failure = Failure(message, type_=result.id)
             failure.text = f"{message}\n{_xml(result.hint)}"
             case.result = [failure]
-        elif result.status is Status.SKIPPED:
+        elif result.status is CheckStatus.SKIPPED:
             reason = Skipped(message)
             reason.text = message
             case.result = [reason]

@@ -9,9 +9,18 @@ from labctl.diagnose.checks import placement
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.fencing import targets
-from labctl.diagnose.checks.placement import BUSY, Reason, first, summarise
+from labctl.diagnose.checks.placement import BUSY, PlacementReason, first, summarise
 from labctl.diagnose.checks.resource_state import is_held, names_of, short, stopped, unmanaged, unpromoted
-from labctl.diagnose.checks.result import CheckResult, Fix, Part, Problem, in_node, in_order, judged, skipped
+from labctl.diagnose.checks.result import (
+    CheckProblem,
+    CheckResult,
+    Fix,
+    Part,
+    in_node,
+    in_order,
+    judged,
+    skipped,
+)
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy
@@ -54,10 +63,10 @@ def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
     view = own.cluster or NOTHING
     remotes = {one.name for one in roster.entries if one.kind == "remote"}
 
-    def problem(text: str, resource: str, nodes: Sequence[str]) -> Problem:
+    def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
         after = of_machines((one.machine for one in targets(roster, own.fencing, resource)), "bmc")
         gone = {resource, *nodes} & (remotes - view.healthy) | view.lost.intersection(nodes)
-        return Problem(
+        return CheckProblem(
             text, of_name("resource", resource), after.union(*(of_name("node", one) for one in gone))
         )
 
@@ -99,7 +108,7 @@ def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
 
 
-def _explaining(roster: Roster, resource: Resource, reasons: Sequence[Reason]) -> frozenset[Part]:
+def _explaining(roster: Roster, resource: Resource, reasons: Sequence[PlacementReason]) -> frozenset[Part]:
     """The parts whose repair would remove one of these reasons, and so let the resource start."""
     view = roster.view or NOTHING
     barred = {one.node for one in reasons if one.code not in OF_NODE_STATE}
@@ -119,8 +128,8 @@ def _explaining(roster: Roster, resource: Resource, reasons: Sequence[Reason]) -
 def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
     """resources.running: every enabled resource is running; otherwise the message gives the reason."""
     view, config = own.cluster or NOTHING, own.configuration or ClusterPolicy()
-    problems: list[str | Problem] = []
-    remedies: list[Reason] = []
+    problems: list[str | CheckProblem] = []
+    remedies: list[PlacementReason] = []
     names: list[str] = []
     idle = [(one, placement.why_stopped(view, config, one)) for one in stopped(view) if not one.disabled]
     direct = frozenset[Part]().union(*(_explaining(roster, *each) for each in idle))
@@ -138,16 +147,18 @@ def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
             else Text("resource {resource} is stopped unexpectedly", **values)
         )
         follows = any(reason.code in ("with", "after") and not reason.node for reason in reasons)
-        problems.append(Problem(text, after=direct if follows else _explaining(roster, resource, reasons)))
+        problems.append(
+            CheckProblem(text, after=direct if follows else _explaining(roster, resource, reasons))
+        )
     for resource, reasons in placement.missing_instances(view, config):
         remedies += reasons
         names.append(resource.id)
         values = {"resource": resource.id, "reason": summarise(reasons)}
         text = Text("clone {resource} is not running on every node ({reason})", **values)
-        problems.append(Problem(text, after=_explaining(roster, resource, reasons)))
+        problems.append(CheckProblem(text, after=_explaining(roster, resource, reasons)))
     for resource in unpromoted(view, config):
         # Its agent says by attributes of the nodes which instance may be promoted.
-        remedies.append(Reason("promotion", "", ("crm_mon", "-1A")))
+        remedies.append(PlacementReason("promotion", "", ("crm_mon", "-1A")))
         problems.append(Text("{resource} is running, but is not promoted on any node", resource=resource.id))
     for resource in unmanaged(view):
         found = placement.anywhere(view, config, resource)
@@ -198,7 +209,7 @@ def moved(node: str, own: NodeFacts) -> CheckResult:
         for words in [{"resource": resource, "node": ", ".join(nodes)}]
     ]
     problems = [
-        Problem(text, of_name("constraint", name)) for text, (name, _) in zip(texts, left, strict=True)
+        CheckProblem(text, of_name("constraint", name)) for text, (name, _) in zip(texts, left, strict=True)
     ]
     hint = in_node(node, *in_order(("pcs", "resource", "clear", resource) for resource, _ in left))
     good = Text("No constraints are left over from `pcs resource move` or `ban`.")

@@ -15,7 +15,7 @@ Part: TypeAlias = tuple[
 ]  # an aspect, its machine, a name; made by labctl.diagnose.checks.causes
 
 
-class Status(StrEnum):
+class CheckStatus(StrEnum):
     """The outcome of a check. A skipped check could not be evaluated, and its message says why."""
 
     PASSED = "passed"
@@ -32,7 +32,7 @@ class Fix:
 
 
 @dataclass(frozen=True)
-class Problem:
+class CheckProblem:
     """One finding. breaks: the parts that do not work.  after: any of these, if broken, explains it."""
 
     text: str
@@ -56,42 +56,42 @@ class CheckResult:
 
     id: str
     node: str | None
-    status: Status
+    status: CheckStatus
     message: str
     hint: str = ""
     fix: Fix | None = None
     cluster: str = ""
     look: str = ""
     restorable: bool = True
-    problems: tuple[Problem, ...] = ()
+    problems: tuple[CheckProblem, ...] = ()
     cause: CheckResult | None = None
     expected: str = ""
     found: tuple[str, ...] = ()
 
     @property
     def failed(self) -> bool:
-        return self.status is Status.FAILED
+        return self.status is CheckStatus.FAILED
 
 
 def passed(check: str, node: str | None, message: str) -> CheckResult:
-    return CheckResult(check, node, Status.PASSED, message)
+    return CheckResult(check, node, CheckStatus.PASSED, message)
 
 
-def failed(check: str, node: str | None, found: str | Problem, hint: str | Fix) -> CheckResult:
+def failed(check: str, node: str | None, found: str | CheckProblem, hint: str | Fix) -> CheckResult:
     """found: a whole sentence."""
     problem = _problem(found)
     fix, command = (hint, in_node(hint.node, *hint.argv)) if isinstance(hint, Fix) else (None, hint)
-    return CheckResult(check, node, Status.FAILED, problem.text, command, fix, problems=(problem,))
+    return CheckResult(check, node, CheckStatus.FAILED, problem.text, command, fix, problems=(problem,))
 
 
 def skipped(check: str, node: str | None, reason: str) -> CheckResult:
-    return CheckResult(check, node, Status.SKIPPED, reason)
+    return CheckResult(check, node, CheckStatus.SKIPPED, reason)
 
 
 def judged(
     check: str,
     node: str | None,
-    problems: Sequence[str | Problem],
+    problems: Sequence[str | CheckProblem],
     *,
     good: str,
     hint: str | Fix,
@@ -105,8 +105,8 @@ def judged(
     return replace(failed(check, node, message, hint), look=look, problems=found)
 
 
-def _problem(found: str | Problem) -> Problem:
-    return found if isinstance(found, Problem) else Problem(found)
+def _problem(found: str | CheckProblem) -> CheckProblem:
+    return found if isinstance(found, CheckProblem) else CheckProblem(found)
 
 
 def in_order(commands: Iterable[Sequence[str]]) -> tuple[str, ...]:

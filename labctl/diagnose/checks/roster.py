@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 from typing import Literal
 
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import NodelistEntry
 from labctl.pacemaker.membership import Membership
@@ -21,7 +21,7 @@ Kind = Literal["member", "remote", "guest"]
 
 
 @dataclass(frozen=True)
-class Entry:
+class ClusterMember:
     """A node of a cluster.
 
     name: as Pacemaker spells it.  machine: the lab's name for it, "" if it is no machine of the lab.
@@ -44,15 +44,15 @@ class Roster:
     reference: the machine whose Pacemaker is most reliable, and view: its status; None if none responds.
     """
 
-    lab: Lab
+    lab: LabSpec
     name: str
-    entries: tuple[Entry, ...]
+    entries: tuple[ClusterMember, ...]
     found: bool = False
     reference: str | None = None
     view: ClusterView | None = None
 
     @property
-    def members(self) -> tuple[Entry, ...]:
+    def members(self) -> tuple[ClusterMember, ...]:
         """The nodes in corosync's nodelist."""
         return tuple(one for one in self.entries if one.kind == "member")
 
@@ -69,7 +69,7 @@ class Roster:
             one.name == described[one.machine] for one in self.members if one.machine
         )
 
-    def entry(self, machine: str) -> Entry | None:
+    def entry(self, machine: str) -> ClusterMember | None:
         return next((one for one in self.entries if machine and one.machine == machine), None)
 
     def name_of(self, machine: str) -> str | None:
@@ -82,14 +82,14 @@ class Roster:
         return next((one.machine for one in self.entries if one.name.lower() == name.lower()), "") or None
 
 
-def rosters(lab: Lab, facts: Facts) -> tuple[Roster, ...]:
+def rosters(lab: LabSpec, facts: Facts) -> tuple[Roster, ...]:
     """The lab's clusters according to the probe; at least one."""
     return rosters_from(
         lab, {name: own.membership for name, own in facts.items() if isinstance(own, NodeFacts)}
     )
 
 
-def rosters_from(lab: Lab, known: Mapping[str, Membership]) -> tuple[Roster, ...]:
+def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster, ...]:
     """The lab's clusters, in the order of their first machines; at least one. known: by machine.
 
     A machine is in one cluster at most. If nodelists disagree, the one with quorum counts, then that of a
@@ -131,7 +131,7 @@ def roster_of(clusters: Iterable[Roster], machine: str) -> Roster | None:
     return next((roster for roster in clusters if roster.entry(machine)), None)
 
 
-def find_machine(lab: Lab, clusters: Iterable[Roster], name: str) -> NodeSpec | None:
+def find_machine(lab: LabSpec, clusters: Iterable[Roster], name: str) -> NodeSpec | None:
     """The machine that a user means: by a name from the lab file, else by its name in a cluster."""
     for node in lab.nodes:
         if name in (node.name, node.hostname, *node.aliases):
@@ -139,7 +139,9 @@ def find_machine(lab: Lab, clusters: Iterable[Roster], name: str) -> NodeSpec | 
     return next((lab.node(machine) for one in clusters if (machine := one.machine_of(name))), None)
 
 
-def _found(lab: Lab, name: str, members: tuple[Entry, ...], known: Mapping[str, Membership]) -> Roster:
+def _found(
+    lab: LabSpec, name: str, members: tuple[ClusterMember, ...], known: Mapping[str, Membership]
+) -> Roster:
     names = {one.machine for one in members}
     nodes = [node for node in lab.nodes if node.name in names]
     view = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
@@ -149,15 +151,17 @@ def _found(lab: Lab, name: str, members: tuple[Entry, ...], known: Mapping[str, 
     return _with_reference(Roster(view, name, members, found=True), known)
 
 
-def _described(cluster: Lab, known: Mapping[str, Membership]) -> Roster:
-    members = tuple(Entry(node.member_name, node.name) for node in cluster.nodes)
+def _described(cluster: LabSpec, known: Mapping[str, Membership]) -> Roster:
+    members = tuple(ClusterMember(node.member_name, node.name) for node in cluster.nodes)
     roster = _with_reference(Roster(cluster, cluster.cluster.name, members), known)
     return replace(roster, entries=(*members, *_described_remotes(cluster, ())))
 
 
-def _described_remotes(cluster: Lab, taken: Iterable[str]) -> Iterator[Entry]:
+def _described_remotes(cluster: LabSpec, taken: Iterable[str]) -> Iterator[ClusterMember]:
     return (
-        Entry(node.member_name, node.name, "remote") for node in cluster.remotes if node.name not in taken
+        ClusterMember(node.member_name, node.name, "remote")
+        for node in cluster.remotes
+        if node.name not in taken
     )
 
 
@@ -172,7 +176,7 @@ def _with_reference(roster: Roster, known: Mapping[str, Membership]) -> Roster:
 class _Machines:
     """Finds machines by address and by node id."""
 
-    def __init__(self, lab: Lab, known: Mapping[str, Membership]) -> None:
+    def __init__(self, lab: LabSpec, known: Mapping[str, Membership]) -> None:
         self._lab, self._known = lab, known
         self._by_address = {address: name for name, own in known.items() for address in own.addresses}
         self._by_address |= {str(nic.address): node.name for node in lab.nodes for nic in node.interfaces}
@@ -187,7 +191,7 @@ class _Machines:
         name = address.lower()
         return self._by_address.get(own.hosts.get(name, name)) or self._by_name.get(name, "")
 
-    def members(self, machine: str, own: Membership) -> tuple[Entry, ...]:
+    def members(self, machine: str, own: Membership) -> tuple[ClusterMember, ...]:
         """The nodelist that one machine has."""
         by_pacemaker = {node.id: node.name for node in (own.view.nodes if own.view else ()) if node.name}
         found = []
@@ -195,7 +199,7 @@ class _Machines:
             at = (self.at(address, own) for address in listed.addresses or (listed.name,))
             there = self._running(listed) or next(filter(None, at), "")
             name = by_pacemaker.get(str(listed.id)) or self._name(listed, there)
-            found.append(Entry(name, there, "member", listed.id, listed.addresses))
+            found.append(ClusterMember(name, there, "member", listed.id, listed.addresses))
         return tuple(found) if any(one.machine == machine for one in found) else ()
 
     def _running(self, listed: NodelistEntry) -> str:
@@ -213,7 +217,9 @@ class _Machines:
             return chosen
         return self._lab.node(machine).hostname if machine else next(iter(names), str(listed.id))
 
-    def remotes(self, roster: Roster, known: Mapping[str, Membership], taken: set[str]) -> list[Entry]:
+    def remotes(
+        self, roster: Roster, known: Mapping[str, Membership], taken: set[str]
+    ) -> list[ClusterMember]:
         """The remote and guest nodes; without a CIB to read, those of the lab file."""
         if roster.reference is None:
             return list(_described_remotes(roster.lab, taken))
@@ -221,7 +227,9 @@ class _Machines:
         for one in own.connections:
             machine = self.at(one.address, own)
             kind: Kind = "guest" if one.guest else "remote"
-            found.append(Entry(one.name, "" if machine in taken else machine, kind, 0, (one.address,)))
+            found.append(
+                ClusterMember(one.name, "" if machine in taken else machine, kind, 0, (one.address,))
+            )
         return found
 
 

@@ -8,13 +8,13 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.result import CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.parser.properties import replaced_values, wrong_properties
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import significant_lines
 
 
-def corosync_conf(lab: Lab, facts: Facts, node: NodeSpec) -> CheckResult:
+def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     """corosync.conf: the node's file matches that of most nodes; in a tie, that of the first ones.
 
     corosync reads the file at its next start, so a difference may cause trouble much later.

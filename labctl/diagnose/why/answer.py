@@ -8,8 +8,8 @@ from itertools import groupby
 from typing import Literal
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.why.links import Step, describe_link
-from labctl.diagnose.why.search import Cause, Goal
+from labctl.diagnose.why.links import DependencyStep, describe_link
+from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
 from labctl.diagnose.why.suspects_constraints import listed
 
@@ -18,7 +18,7 @@ Effect = Literal["stopped", "unpromoted", "moved", "missing"]
 
 
 @dataclass(frozen=True)
-class Line:
+class AnswerLine:
     """A sentence, and the command in a node that changes what it says."""
 
     text: str
@@ -26,7 +26,7 @@ class Line:
 
 
 @dataclass(frozen=True)
-class Finding:
+class GoalFinding:
     """The causes that keep a goal from being reached; none if they are unknown.
 
     error: why the scheduler could not be asked. The missing causes then say nothing about the cluster.
@@ -34,7 +34,7 @@ class Finding:
 
     effect: Effect
     goal: Goal
-    causes: tuple[Cause, ...]
+    causes: tuple[ConfirmedCause, ...]
     is_complete: bool = True
     error: str = ""
 
@@ -55,30 +55,30 @@ class Candidate:
 
 
 @dataclass(frozen=True)
-class Account:
+class ResourceAccount:
     """runs, promoted: the nodes, now.  will_run, will_promote: after the scheduler's transition."""
 
-    lines: tuple[Line, ...]
+    lines: tuple[AnswerLine, ...]
     runs: tuple[str, ...]
     promoted: tuple[str, ...] = ()
     will_run: tuple[str, ...] = ()
     will_promote: tuple[str, ...] = ()
     places: tuple[Candidate, ...] = ()
-    findings: tuple[Finding, ...] = ()
+    findings: tuple[GoalFinding, ...] = ()
 
 
-def reason(text: str, argv: tuple[str, ...] = ()) -> Line:
-    return Line(Text("Reason: {reason}.", reason=text), argv)
+def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
+    return AnswerLine(Text("Reason: {reason}.", reason=text), argv)
 
 
 def not_examined(error: str) -> str:
     return Text("labctl could not examine the cause: {error}", error=error)
 
 
-def finding_lines(finding: Finding) -> Iterator[Line]:
+def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
     """Each cause, after the links that lead to it."""
     if not finding.causes:
-        yield Line(Text("The cause is unknown."))
+        yield AnswerLine(Text("The cause is unknown."))
     named: set[tuple[str, str, str]] = set()
     for path, causes in groupby(finding.causes, key=lambda one: one.path):
         new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
@@ -86,10 +86,10 @@ def finding_lines(finding: Finding) -> Iterator[Line]:
         yield from _path_lines(new)
         yield from (reason(one.text, one.argv) for one in merged(cause.suspect for cause in causes))
     if not finding.is_complete:
-        yield Line(Text("There may be more causes."))
+        yield AnswerLine(Text("There may be more causes."))
 
 
-def _path_lines(path: Sequence[Step]) -> Iterator[Line]:
+def _path_lines(path: Sequence[DependencyStep]) -> Iterator[AnswerLine]:
     clauses: list[str] = []
     for (kind, _), same in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
         steps = list(same)
@@ -100,7 +100,7 @@ def _path_lines(path: Sequence[Step]) -> Iterator[Line]:
     if len(clauses) > MOST_STEPS:
         left_out = Text("{count} more dependencies lead on from there", count=len(clauses) - MOST_STEPS + 2)
         clauses[MOST_STEPS - 3 : -1] = [left_out]
-    return (Line(Joined("", [clause, "."])) for clause in clauses)
+    return (AnswerLine(Joined("", [clause, "."])) for clause in clauses)
 
 
 def merged(suspects: Iterable[Suspect]) -> list[Suspect]:

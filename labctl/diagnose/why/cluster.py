@@ -17,7 +17,7 @@ from labctl.pacemaker.scheduler.placement import Placement
 from labctl.pacemaker.status import ClusterView, Resource
 
 
-class Cluster:
+class ExplainedCluster:
     """cib: with its status section.  view: Pacemaker's status for it.
 
     now: where the resources run.  after: where they run after the scheduler's transition, if that is known.

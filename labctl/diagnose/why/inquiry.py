@@ -7,12 +7,12 @@ from dataclasses import replace
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.diagnose.why.answer import Effect, Finding
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.answer import Effect, GoalFinding
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.search import Goal, Search, Trial
 from labctl.diagnose.why.suspect import Suspect, without
 from labctl.diagnose.why.suspects import Suspects
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Change, Decision, placements
 from labctl.pacemaker.scheduler.placement import Placement
 from labctl.pacemaker.scheduler.scores import Scores
@@ -26,9 +26,9 @@ class Inquiry:
 
     def __init__(
         self,
-        cluster: Cluster,
+        cluster: ExplainedCluster,
         scores: Scores,
-        runner: Runner | None = None,
+        runner: CommandRunner | None = None,
         changes: Sequence[Change] = (),
         *,
         error: str = "",
@@ -39,12 +39,12 @@ class Inquiry:
         self._placements: dict[frozenset[Suspect], Placement | None] = {}
 
     @classmethod
-    def of(cls, decision: Decision, runner: Runner, view: ClusterView | None = None) -> Inquiry:
+    def of(cls, decision: Decision, runner: CommandRunner, view: ClusterView | None = None) -> Inquiry:
         """view: that of the running cluster, which also knows its pending actions and fencing history."""
-        cluster = Cluster(decision.cib, view or decision.view, decision.after)
+        cluster = ExplainedCluster(decision.cib, view or decision.view, decision.after)
         return cls(cluster, decision.scores, runner, decision.changes)
 
-    def find(self, effect: Effect, goal: Goal) -> Finding:
+    def find(self, effect: Effect, goal: Goal) -> GoalFinding:
         """If the primitives cannot all reach the goal, the causes for the first. Raises LabError."""
         search = Search(self.suspects, goal, self._schedule, self._placements)
         causes = search.causes() if self._runner else []
@@ -54,7 +54,7 @@ class Inquiry:
         error = self.error
         if not causes and search.has_failed:
             error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")
-        return Finding(effect, goal, tuple(causes), search.is_complete, error)
+        return GoalFinding(effect, goal, tuple(causes), search.is_complete, error)
 
     def without(self, trial: Trial) -> ET.Element:
         return without(self.cluster.cib, trial)

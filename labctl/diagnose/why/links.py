@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from labctl.base.text import Text
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import META
 from labctl.pacemaker.cib.constraints import ResourceLink
@@ -37,7 +37,7 @@ def describe_link(link: ResourceLink, name: str, other: str) -> Text:
 
 
 @dataclass(frozen=True)
-class Step:
+class DependencyStep:
     """One link on the way from a resource to a cause. source: the primitive at which the step begins."""
 
     link: ResourceLink
@@ -51,10 +51,10 @@ class Step:
         return self.primary if self.forward else self.dependent
 
 
-class Links:
+class DependencyGraph:
     """All links of a cluster, by the names at their ends."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ExplainedCluster) -> None:
         self._cluster = cluster
         self.all = [*_groups(cluster), *constraints.links(cluster.configuration)]
         self._from: dict[str, list[ResourceLink]] = {}
@@ -64,21 +64,23 @@ class Links:
                 for name in names:
                     index.setdefault(name, []).append(link)
 
-    def primaries(self, primitive: str) -> Iterator[Step]:
+    def primaries(self, primitive: str) -> Iterator[DependencyStep]:
         """The steps to the resources that a primitive depends on."""
         names = self._cluster.names(primitive)
         for name in names:
             for link in self._from.get(name, ()):
-                yield from (Step(link, name, one, primitive) for one in link.primaries if one not in names)
+                yield from (
+                    DependencyStep(link, name, one, primitive) for one in link.primaries if one not in names
+                )
 
-    def dependents(self, primitive: str) -> Iterator[Step]:
+    def dependents(self, primitive: str) -> Iterator[DependencyStep]:
         names = self._cluster.names(primitive)
         for name in names:
             for link in self._to.get(name, ()):
                 others = (one for one in link.dependents if one not in names)
-                yield from (Step(link, one, name, primitive, forward=False) for one in others)
+                yield from (DependencyStep(link, one, name, primitive, forward=False) for one in others)
 
-    def providers(self, primitive: str, only: str = "") -> Iterator[Step]:
+    def providers(self, primitive: str, only: str = "") -> Iterator[DependencyStep]:
         """The steps to the resources behind the remote and guest nodes that might run a primitive."""
         if self._cluster.is_connection(primitive):
             return
@@ -87,22 +89,24 @@ class Links:
             guest = cluster.guests.get(name, "")
             if node.remote and only in ("", name) and not cluster.is_bundle(guest):
                 for other in filter(None, (name, guest)):
-                    yield Step(ResourceLink("node", name, (top,), (other,)), top, other, primitive)
+                    yield DependencyStep(ResourceLink("node", name, (top,), (other,)), top, other, primitive)
 
 
 class Reach:
     """The primitives that are linked with some, nearest first, and the step that led to each."""
 
-    def __init__(self, cluster: Cluster, start: Iterable[str]) -> None:
+    def __init__(self, cluster: ExplainedCluster, start: Iterable[str]) -> None:
         self._cluster = cluster
-        self.found: dict[str, Step | None] = dict.fromkeys(start)
+        self.found: dict[str, DependencyStep | None] = dict.fromkeys(start)
         self.promoted: set[str] = set()  # those that another one needs to be promoted
 
-    def extend(self, steps: Callable[[str], Iterable[Step]]) -> None:
+    def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
         cluster, waiting = self._cluster, deque(self.found)
         while waiting:
             current = waiting.popleft()
-            reached: dict[str, Step | None] = dict.fromkeys(cluster.inseparable(current), self.found[current])
+            reached: dict[str, DependencyStep | None] = dict.fromkeys(
+                cluster.inseparable(current), self.found[current]
+            )
             for step in steps(current):
                 members = cluster.members(step.target)
                 reached.update((name, step) for name in members if name not in reached)
@@ -113,7 +117,7 @@ class Reach:
                     self.found[name] = via
                     waiting.append(name)
 
-    def path(self, name: str) -> tuple[Step, ...]:
+    def path(self, name: str) -> tuple[DependencyStep, ...]:
         """The shortest way to a resource; empty if it is one of the first, or was not reached."""
         members = set(self._cluster.members(name))
         step = next((via for one, via in self.found.items() if one in members), None)
@@ -124,7 +128,7 @@ class Reach:
         return tuple(reversed(steps))
 
 
-def _groups(cluster: Cluster) -> Iterator[ResourceLink]:
+def _groups(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
     for name, element in cluster.elements.items():
         if container := cluster.configuration.declared(element, META).get("container"):
             yield ResourceLink("container", name, (name,), (container,))

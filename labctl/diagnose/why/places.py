@@ -7,8 +7,8 @@ from functools import cached_property
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.placement import by_utilization
-from labctl.diagnose.why.answer import Candidate, Finding, Line, reason
-from labctl.diagnose.why.links import Reach, Step, describe_link
+from labctl.diagnose.why.answer import AnswerLine, Candidate, GoalFinding, reason
+from labctl.diagnose.why.links import DependencyStep, Reach, describe_link
 from labctl.diagnose.why.suspects import Suspects
 from labctl.diagnose.why.suspects_constraints import describe, listed, points
 from labctl.diagnose.why.suspects_resources import promotion_score
@@ -39,10 +39,10 @@ class Places:
         self.nodes = [node for node in cluster.nodes if node not in foreign]
         self._own = [*suspects.general, *suspects.of([self._primitive])]
 
-    def candidates(self, findings: Sequence[Finding]) -> tuple[Candidate, ...]:
+    def candidates(self, findings: Sequence[GoalFinding]) -> tuple[Candidate, ...]:
         return tuple(self._candidate(node, findings) for node in self.nodes)
 
-    def _candidate(self, node: str, findings: Sequence[Finding]) -> Candidate:
+    def _candidate(self, node: str, findings: Sequence[GoalFinding]) -> Candidate:
         label, score, runs = self._cluster.short(node), self._scores.get(node), node in self._now
         if node in self._after:
             text = (
@@ -143,7 +143,7 @@ class Places:
 
     # -- why it runs where it does ------------------------------------------------------------------
 
-    def preferences(self, places: Sequence[Candidate]) -> list[Line]:
+    def preferences(self, places: Sequence[Candidate]) -> list[AnswerLine]:
         cluster, mine = self._cluster, set(self._after)
         met, unmet = self._wishes(places)
         for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
@@ -152,18 +152,22 @@ class Places:
         able = [one for one in places if one.node in mine or not (one.codes or (one.score or 0) < 0)]
         stickiness = cluster.number(self._primitive, "resource-stickiness", default=0)
         if len(mine) == len(places):
-            met = [Line(Text("The resource is running on every node."))] if mine == set(self._now) else []
+            met = (
+                [AnswerLine(Text("The resource is running on every node."))] if mine == set(self._now) else []
+            )
         elif met:
             pass
         elif len(able) == len(mine):
-            met = [Line(Text("No other node is currently allowed to run this resource."))]
+            met = [AnswerLine(Text("No other node is currently allowed to run this resource."))]
         elif stickiness > 0 and mine <= set(self._now):
             met = [reason(Text("resource-stickiness={value} keeps it on its node", value=points(stickiness)))]
         elif len({one.score for one in able}) > 1:
-            met = [Line(Text("Of the nodes that can run the resource, this one has the highest score."))]
+            met = [
+                AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
+            ]
         else:
             met = [
-                Line(
+                AnswerLine(
                     Text(
                         "The nodes that can run the resource have the same score, so the cluster balances"
                         " resources across them."
@@ -172,11 +176,11 @@ class Places:
             ]
         return [*unmet[:MOST_PREFERENCES], *met[:MOST_PREFERENCES]]
 
-    def _wishes(self, places: Sequence[Candidate]) -> tuple[list[Line], list[Line]]:
+    def _wishes(self, places: Sequence[Candidate]) -> tuple[list[AnswerLine], list[AnswerLine]]:
         """The location preferences of all that runs with the resource: fulfilled ones, and its own others."""
         cluster, links, met, unmet = self._cluster, self._suspects.links, [], []
 
-        def companions(name: str) -> Iterator[Step]:
+        def companions(name: str) -> Iterator[DependencyStep]:
             steps = filter(_is_together, (*links.primaries(name), *links.dependents(name)))
             return (one for one in steps if set(cluster.where(one.target)) == set(self._after))
 
@@ -210,7 +214,7 @@ class Places:
                 )
                 text = describe(cluster, location, wanted)
                 unmet.append(
-                    Line(
+                    AnswerLine(
                         Text(
                             "Although {preference}, it does not run there: {reason}.",
                             preference=text,
@@ -220,14 +224,14 @@ class Places:
                 )
         return met, unmet
 
-    def promotion(self, promoted: Sequence[str]) -> Iterator[Line]:
+    def promotion(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
         """The scores and constraints that choose the promoted instances."""
         cluster = self._cluster
         scores = {node: promotion_score(cluster, self._top, node) for node in self._after}
         if known := [
             f"{cluster.short(node)}={points(one)}" for node, one in scores.items() if one is not None
         ]:
-            yield Line(Text("The agent's promotion scores are {scores}.", scores=listed(known, 8)))
+            yield AnswerLine(Text("The agent's promotion scores are {scores}.", scores=listed(known, 8)))
         for location in self._suspects.locations:
             if (
                 location.role == "promoted"
@@ -253,7 +257,7 @@ class Places:
         return listed([self._cluster.short(node) for node in nodes])
 
 
-def _is_together(step: Step) -> bool:
+def _is_together(step: DependencyStep) -> bool:
     """Whether a link draws two resources to the same node."""
     link = step.link
     by_attribute = link.element is not None and "node-attribute" in link.element.attrib

@@ -10,8 +10,16 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.placement import BUSY, anywhere
 from labctl.diagnose.checks.resource_state import find, is_held
 from labctl.diagnose.checks.timeline import why_fenced
-from labctl.diagnose.why.answer import Account, Effect, Finding, Line, finding_lines, not_examined, reason
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.answer import (
+    AnswerLine,
+    Effect,
+    GoalFinding,
+    ResourceAccount,
+    finding_lines,
+    not_examined,
+    reason,
+)
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.places import Places
@@ -19,7 +27,7 @@ from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import decide
 from labctl.pacemaker.scheduler.scores import Scores
 from labctl.pacemaker.status import ClusterView
@@ -28,9 +36,11 @@ MOST_NODES = 3  # for which a move or a missing instance is examined
 HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails
 
 
-def of_live(cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: Runner) -> Account:
+def of_live(
+    cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: CommandRunner
+) -> ResourceAccount:
     """The scheduler runs only if something is amiss, or the scores are missing. name: must be in the view."""
-    cluster = Cluster(cib, view)
+    cluster = ExplainedCluster(cib, view)
     story = Story(Inquiry(cluster, scores), name, is_live=True)
     if scores and not any(story.questions()):
         return story.account()
@@ -89,38 +99,38 @@ class Story:
             for node in [node for node in missing if not self._places.obstacles(node)][:MOST_NODES]:
                 yield "missing", Goal(first, node=node)
 
-    def account(self) -> Account:
+    def account(self) -> ResourceAccount:
         findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
         places = self._places.candidates(findings)
         lines = [*self._state(), *self._plan()]
         examined = (one for one in findings if not one.error)
         causes = [line for one in examined for line in (*self._introduction(one), *finding_lines(one))]
         errors = dict.fromkeys([self._inquiry.error, *(one.error for one in findings)])
-        causes += [Line(not_examined(error)) for error in errors if error]
+        causes += [AnswerLine(not_examined(error)) for error in errors if error]
         if self._after and (self._inquiry.scores or not self._inquiry.error):
             promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
             named = {line.text for line in causes}
             lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in named]
         lines += [*causes, *self._remarks(findings), *self._dependents()]
-        return Account(
+        return ResourceAccount(
             tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings
         )
 
-    def _state(self) -> Iterator[Line]:
+    def _state(self) -> Iterator[AnswerLine]:
         agent = self._resource.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
         values = {"name": self._name, "agent": agent, "nodes": self._names(self._now)}
         if self._now:
-            yield Line(Text("{name} ({agent}) is running on {nodes}.", **values))
+            yield AnswerLine(Text("{name} ({agent}) is running on {nodes}.", **values))
         elif any(is_held(self._cluster.view, one) for one in self._found):
-            yield Line(Text("{name} ({agent}) is not running on any reachable node.", **values))
+            yield AnswerLine(Text("{name} ({agent}) is not running on any reachable node.", **values))
         else:
-            yield Line(Text("{name} ({agent}) is stopped.", **values))
+            yield AnswerLine(Text("{name} ({agent}) is stopped.", **values))
         if self._promoted:
-            yield Line(Text("It is promoted on {nodes}.", nodes=self._names(self._promoted)))
+            yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._names(self._promoted)))
         elif self._now and self._most_promoted is not None:
-            yield Line(Text("No instance is promoted."))
+            yield AnswerLine(Text("No instance is promoted."))
 
     @property
     def _is_primitive(self) -> bool:
@@ -130,25 +140,29 @@ class Story:
     def _is_multiply_active(self) -> bool:
         return any(one.nodes[1:] for one in self._found)
 
-    def _plan(self) -> Iterator[Line]:
+    def _plan(self) -> Iterator[AnswerLine]:
         """What the transition changes."""
         cluster = self._cluster
         hosts = {node for one in self._found for node in one.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
                 values = {"node": cluster.short(change.subject), "reason": why_fenced(change.reason)}
-                yield Line(Text("The scheduler decides to fence {node}: {reason}.", **values))
+                yield AnswerLine(Text("The scheduler decides to fence {node}: {reason}.", **values))
         if set(self._after) - set(self._now):
-            yield Line(Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after)))
+            yield AnswerLine(
+                Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after))
+            )
         elif left := [node for node in self._now if node not in self._after]:
-            yield Line(Text("The scheduler decides to stop it on {nodes}.", nodes=self._names(left)))
+            yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=self._names(left)))
         if set(self._will_promote) - set(self._promoted):
             nodes = self._names(self._will_promote)
-            yield Line(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
+            yield AnswerLine(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
         elif demoted := [
             node for node in self._promoted if node in self._after and node not in self._will_promote
         ]:
-            yield Line(Text("The scheduler decides to demote it on {nodes}.", nodes=self._names(demoted)))
+            yield AnswerLine(
+                Text("The scheduler decides to demote it on {nodes}.", nodes=self._names(demoted))
+            )
 
         def stays(name: str) -> bool:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
@@ -157,25 +171,27 @@ class Story:
         restarts = (one for one in self._inquiry.changes if one.action in ("restart", "recover"))
         if restart := next((one for one in restarts if one.subject in own and stays(one.subject)), None):
             why = restart.reason or Text("it has failed, or its node has")
-            yield Line(
+            yield AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
             )
 
-    def _introduction(self, finding: Finding) -> Iterator[Line]:
+    def _introduction(self, finding: GoalFinding) -> Iterator[AnswerLine]:
         goal = finding.goal
         node = self._cluster.short(goal.node)
         if finding.effect == "stopped" and self._after:
-            yield Line(Text("However, the scheduler does not run {names}.", names=listed(self._stopped)))
+            yield AnswerLine(
+                Text("However, the scheduler does not run {names}.", names=listed(self._stopped))
+            )
         elif finding.effect == "moved":
-            yield Line(
+            yield AnswerLine(
                 Text("The promoted role leaves {node}.", node=node)
                 if goal.promoted
                 else Text("It leaves {node}.", node=node)
             )
         elif finding.effect == "missing":
-            yield Line(Text("However, it has no instance on {node}.", node=node))
+            yield AnswerLine(Text("However, it has no instance on {node}.", node=node))
         elif finding.effect == "unpromoted":
-            yield Line(
+            yield AnswerLine(
                 Text(
                     "However, promoted-max={count} allows more promoted instances.", count=self._most_promoted
                 )
@@ -183,13 +199,13 @@ class Story:
                 else Text("The scheduler promotes no instance.")
             )
 
-    def _remarks(self, findings: Sequence[Finding]) -> Iterator[Line]:
+    def _remarks(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
         """States that the scheduler reports itself."""
         cluster = self._cluster
         if self._top not in {*cluster.elements, *cluster.guests}:
             yield reason(Text("the resource has been removed from the configuration"))
         if self._is_multiply_active and set(self._now) != set(self._after):
-            yield Line(Text("One instance is active on several nodes, which Pacemaker does not allow."))
+            yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         states = {
             one.code: one
             for resource in self._found
@@ -205,15 +221,17 @@ class Story:
         if not set(self._now) & set(self._after):
             return
         if "blocked" in states:
-            yield Line(Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv)
+            yield AnswerLine(
+                Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv
+            )
         if any(not (one.managed or one.blocked) for one in self._found):
             named = {cause.suspect for one in findings for cause in one.causes}
             suspects = self._inquiry.suspects
             for one in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
                 if one.code in HELD and one not in named and (not one.nodes or one.nodes[0] in self._now):
-                    yield Line(Text("However, {reason}.", reason=one.text), one.argv)
+                    yield AnswerLine(Text("However, {reason}.", reason=one.text), one.argv)
 
-    def _dependents(self) -> Iterator[Line]:
+    def _dependents(self) -> Iterator[AnswerLine]:
         """The stopped resources that cannot run without this one."""
         cluster, links = self._cluster, self._inquiry.suspects.links
         reach = Reach(cluster, map(primitive_of, self._parts))
@@ -228,7 +246,7 @@ class Story:
             )
         )
         if names := list(dict.fromkeys(step.dependent for step in reach.found.values() if step)):
-            yield Line(
+            yield AnswerLine(
                 Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
             )
 

@@ -9,11 +9,11 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.checks.timeline import why_fenced
-from labctl.diagnose.why.answer import Account, Line, reason
+from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, reason
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import Story
 from labctl.diagnose.why.suspects_constraints import listed
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
 
 
@@ -23,7 +23,9 @@ class SavedCluster:
     feature_set: the newest that the runner's Pacemaker supports.
     """
 
-    def __init__(self, cib: ET.Element, path: str, runner: Runner, feature_set: tuple[int, ...]) -> None:
+    def __init__(
+        self, cib: ET.Element, path: str, runner: CommandRunner, feature_set: tuple[int, ...]
+    ) -> None:
         self.notes: list[str] = []
         if assume_online(cib):
             self.notes.append(
@@ -51,10 +53,10 @@ class SavedCluster:
         resources = (name for one in cluster.parents for name in reversed(cluster.names(one)))
         return list(dict.fromkeys([*resources, *cluster.nodes]))
 
-    def of_resource(self, name: str) -> Account | None:
+    def of_resource(self, name: str) -> ResourceAccount | None:
         return Story(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
 
-    def of_node(self, name: str) -> Account | None:
+    def of_node(self, name: str) -> ResourceAccount | None:
         """The account's `runs` and `will_run` are resources."""
         cluster = self.inquiry.cluster
         same = (one for one in cluster.nodes if name.lower() in (one.lower(), cluster.short(one).lower()))
@@ -63,10 +65,12 @@ class SavedCluster:
         state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)
         values = {"node": name, "state": state}
         lines = [
-            Line(Text("{node} is {state}.", **values) if state else Text("{node} is online.", node=name))
+            AnswerLine(
+                Text("{node} is {state}.", **values) if state else Text("{node} is online.", node=name)
+            )
         ]
         lines += [
-            Line(
+            AnswerLine(
                 Text(
                     "The scheduler decides to fence {node}: {reason}.",
                     node=name,
@@ -79,13 +83,17 @@ class SavedCluster:
         obstacles = (one for one in self.inquiry.suspects.general if one.bars and node in one.nodes)
         lines += [reason(one.text, one.argv) for one in obstacles if one.code != "offline"]
         if now:
-            lines.append(Line(Text("It runs {names}.", names=listed(now, 20))))
+            lines.append(AnswerLine(Text("It runs {names}.", names=listed(now, 20))))
         if leaving := [one for one in now if one not in after]:
             lines.append(
-                Line(Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20)))
+                AnswerLine(
+                    Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20))
+                )
             )
         if coming := [one for one in after if one not in now]:
             lines.append(
-                Line(Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20)))
+                AnswerLine(
+                    Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20))
+                )
             )
-        return Account(tuple(lines), now, will_run=after)
+        return ResourceAccount(tuple(lines), now, will_run=after)

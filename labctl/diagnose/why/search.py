@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from labctl.diagnose.why.links import Reach, Step
+from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.diagnose.why.suspect import Rank, Suspect
 from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.clones import primitive_of
@@ -38,13 +38,13 @@ class Goal:
 
 
 @dataclass(frozen=True)
-class Cause:
+class ConfirmedCause:
     """A confirmed suspect. path: from the goal's resource to `resource`, to which it applies."""
 
     suspect: Suspect
     remedy: Trial
     resource: str = ""
-    path: tuple[Step, ...] = ()
+    path: tuple[DependencyStep, ...] = ()
 
 
 class Search:
@@ -64,7 +64,7 @@ class Search:
         self.is_complete = True
         self.has_failed = False  # the scheduler gave no answer for a trial
 
-    def causes(self) -> list[Cause]:
+    def causes(self) -> list[ConfirmedCause]:
         """The causes, nearest first; empty if no remedy was found."""
         for candidates in self._circles():
             if found := self._among(candidates):
@@ -89,11 +89,11 @@ class Search:
         if self._goal.promoted:
             reach.promoted.update(reach.found)
 
-        def needs(name: str) -> Iterator[Step]:
+        def needs(name: str) -> Iterator[DependencyStep]:
             steps = (one for one in links.primaries(name) if one.link.is_needed)
             return (one for one in steps if name in reach.promoted or not one.link.to_promote)
 
-        def unmet(steps: Iterable[Step]) -> Iterator[Step]:
+        def unmet(steps: Iterable[DependencyStep]) -> Iterator[DependencyStep]:
             return (one for one in steps if not cluster.runs(one.primary, promoted=one.link.promoted))
 
         def candidates(rank: Rank) -> list[Suspect]:
@@ -185,13 +185,13 @@ class Search:
             self._runs += len(new)
             self._placements.update(zip(new, self._scheduler(list(new.values())), strict=True))
 
-    def _cause(self, suspect: Suspect, remedy: Trial) -> Cause:
+    def _cause(self, suspect: Suspect, remedy: Trial) -> ConfirmedCause:
         cluster = self._suspects.cluster
         reached = (
             name for one in self._reach.found for name in cluster.names(one) if name in suspect.resources
         )
         resource = next(chain(reached, suspect.resources), "")
-        return Cause(suspect, remedy, resource, self._reach.path(resource))
+        return ConfirmedCause(suspect, remedy, resource, self._reach.path(resource))
 
 
 def _less(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from labctl.diagnose.why import suspects_constraints
-from labctl.diagnose.why.cluster import Cluster
-from labctl.diagnose.why.links import Links
+from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.diagnose.why.links import DependencyGraph
 from labctl.diagnose.why.suspect import Suspect
 from labctl.diagnose.why.suspects_cluster import of_cluster, of_node
 from labctl.diagnose.why.suspects_history import of_history
@@ -14,9 +14,9 @@ from labctl.diagnose.why.suspects_resources import of_resources
 
 
 class Suspects:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ExplainedCluster) -> None:
         self.cluster = cluster
-        self.links = Links(cluster)
+        self.links = DependencyGraph(cluster)
         self.locations = list(cluster.locations())
         self.all = [
             *of_cluster(cluster),

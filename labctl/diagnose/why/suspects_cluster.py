@@ -7,7 +7,7 @@ from functools import partial
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Edit, Suspect, option
 from labctl.pacemaker.cib.constraints import constrained
 from labctl.pacemaker.cib.elements import ONLINE, is_true, score
@@ -16,7 +16,7 @@ from labctl.pacemaker.cib.status import ticket_states
 from labctl.pacemaker.status import ClusterNode
 
 
-def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
+def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
     properties = cluster.properties
 
     def by_property(code: str, text: str, name: str, value: str, *, advise: bool = True) -> Suspect:
@@ -48,7 +48,7 @@ def of_cluster(cluster: Cluster) -> Iterator[Suspect]:
     yield from _tickets(cluster)
 
 
-def _tickets(cluster: Cluster) -> Iterator[Suspect]:
+def _tickets(cluster: ExplainedCluster) -> Iterator[Suspect]:
     states = ticket_states(cluster.cib)
     needed: dict[str, list[str]] = {}
     for item in cluster.configuration.constraints("rsc_ticket"):
@@ -70,7 +70,7 @@ def _tickets(cluster: Cluster) -> Iterator[Suspect]:
         yield Suspect("ticket", text, (edit,), tuple(resources), id=ticket)
 
 
-def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
+def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
     name, pairs = cluster.short(node.name), cluster.attribute_pairs(node.name)
     suspect = partial(Suspect, nodes=(node.name,), bars=True)
 
@@ -117,7 +117,7 @@ def of_node(cluster: Cluster, node: ClusterNode) -> Iterator[Suspect]:
             yield suspect("health", text, removal(attribute), id=attribute, bars=bars)
 
 
-def _online(cluster: Cluster, node: ClusterNode) -> Edit:
+def _online(cluster: ExplainedCluster, node: ClusterNode) -> Edit:
     if record := cluster.node_record(node.name):
         return Edit(record.element, {**ONLINE, "node_fenced": "0"})
     return Edit(cluster.status, child=ET.Element("node_state", {"id": node.id, "uname": node.name, **ONLINE}))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import describe_link
 from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
 from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
@@ -26,7 +26,7 @@ def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
     return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
 
 
-def of_location(cluster: Cluster, location: LocationScores) -> Iterator[Suspect]:
+def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
     if not location.resources:
         return
     by_command = location.id.startswith(BY_COMMAND)
@@ -72,7 +72,7 @@ def of_location(cluster: Cluster, location: LocationScores) -> Iterator[Suspect]
         )
 
 
-def describe(cluster: Cluster, location: LocationScores, nodes: list[str]) -> Text:
+def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> Text:
     """What a location constraint says about these nodes, whose scores have the same sign."""
     scores = [location.scores[node] for node in nodes]
     values = {
@@ -97,7 +97,7 @@ def describe(cluster: Cluster, location: LocationScores, nodes: list[str]) -> Te
     return Text("location constraint {id} bans {name} from {where}{rule}", **values)
 
 
-def condition(cluster: Cluster, location: LocationScores, nodes: list[str]) -> str:
+def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> str:
     """The rule and the values that it sees on these nodes, to be appended to a clause."""
     if not location.rule:
         return ""
@@ -112,7 +112,7 @@ def condition(cluster: Cluster, location: LocationScores, nodes: list[str]) -> s
     return Joined("", [" (", Joined("; ", parts), ")"])
 
 
-def of_opt_in(cluster: Cluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
+def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
     """With symmetric-cluster=false, one suspect per resource for the nodes that no constraint selects."""
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return
@@ -136,7 +136,7 @@ def of_opt_in(cluster: Cluster, locations: Sequence[LocationScores]) -> Iterator
             yield Suspect("opt-in", text, (edit,), (top,), (node,), "symmetric-cluster", argv, bars=True)
 
 
-def of_link(cluster: Cluster, link: ResourceLink) -> Iterator[Suspect]:
+def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.element is None or not (link.score and link.dependents and link.primaries):
         return
     text = describe_link(link, listed(link.dependents), listed(link.primaries))

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Edit, Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CibPair
@@ -28,7 +28,7 @@ HARD = ("invalid parameter", "insufficient privileges", "not installed", "not su
 FATAL = "not configured"
 
 
-def of_history(cluster: Cluster, node: str) -> Iterator[Suspect]:
+def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
     record = cluster.node_record(node)
     if record is None:
         return
@@ -72,7 +72,7 @@ def _result(operation: OperationRecord) -> str:
 
 
 def _failure(
-    cluster: Cluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
+    cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
 ) -> tuple[str, bool]:
     """What failed and how Pacemaker responds; and whether that keeps the resource off the node."""
     values = {"name": name, "nodes": cluster.short(node)}
@@ -97,7 +97,7 @@ def _failure(
     return Joined("; ", filter(None, (what, response))), bool(response)
 
 
-def _response(cluster: Cluster, name: str, operation: OperationRecord, count: int) -> str:
+def _response(cluster: ExplainedCluster, name: str, operation: OperationRecord, count: int) -> str:
     task, result, element = operation.task, _result(operation), cluster.element_of(name)
     policy = cluster.configuration.operation(element, operation.name, operation.interval).get("on-fail")
     if policy == "ignore":

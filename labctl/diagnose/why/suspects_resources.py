@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.clones import primitive_of
@@ -15,7 +15,7 @@ from labctl.pacemaker.cib.elements import INFINITY, is_true, score
 from labctl.pacemaker.cib.parsing import UNPROMOTED
 
 
-def of_resources(cluster: Cluster) -> Iterator[Suspect]:
+def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
     devices = {primitive_of(one.id) for one in cluster.view.resources if one.fences}
     for pair in cluster.configuration.defaults():
         yield from _by_option(pair, "", "resource")
@@ -63,7 +63,7 @@ def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) 
     yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
 
 
-def _utilization(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _utilization(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     values = cluster.configuration.values(element, "utilization")
     used = [key for key, value in values.items() if score(value) > 0]
     if used and cluster.properties.get("placement-strategy", "default") != "default":
@@ -82,7 +82,7 @@ def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTAC
     return Suspect("limit", text, (edit,), (name,), id=key, rank=rank, promotion=key.startswith("promoted"))
 
 
-def _clone_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     nodes = len(cluster.nodes)
     most, per_node = (
         cluster.number(name, "clone-max", default=nodes),
@@ -106,7 +106,7 @@ def _clone_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[
         yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
 
 
-def _bundle_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     for container in element:
         replicas, per_host = (
             score(container.get("replicas", "1")),
@@ -117,7 +117,7 @@ def _bundle_limits(cluster: Cluster, name: str, element: ET.Element) -> Iterator
             yield _limit(name, "replicas-per-host", per_host, edit, Rank.LINK)
 
 
-def _stickiness(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _stickiness(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Only for a resource that the transition moves."""
     members = cluster.members(name)
     if cluster.runs(name) and not set(cluster.now.any_nodes(members)) <= set(cluster.where(name)):
@@ -137,7 +137,7 @@ def _stickiness(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Su
         )
 
 
-def promotion_score(cluster: Cluster, name: str, node: str) -> int | None:
+def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | None:
     """The sum of the scores that the agents in a clone have set on a node (crm_attribute --promotion)."""
     attributes = {f"master-{member}" for member in cluster.members(cluster.top(name))}
     if node in cluster.guests and _uses_host(cluster, name):
@@ -147,20 +147,20 @@ def promotion_score(cluster: Cluster, name: str, node: str) -> int | None:
     return max(-INFINITY, min(INFINITY, sum(map(score, values)))) if values else None
 
 
-def _uses_host(cluster: Cluster, name: str) -> bool:
+def _uses_host(cluster: ExplainedCluster, name: str) -> bool:
     """Whether an instance on a guest node keeps its attributes on the node that runs the guest."""
     members = cluster.members(cluster.top(name))
     return any(cluster.meta(one, "container-attribute-target") == "host" for one in members)
 
 
-def _host(cluster: Cluster, guest: str) -> str:
+def _host(cluster: ExplainedCluster, guest: str) -> str:
     """The node that runs a guest node; the containers of a bundle are called BUNDLE-RUNTIME-NUMBER."""
     provider, number = cluster.guests[guest], guest.rpartition("-")[2]
     containers = [provider, *(f"{provider}-{runtime}-{number}" for runtime in ("podman", "docker", "rkt"))]
     return next(iter(cluster.now.any_nodes(containers)), "")
 
 
-def _promotion_scores(cluster: Cluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _promotion_scores(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     primitives = cluster.configuration.members(element)
     instances = {one.id for one in cluster.view.resources if primitive_of(one.id) in primitives}
     keys = [f"master-{each}" for each in dict.fromkeys([*primitives, *sorted(instances)])]
@@ -191,7 +191,7 @@ def _promotion_scores(cluster: Cluster, name: str, element: ET.Element) -> Itera
         )  # fmt: skip
 
 
-def _attributes(cluster: Cluster, node: str, values: dict[str, str]) -> Edit:
+def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) -> Edit:
     """Set permanent attributes: Pacemaker ignores the transient ones of a guest node that is not running."""
     if (element := cluster.node_element(node)) is not None:
         return option(element, "instance_attributes", values)
@@ -200,7 +200,7 @@ def _attributes(cluster: Cluster, node: str, values: dict[str, str]) -> Edit:
     return Edit(cluster.configuration.section("nodes"), child=element)
 
 
-def _multiple_active(cluster: Cluster) -> Iterator[Suspect]:
+def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
     several = dict.fromkeys(primitive_of(one.id) for one in cluster.view.resources if one.nodes[1:])
     for name in filter(cluster.elements.__contains__, several):
         if (policy := cluster.meta(name, "multiple-active")) in ("block", "stop_only"):

@@ -11,7 +11,7 @@ import stat
 from pathlib import Path
 from typing import Any
 
-from labctl.guest.initiator.inventory import Lun, wwid
+from labctl.guest.initiator.inventory import DiscoveredLun, wwid
 from labctl.guest.initiator.loop_devices import LOOP_MAJOR, Loop
 
 DEV = Path("/dev")
@@ -19,10 +19,10 @@ DISK_GROUP = 6  # "disk" of Debian and of CentOS
 NOWHERE = os.makedev(LOOP_MAJOR, (1 << 20) - 1)
 
 
-class Disk:
+class NodeDisk:
     """One LUN as the node sees it. name: sdb, sdc, …"""
 
-    def __init__(self, lun: Lun, name: str, target: str, portal: str, loop: Loop) -> None:
+    def __init__(self, lun: DiscoveredLun, name: str, target: str, portal: str, loop: Loop) -> None:
         self.lun, self.name, self.loop = lun, name, loop
         self._links = link_names(lun, target, portal)
         self._made: dict[Path, str] = {}  # links, with where they point
@@ -106,7 +106,7 @@ class Disk:
             self._unlink(path)
 
 
-def link_names(lun: Lun, target: str, portal: str) -> list[str]:
+def link_names(lun: DiscoveredLun, target: str, portal: str) -> list[str]:
     """Names below /dev/disk of a LUN. portal: ADDR:PORT."""
     names = [f"by-path/ip-{portal}-iscsi-{target}-lun-{lun.number}"]
     identity = wwid(lun.identity)

@@ -5,18 +5,18 @@ from __future__ import annotations
 import struct
 from typing import NamedTuple
 
-from labctl.guest.initiator.protocol import LOGIN, Connection, IscsiError, pairs, texts, unreachable
+from labctl.guest.initiator.protocol import LOGIN, IscsiConnection, IscsiError, pairs, texts, unreachable
 
 _TEXT_REQUEST, _TEXT_ANSWER, _SCSI_COMMAND, _SCSI_ANSWER, _DATA_IN = 0x04, 0x24, 0x01, 0x21, 0x25
 
 
-class Portal(NamedTuple):
+class DiscoveredPortal(NamedTuple):
     address: str
     port: int
     tpgt: int
 
 
-class Lun(NamedTuple):
+class DiscoveredLun(NamedTuple):
     """A disk of a target. size in bytes; serial: the text of VPD page 0x80; identity: page 0x83 unchanged."""
 
     number: int
@@ -25,7 +25,7 @@ class Lun(NamedTuple):
     identity: bytes
 
 
-def targets(connection: Connection) -> list[tuple[str, list[Portal]]]:
+def targets(connection: IscsiConnection) -> list[tuple[str, list[DiscoveredPortal]]]:
     """Every target of the portal with its portals, in the target's order. Raises IscsiError."""
     try:
         return _targets(connection)
@@ -33,7 +33,7 @@ def targets(connection: Connection) -> list[tuple[str, list[Portal]]]:
         raise unreachable(error, "the target") from None
 
 
-def disks(connection: Connection) -> list[Lun]:
+def disks(connection: IscsiConnection) -> list[DiscoveredLun]:
     """Every disk of the target, by LUN, without controllers such as tgtd's LUN 0. Raises IscsiError."""
     try:
         return _disks(connection)
@@ -41,7 +41,7 @@ def disks(connection: Connection) -> list[Lun]:
         raise unreachable(error, "the target") from None
 
 
-def _targets(connection: Connection) -> list[tuple[str, list[Portal]]]:
+def _targets(connection: IscsiConnection) -> list[tuple[str, list[DiscoveredPortal]]]:
     connection.send(_TEXT_REQUEST, 0x80, texts({"SendTargets": "All"}), tag=b"\xff" * 4)
     text = b""
     while True:
@@ -52,18 +52,18 @@ def _targets(connection: Connection) -> list[tuple[str, list[Portal]]]:
         if answer[1] & 0x80:
             break
         connection.send(_TEXT_REQUEST, 0x80, tag=answer[20:24])
-    found: list[tuple[str, list[Portal]]] = []
+    found: list[tuple[str, list[DiscoveredPortal]]] = []
     for key, value in pairs(text):
         if key == "TargetName":
             found.append((value, []))
         elif key == "TargetAddress" and found:
             where, _, tag = value.rpartition(",")
             address, _, port = where.rpartition(":")
-            found[-1][1].append(Portal(address.strip("[]"), int(port), int(tag)))
+            found[-1][1].append(DiscoveredPortal(address.strip("[]"), int(port), int(tag)))
     return found
 
 
-def _disks(connection: Connection) -> list[Lun]:
+def _disks(connection: IscsiConnection) -> list[DiscoveredLun]:
     listing = _read(connection, 0, struct.pack(">B5xI6x", 0xA0, 4096), 4096)
     count = struct.unpack_from(">I", listing)[0] // 8
     numbers = [struct.unpack_from(">H", listing, 8 + 8 * at)[0] & 0x3FFF for at in range(count)]
@@ -75,11 +75,11 @@ def _disks(connection: Connection) -> list[Lun]:
         last, block = struct.unpack_from(">QI", capacity)
         page = _inquiry(connection, number, 0x80)
         serial = page[4 : 4 + page[3]].decode(errors="replace").strip("\0 ") if page else ""
-        found.append(Lun(number, (last + 1) * block, serial, _inquiry(connection, number, 0x83)))
+        found.append(DiscoveredLun(number, (last + 1) * block, serial, _inquiry(connection, number, 0x83)))
     return found
 
 
-def _inquiry(connection: Connection, number: int, page: int | None) -> bytes:
+def _inquiry(connection: IscsiConnection, number: int, page: int | None) -> bytes:
     """Standard inquiry data, or a page of vital product data; empty if the target lacks the page."""
     command = struct.pack(">BBBH11x", 0x12, page is not None, page or 0, 252)
     try:
@@ -90,7 +90,7 @@ def _inquiry(connection: Connection, number: int, page: int | None) -> bytes:
         return b""
 
 
-def _read(connection: Connection, number: int, command: bytes, size: int) -> bytes:
+def _read(connection: IscsiConnection, number: int, command: bytes, size: int) -> bytes:
     """The data that a SCSI command returns; repeats it after a unit attention (the target was restarted)."""
     for _ in range(4):
         connection.send(_SCSI_COMMAND, 0xC1, lun=number, tag=struct.pack(">I", size), cdb=command)

@@ -107,8 +107,8 @@ class Keeper:
         self._say(f"logged in to {self._target}: {self._disks.names()}")
         notify(f"STATUS=Logged in to {self._target}: {self._disks.names()}")
 
-    def _look(self) -> list[inventory.Lun]:
-        with protocol.Connection(
+    def _look(self) -> list[inventory.DiscoveredLun]:
+        with protocol.IscsiConnection(
             self._address,
             self._port,
             initiator=self._initiator,

@@ -17,7 +17,7 @@ _START_WITHIN = 60.0  # s; systemd on a busy machine
 _END_WITHIN = 60.0  # s; longer than a keeper waits for an unreachable target
 
 
-class Outcome(NamedTuple):
+class LoginOutcome(NamedTuple):
     """The result of a login: iscsiadm's exit code and the reason. trying: it has not finished."""
 
     code: int
@@ -46,7 +46,7 @@ def _same(one: Record, other: Record) -> bool:
     return all(one[key] == other[key] for key in keys)
 
 
-def ask_for(record: Record, *, more: bool = False) -> tuple[list[int], Outcome | None]:
+def ask_for(record: Record, *, more: bool = False) -> tuple[list[int], LoginOutcome | None]:
     """Reserve the missing sessions of a node record, for start() and await_outcome().
 
     more: one session in addition to the existing ones. Sessions that are still logging in are returned as
@@ -54,9 +54,9 @@ def ask_for(record: Record, *, more: bool = False) -> tuple[list[int], Outcome |
     """
     initiator = initiator_name(record)
     if not initiator:
-        return [], Outcome(INVALID, "no InitiatorName in /etc/iscsi/initiatorname.iscsi")
+        return [], LoginOutcome(INVALID, "no InitiatorName in /etc/iscsi/initiatorname.iscsi")
     if record["node.session.auth.username_in"] or record["node.session.auth.password_in"]:
-        return [], Outcome(
+        return [], LoginOutcome(
             INVALID, "mutual CHAP (username_in, password_in) is not supported by QEMU's initiator"
         )
     with locked(state.RUN / "login.lock"):
@@ -64,7 +64,7 @@ def ask_for(record: Record, *, more: bool = False) -> tuple[list[int], Outcome |
         trying = [int(one["sid"]) for one in there if not one["logged_in"]]
         missing = 1 if more else int(record["node.session.nr_sessions"]) - len(there)
         if missing <= 0 and not trying:
-            return [], Outcome(SESSION_EXISTS, "session exists")
+            return [], LoginOutcome(SESSION_EXISTS, "session exists")
         new = []
         for _ in range(max(0, missing)):
             sid = state.reserve({"record": record, "initiator": initiator})
@@ -83,26 +83,26 @@ def start(sids: list[int]) -> None:
                 state.save("outcome", sid, {"state": "FAILED", "code": INTERNAL, "words": words})
 
 
-def await_outcome(sid: int, deadline: float) -> Outcome:
+def await_outcome(sid: int, deadline: float) -> LoginOutcome:
     """Wait for the result of a login, at most until deadline (time.monotonic()). Forgets a failed one."""
     looked = time.monotonic()
     while True:
         found = state.load("outcome", sid)
         now = time.monotonic()
         if found is None:
-            return Outcome(INTERNAL, "logged out before the login was over")
+            return LoginOutcome(INTERNAL, "logged out before the login was over")
         if found["state"] == "FAILED":
             state.forget(sid, "request", "outcome")
-            return Outcome(int(found["code"]), str(found["words"]))
+            return LoginOutcome(int(found["code"]), str(found["words"]))
         if found["state"] == "DONE":
-            return Outcome(0, "")
+            return LoginOutcome(0, "")
         if now - looked > 2:
             looked = now
             if not _alive(sid):
                 state.forget(sid, "request", "outcome")
-                return Outcome(INTERNAL, f"its keeper ended; see: journalctl -u {unit(sid)}")
+                return LoginOutcome(INTERNAL, f"its keeper ended; see: journalctl -u {unit(sid)}")
         if now > deadline:
-            return Outcome(int(found["code"]), str(found["words"]), trying=True)
+            return LoginOutcome(int(found["code"]), str(found["words"]), trying=True)
         time.sleep(0.01)
 
 

@@ -65,7 +65,7 @@ def _base64(text: str) -> bytes:
     return base64.b64decode(text[2:])
 
 
-class Connection:
+class IscsiConnection:
     """A connection that is logged in to a target, or to discovery without one. A context manager.
 
     timeout: seconds for each step. Raises IscsiError in all methods.
@@ -99,7 +99,7 @@ class Connection:
             self._socket.close()
             raise
 
-    def __enter__(self) -> Connection:
+    def __enter__(self) -> IscsiConnection:
         return self
 
     def __exit__(self, *_: object) -> None:

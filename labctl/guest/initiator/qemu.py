@@ -26,7 +26,7 @@ class QemuError(Exception):
     """qemu-storage-daemon has refused a command, does not answer, or has ended; str() is its message."""
 
 
-class Daemon:
+class StorageDaemon:
     """A running qemu-storage-daemon. folder: where its exports are mounted."""
 
     def __init__(self, folder: Path) -> None:

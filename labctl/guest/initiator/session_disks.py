@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 from labctl.guest.initiator import inventory, state
-from labctl.guest.initiator.device_nodes import Disk
+from labctl.guest.initiator.device_nodes import NodeDisk
 from labctl.guest.initiator.events import Closings, Flusher
 from labctl.guest.initiator.loop_devices import Loop
-from labctl.guest.initiator.qemu import Daemon, QemuError
+from labctl.guest.initiator.qemu import QemuError, StorageDaemon
 from labctl.guest.initiator.records import Record, portal_text
 
 FLUSH_WITHIN = 10.0  # s that a logout waits for dirty data to be written
@@ -26,8 +26,8 @@ class SessionDisks:
         if record["node.session.auth.authmethod"] == "CHAP":
             self._chap = (record["node.session.auth.username"], record["node.session.auth.password"])
         self._flusher = Flusher()
-        self._daemon: Daemon | None = None
-        self._disks: dict[int, Disk] = {}
+        self._daemon: StorageDaemon | None = None
+        self._disks: dict[int, NodeDisk] = {}
         self.closings = Closings()
 
     @property
@@ -58,15 +58,15 @@ class SessionDisks:
 
     # -- attaching ----------------------------------------------------------------------------
 
-    def attach(self, luns: list[inventory.Lun]) -> None:
+    def attach(self, luns: list[inventory.DiscoveredLun]) -> None:
         """Start a daemon with these disks. Known disks keep their names."""
-        self._daemon = Daemon(self._folder)
+        self._daemon = StorageDaemon(self._folder)
         if self._chap:
             self._daemon.secret(self._chap[1])
         for lun in luns:
             self._add(self._daemon, lun)
 
-    def _add(self, daemon: Daemon, lun: inventory.Lun) -> None:
+    def _add(self, daemon: StorageDaemon, lun: inventory.DiscoveredLun) -> None:
         user = self._chap[0] if self._chap else ""
         file = daemon.add(
             lun.number, portal=self._portal, target=self._target, initiator=self._initiator, user=user
@@ -75,12 +75,12 @@ class SessionDisks:
         disk = self._disks.get(lun.number)
         if disk is None:
             name = state.name_for(f"{self._target} {inventory.wwid(lun.identity) or f'lun {lun.number}'}")
-            disk = self._disks[lun.number] = Disk(lun, name, self._target, self._portal, loop)
+            disk = self._disks[lun.number] = NodeDisk(lun, name, self._target, self._portal, loop)
         disk.loop = loop
         disk.make()
         self.closings.watch(disk.path)
 
-    def rescan(self, luns: list[inventory.Lun]) -> list[str]:
+    def rescan(self, luns: list[inventory.DiscoveredLun]) -> list[str]:
         """Add new LUNs, remove missing and changed ones; a sentence for each that is in use and stays."""
         if self._daemon is None:
             raise QemuError("the session is being re-established")
@@ -138,7 +138,7 @@ class SessionDisks:
             self._daemon.end()
         self._daemon = None
 
-    def _drop(self, daemon: Daemon, number: int) -> None:
+    def _drop(self, daemon: StorageDaemon, number: int) -> None:
         disk = self._disks.pop(number)
         disk.unmake()
         disk.loop.flush()

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from labctl.guest.initiator import database, inventory, protocol, records
 from labctl.guest.initiator.records import Record
 from labctl.guest.iscsiadm import node_mode, printing, session_mode
-from labctl.guest.iscsiadm.options import Options, Wrong
+from labctl.guest.iscsiadm.options import IscsiadmOptions, Wrong
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.output import say
 
@@ -16,7 +16,7 @@ DATABASE, NO_OBJECTS, PDU_TIMEOUT = 6, 21, 11
 RETRY = 1.0  # s between attempts; reopen_max of the portal's record limits them
 
 
-def run(options: Options) -> int:
+def run(options: IscsiadmOptions) -> int:
     """Discovery mode. The exit code; raises Wrong."""
     if options.type not in ("", "sendtargets"):
         if options.type in ("isns", "fw"):
@@ -29,7 +29,7 @@ def run(options: Options) -> int:
     return _database(options)
 
 
-def _discovery(options: Options) -> int:
+def _discovery(options: IscsiadmOptions) -> int:
     operation = options.operations[-1] if options.operations else ""
     if options.type:
         if not options.address:
@@ -50,7 +50,7 @@ def _discovery(options: Options) -> int:
     return _with_record(options, known, operation)
 
 
-def _database(options: Options) -> int:
+def _database(options: IscsiadmOptions) -> int:
     operation = options.operations[-1] if options.operations else ""
     if not options.type:
         if not options.address and operation in ("", "show"):
@@ -77,7 +77,7 @@ def _database(options: Options) -> int:
     return _with_record(options, known, operation)
 
 
-def _with_record(options: Options, portal: Record, operation: str) -> int:
+def _with_record(options: IscsiadmOptions, portal: Record, operation: str) -> int:
     if operation in ("", "show"):
         say(records.show(portal, secrets="S" in options.flags).rstrip("\n"))
         return 0
@@ -127,7 +127,7 @@ def _list(level: int) -> int:
 # -- asking the portal ------------------------------------------------------------------------------
 
 
-def _discover(options: Options, portal: Record, *, remember: bool) -> int:
+def _discover(options: IscsiadmOptions, portal: Record, *, remember: bool) -> int:
     """Query the portal, write records (by options.operations, default: all), print them, log in."""
     ifaces = _ifaces(options.ifaces)
     if remember:
@@ -175,7 +175,7 @@ def _ifaces(names: Sequence[str]) -> list[Record]:
     return found
 
 
-def _ask(portal: Record, initiator: str) -> list[tuple[str, list[inventory.Portal]]]:
+def _ask(portal: Record, initiator: str) -> list[tuple[str, list[inventory.DiscoveredPortal]]]:
     address, port = portal["discovery.sendtargets.address"], int(portal["discovery.sendtargets.port"])
     chap = None
     if portal["discovery.sendtargets.auth.authmethod"] == "CHAP":
@@ -184,7 +184,7 @@ def _ask(portal: Record, initiator: str) -> list[tuple[str, list[inventory.Porta
     timeout = float(portal["discovery.sendtargets.timeo.login_timeout"]) or 15
     for left in range(retries, -1, -1):
         try:
-            with protocol.Connection(
+            with protocol.IscsiConnection(
                 address, port, initiator=initiator, chap=chap, timeout=timeout
             ) as connection:
                 return inventory.targets(connection)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from labctl.guest.initiator import database, login, records
 from labctl.guest.iscsiadm import node_mode, printing
-from labctl.guest.iscsiadm.options import INVALID, Options, Wrong
+from labctl.guest.iscsiadm.options import INVALID, IscsiadmOptions, Wrong
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.output import say
 
@@ -15,7 +15,7 @@ SESSION_EXISTS, NO_OBJECTS = 15, 21
 _BINDING = ("iface.net_ifacename", "iface.ipaddress", "iface.hwaddress")
 
 
-def run(options: Options) -> int:
+def run(options: IscsiadmOptions) -> int:
     """Interface mode. The exit code; raises Wrong."""
     operation = options.operations[-1] if options.operations else ""
     name = options.ifaces[0] if options.ifaces else ""

@@ -10,7 +10,7 @@ import sys
 from labctl.guest.initiator import records, state
 from labctl.guest.iscsiadm import options as command_line
 from labctl.guest.iscsiadm import printing
-from labctl.guest.iscsiadm.options import INVALID, USAGE, Options, Wrong
+from labctl.guest.iscsiadm.options import INVALID, USAGE, IscsiadmOptions, Wrong
 from labctl.guest.output import complain, complain_once, say
 
 NO_OBJECTS, SYSFS, INTERRUPTED = 21, 22, 1
@@ -37,7 +37,7 @@ def main(argv: list[str] | None = None) -> int:
         return INTERRUPTED
 
 
-def run(options: Options) -> int:
+def run(options: IscsiadmOptions) -> int:
     """Run the command. Raises Wrong."""
     if "h" in options.flags:
         sys.stdout.write(USAGE)
@@ -68,7 +68,7 @@ def run(options: Options) -> int:
     raise Wrong("No iSCSI hosts.", code=NO_OBJECTS)
 
 
-def _session(options: Options) -> int:
+def _session(options: IscsiadmOptions) -> int:
     from labctl.guest.iscsiadm import node_mode, session_mode
 
     sessions = state.listed("sessions")
@@ -97,7 +97,7 @@ def _session(options: Options) -> int:
     return node_mode.act(options, which)
 
 
-def _print(sessions: list[state.Document], options: Options) -> int:
+def _print(sessions: list[state.Document], options: IscsiadmOptions) -> int:
     if options.level > 3:
         raise Wrong(f"Invalid info level {options.level}. Try 0 - 3.", code=INVALID)
     if options.level < 1:

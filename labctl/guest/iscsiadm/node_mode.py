@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from labctl.guest.initiator import database, login, records, state
 from labctl.guest.initiator.records import Record
 from labctl.guest.iscsiadm import printing
-from labctl.guest.iscsiadm.options import INVALID, Options, Wrong
+from labctl.guest.iscsiadm.options import INVALID, IscsiadmOptions, Wrong
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.iscsiadm.session_mode import (
     Pattern,
@@ -24,12 +24,12 @@ from labctl.guest.output import say
 SESSION_EXISTS, NO_OBJECTS = 15, 21
 
 
-def pattern(options: Options) -> Pattern:
+def pattern(options: IscsiadmOptions) -> Pattern:
     iface = options.ifaces[0] if options.ifaces else ""
     return Pattern(options.target, options.address, options.port, options.tpgt, iface)
 
 
-def run(options: Options) -> int:
+def run(options: IscsiadmOptions) -> int:
     """Node mode. The exit code; raises Wrong."""
     if options.login_all is not None:
         return login_all(options)
@@ -38,7 +38,7 @@ def run(options: Options) -> int:
     return act(options, pattern(options))
 
 
-def act(options: Options, which: Pattern) -> int:
+def act(options: IscsiadmOptions, which: Pattern) -> int:
     """The common part of node and session mode: act on matching records and sessions."""
     flags, operation = options.flags, options.operations[-1] if options.operations else ""
     if operation == "new":
@@ -62,7 +62,7 @@ def act(options: Options, which: Pattern) -> int:
     raise Wrong("operation is not supported.")
 
 
-def _in_or_out(options: Options, which: Pattern) -> int:
+def _in_or_out(options: IscsiadmOptions, which: Pattern) -> int:
     if {"l", "u"} <= options.flags:
         raise Wrong("Invalid parameters. Both login and logout passed in")
     if options.operations:

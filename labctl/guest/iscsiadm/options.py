@@ -50,7 +50,7 @@ class Wrong(Exception):
         self.lines, self.code, self.hint = lines, code, hint
 
 
-class Options(NamedTuple):
+class IscsiadmOptions(NamedTuple):
     """The command line. port, tpgt, level and sid are -1 if not given."""
 
     mode: str
@@ -71,7 +71,7 @@ class Options(NamedTuple):
     kill: str | None = None
 
 
-def parse(words: list[str]) -> Options:
+def parse(words: list[str]) -> IscsiadmOptions:
     """Raises Wrong with open-iscsi's messages."""
     try:
         given, _ = getopt.gnu_getopt(words, _SHORT, list(_LONG))
@@ -81,7 +81,7 @@ def parse(words: list[str]) -> Options:
     letters = {letter for letter, _ in pairs}
     last = dict(pairs)
     if letters & {"h", "V"}:
-        return Options("", frozenset(letters))
+        return IscsiadmOptions("", frozenset(letters))
     if "m" in last and last["m"] not in _ALLOWED:
         raise Wrong("mode -1 is not yet supported")
     for letter, _ in pairs:
@@ -92,7 +92,7 @@ def parse(words: list[str]) -> Options:
         if operation not in _OPERATIONS:
             raise Wrong(f"can not recognize operation: '{operation}'")
     address, port, tpgt = _portal(last["p"]) if "p" in last else ("", -1, -1)
-    return Options(
+    return IscsiadmOptions(
         mode=last.get("m", ""),
         flags=frozenset(letters & set("luRsSDW")),
         operations=operations,

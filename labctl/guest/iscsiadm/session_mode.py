@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from labctl.guest.initiator import database, login, records, state
 from labctl.guest.initiator.records import Record
 from labctl.guest.iscsiadm import printing
-from labctl.guest.iscsiadm.options import INVALID, Options, Wrong
+from labctl.guest.iscsiadm.options import INVALID, IscsiadmOptions, Wrong
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.output import say
 
@@ -92,7 +92,7 @@ def log_in(found: Sequence[Record], *, wait: bool = True, more: bool = False, su
     return code
 
 
-def _not_in(record: Record, outcome: login.Outcome) -> None:
+def _not_in(record: Record, outcome: login.LoginOutcome) -> None:
     if outcome.code in (INVALID, INTERNAL):
         error(outcome.words)  # not among open-iscsi's messages
     error(f"Could not login to {_label(record)}.")
@@ -116,7 +116,7 @@ def log_out(found: Sequence[state.Document]) -> int:
     return LOGOUT_FAILED if failed else 0
 
 
-def login_all(options: Options) -> int:
+def login_all(options: IscsiadmOptions) -> int:
     mode = options.login_all
     if mode not in ("all", "manual", "automatic", "onboot"):
         raise Wrong(f"Invalid loginall option {mode}.", hint=True)

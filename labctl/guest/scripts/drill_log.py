@@ -31,7 +31,7 @@ FORM = struct.Struct("<16sQQ16s64s")
 SUM = struct.Struct("<I")
 
 
-class Log:
+class DrillLog:
     """The records of one drill, on a disk that other nodes see, past every cache."""
 
     def __init__(self, disk: str, drill: str) -> None:
@@ -89,7 +89,7 @@ class Log:
 
 def serve(pidfile: str, address: str, port: int, drill: str, disk: str = "") -> None:
     """Answer until killed. The file with our process id appears when we are ready."""
-    log = Log(disk, drill) if disk else None
+    log = DrillLog(disk, drill) if disk else None
     position = log.end() if log else 0
     life, node = secrets.token_hex(4), socket.gethostname()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asked:
@@ -113,7 +113,7 @@ def serve(pidfile: str, address: str, port: int, drill: str, disk: str = "") -> 
 def summary(drill: str, disk: str) -> list[list[Any]]:
     """The records in runs: [life, node, first number, last number] of numbers that follow each other."""
     runs: list[list[Any]] = []
-    for number, life, node in Log(disk, drill).read():
+    for number, life, node in DrillLog(disk, drill).read():
         if runs and runs[-1][0] == life and runs[-1][3] == number - 1:
             runs[-1][3] = number
         else:
@@ -136,7 +136,7 @@ def main(action: str, *words: str) -> int:
     elif action == "read":
         print(json.dumps(summary(*words)))  # noqa: T201
     elif action == "wipe":
-        Log(words[1], words[0]).wipe()
+        DrillLog(words[1], words[0]).wipe()
     elif action == "blank":
         return 0 if is_blank(words[0]) else 1
     return 0

@@ -211,7 +211,7 @@ class StatusPoller:
         return os.pread(self._out, os.fstat(self._out).st_size, 0) if good else b""
 
 
-class Record:
+class TraceFile:
     """The file. What a full disk does not take is written later."""
 
     def __init__(self, path: str) -> None:
@@ -237,7 +237,7 @@ class Record:
 
 def watch(configuration: Mapping[str, Any], path: str) -> None:
     pace = configuration["pace"]
-    record, asked = Record(path), StatusPoller(configuration["crm_mon"], pace)
+    record, asked = TraceFile(path), StatusPoller(configuration["crm_mon"], pace)
     afresh: list[bool] = []
     signal.signal(signal.SIGUSR1, lambda *_: afresh.append(True))
     runs: list[str] | None = None

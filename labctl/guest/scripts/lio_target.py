@@ -40,7 +40,7 @@ CONFIGFS = "/sys/kernel/config"
 SESSIONS = f"{CONFIGFS}/target/iscsi/*/tpgt_*/acls/*/info"
 
 
-class Refused(Exception):
+class TargetRefused(Exception):
     """The kernel's state or answer conflicts with the document."""
 
 
@@ -69,7 +69,7 @@ def main(words: list[str]) -> int:
             )
             sys.stdout.writelines(f"{line}\n" for line in lines)
             return 0
-    except (Refused, OSError, ValueError, KeyError) as error:
+    except (TargetRefused, OSError, ValueError, KeyError) as error:
         sys.stderr.write(f"labctl-target: {error}\n")
         return 1
     sys.stderr.write((__doc__ or "") + "\n")
@@ -84,7 +84,7 @@ def unmask_configfs() -> None:
     if libc.unshare(CLONE_NEWNS) or libc.mount(
         b"configfs", CONFIGFS.encode(), b"configfs", ctypes.c_ulong(0), None
     ):
-        raise Refused(f"cannot mount {CONFIGFS}: {os.strerror(ctypes.get_errno())}")
+        raise TargetRefused(f"cannot mount {CONFIGFS}: {os.strerror(ctypes.get_errno())}")
 
 
 @contextlib.contextmanager
@@ -104,11 +104,11 @@ def load(path: str) -> dict[str, Any]:
 
 
 def rtslib() -> Any:
-    """rtslib-fb under either of its names. Raises Refused."""
+    """rtslib-fb under either of its names. Raises TargetRefused."""
     for name in ("rtslib_fb", "rtslib"):
         with contextlib.suppress(ImportError):
             return importlib.import_module(name)
-    raise Refused("rtslib-fb is not installed in the node image")
+    raise TargetRefused("rtslib-fb is not installed in the node image")
 
 
 def serve(config: str) -> int:
@@ -135,7 +135,7 @@ def serve(config: str) -> int:
 def bring(document: dict[str, Any], *, portals: bool) -> None:
     """Make the kernel serve the document. portals: bind them again, in this network namespace.
 
-    Initiators can only log in once everything is in place. Raises Refused.
+    Initiators can only log in once everything is in place. Raises TargetRefused.
     """
     rts = rtslib()
     with translated(rts):
@@ -158,9 +158,9 @@ def _stores(root: Any, wanted: list[dict[str, Any]]) -> None:
         found = there.get((entry["plugin"], entry["name"]))
         if found is None:
             for problem in root.restore({"storage_objects": [entry]}):
-                raise Refused(str(problem))
+                raise TargetRefused(str(problem))
         elif found.wwn != entry["wwn"]:
-            raise Refused(
+            raise TargetRefused(
                 f"the kernel has a backstore {found.plugin}/{found.name} already, and it is not this lab's"
             )
 
@@ -196,7 +196,7 @@ def _luns(rts: Any, tpg: Any, wanted: list[dict[str, Any]]) -> list[Any]:
     for index, name in names.items():
         if index not in kept:
             if name not in stores:
-                raise Refused(f"LUN {index} names {name}, which is not there")
+                raise TargetRefused(f"LUN {index} names {name}, which is not there")
             rts.LUN(tpg, index, storage_object=stores[name])
     return gone
 
@@ -355,15 +355,15 @@ def _served(rts: Any, document: dict[str, Any]) -> list[tuple[Any, Any, dict[str
 
 @contextlib.contextmanager
 def translated(rts: Any) -> Iterator[None]:
-    """Turn rtslib's errors into Refused."""
+    """Turn rtslib's errors into TargetRefused."""
     try:
         yield
     except rts.RTSLibError as error:
-        raise Refused(str(error)) from error
+        raise TargetRefused(str(error)) from error
 
 
 def _refuse(problem: str) -> None:
-    raise Refused(problem)
+    raise TargetRefused(problem)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs a resource agent's action as Pacemaker's executor does, and exits with its code.  argv: the action.
 
-AGENT_PLAN is JSON (labctl/trials/agents/agent.py): the agent's `file`, its `parameters`, and `actions`, which maps
-an action to its calls. All calls but one are notifications, whose results Pacemaker ignores.
+AGENT_PLAN is JSON (labctl/trials/agents/agent.py): the agent's `file`, its `parameters`, and `actions`, which
+maps an action to its calls. All calls but one are notifications, whose results Pacemaker ignores.
 See action_launch_child() and wait_for_sync_result() in Pacemaker's lib/services/services_linux.c.
 """
 

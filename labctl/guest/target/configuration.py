@@ -37,7 +37,7 @@ class BadDocument(Exception):
     """The document cannot be read or does not have LIO's form; str() names the file and the place."""
 
 
-class Disk(NamedTuple):
+class ServedDisk(NamedTuple):
     """A LUN to serve. size: the minimum size of its file in bytes; 0 for any."""
 
     lun: int
@@ -50,7 +50,7 @@ class Disk(NamedTuple):
     readonly: bool
 
 
-class Account(NamedTuple):
+class ChapAccount(NamedTuple):
     """A CHAP user and its password."""
 
     user: str
@@ -61,16 +61,16 @@ class WantedTarget(NamedTuple):
     """A target to serve. locked: it demands CHAP, but there are no credentials."""
 
     iqn: str
-    disks: tuple[Disk, ...]
+    disks: tuple[ServedDisk, ...]
     initiators: tuple[str, ...]
     open_to_all: bool
-    accounts: tuple[Account, ...]
-    outgoing: Account | None
+    accounts: tuple[ChapAccount, ...]
+    outgoing: ChapAccount | None
     locked: bool
     parameters: Mapping[str, str]
 
 
-class Wanted(NamedTuple):
+class WantedConfiguration(NamedTuple):
     """Everything that tgtd should serve. problems: the parts of the document that it cannot serve."""
 
     targets: tuple[WantedTarget, ...]
@@ -130,7 +130,7 @@ def locked() -> Iterator[None]:
         yield
 
 
-def wanted(document: Mapping[str, Any]) -> Wanted:
+def wanted(document: Mapping[str, Any]) -> WantedConfiguration:
     """What tgtd should serve by this document. Raises BadDocument."""
     problems: list[str] = []
     portals: dict[str, None] = {}
@@ -139,7 +139,7 @@ def wanted(document: Mapping[str, Any]) -> Wanted:
         targets = [_target(target, stores, portals, problems) for target in document["targets"]]
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise BadDocument(f"the configuration is not of LIO's form: {type(error).__name__} {error}") from None
-    return Wanted(tuple(targets), tuple(portals), (*problems, *_clashes(targets)))
+    return WantedConfiguration(tuple(targets), tuple(portals), (*problems, *_clashes(targets)))
 
 
 def _target(
@@ -194,13 +194,13 @@ def sweep(config: Mapping[str, Any]) -> None:
                 path.unlink()
 
 
-def _disk(lun: Mapping[str, Any], stores: Mapping[str, Mapping[str, Any]], protect: bool) -> Disk:
+def _disk(lun: Mapping[str, Any], stores: Mapping[str, Mapping[str, Any]], protect: bool) -> ServedDisk:
     place = str(lun["storage_object"])
     if place not in stores:
         raise ValueError(f"LUN {lun['index']} names {place}, which is not among the storage objects")
     so = stores[place]
     plugin, name = str(so["plugin"]), str(so["name"])
-    return Disk(
+    return ServedDisk(
         lun=int(lun["index"]),
         name=name,
         plugin=plugin,
@@ -212,9 +212,9 @@ def _disk(lun: Mapping[str, Any], stores: Mapping[str, Mapping[str, Any]], prote
     )
 
 
-def _account(holder: Mapping[str, Any], prefix: str) -> Account | None:
+def _account(holder: Mapping[str, Any], prefix: str) -> ChapAccount | None:
     user, password = holder.get(f"{prefix}userid"), holder.get(f"{prefix}password")
-    return Account(str(user), str(password)) if user and password else None
+    return ChapAccount(str(user), str(password)) if user and password else None
 
 
 def _unmappable(iqn: str, luns: set[int], acls: list[Any]) -> Iterator[str]:
@@ -237,7 +237,7 @@ def _clashes(targets: list[WantedTarget]) -> Iterator[str]:
                 yield f"{target.iqn}: CHAP user {account.user} has two passwords; {way}"
 
 
-def fault(disk: Disk) -> str:
+def fault(disk: ServedDisk) -> str:
     """Why the disk's file cannot be served, including its path; "" if it can."""
     path = Path(disk.path)
     try:

@@ -113,7 +113,7 @@ def _cut(words: argparse.Namespace) -> int:
 
 
 def describe(
-    targets: Sequence[tgtadm.Target], portals: Sequence[str], config: Mapping[str, Any]
+    targets: Sequence[tgtadm.TgtdTarget], portals: Sequence[str], config: Mapping[str, Any]
 ) -> dict[str, Any]:
     """The document of `show --json`: names and portals from the configuration, the rest from tgtd."""
     names = {str(so.get("wwn", "")): str(so["name"]) for so in config.get("storage_objects", ())}
@@ -142,7 +142,7 @@ def _portals(target: Mapping[str, Any]) -> list[str]:
     return [f"{at['ip_address']}:{at['port']}" for tpg in target["tpgs"] for at in tpg.get("portals", ())]
 
 
-def _lun(lun: tgtadm.Lun, names: Mapping[str, str]) -> dict[str, Any]:
+def _lun(lun: tgtadm.TgtdLun, names: Mapping[str, str]) -> dict[str, Any]:
     path = Path(lun.path)
     try:
         with path.open("rb") as file:

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.guest.target import configuration, disconnect, tgtadm
-from labctl.guest.target.configuration import Disk, Wanted, WantedTarget
+from labctl.guest.target.configuration import ServedDisk, WantedConfiguration, WantedTarget
 
 FIRST_PORTAL = "127.0.0.2:3261"  # tgtd needs one from its start; only this machine can reach it
 LEFT_OUT = "; the LUN is left out"
@@ -36,7 +36,7 @@ def configure(config: Mapping[str, Any], *, force: bool = False) -> list[str]:
     return problems
 
 
-def apply(wanted: Wanted, before: Wanted, *, force: bool = False) -> list[str]:
+def apply(wanted: WantedConfiguration, before: WantedConfiguration, *, force: bool = False) -> list[str]:
     """Make tgtd serve what is wanted; the problems.
 
     before: what it served until now, for the passwords, which tgtd does not show.
@@ -60,7 +60,7 @@ def apply(wanted: Wanted, before: Wanted, *, force: bool = False) -> list[str]:
             tid = next(number for number in range(1, len(tids) + 2) if number not in tids)
             tids.add(tid)
             tgtadm.new_target(tid, goal.iqn)
-            found = tgtadm.Target(tid, goal.iqn, (), (), (), "", (), ())
+            found = tgtadm.TgtdTarget(tid, goal.iqn, (), (), (), "", (), ())
         problems += _bring_to(found, goal, known, force)
     listening = tgtadm.portals()
     for portal in wanted.portals:
@@ -69,7 +69,7 @@ def apply(wanted: Wanted, before: Wanted, *, force: bool = False) -> list[str]:
     return problems
 
 
-def refusals(wanted: Wanted) -> list[str]:
+def refusals(wanted: WantedConfiguration) -> list[str]:
     """What cannot be removed because an initiator is logged in. Changes nothing."""
     goals = {goal.iqn: goal for goal in wanted.targets}
     found = []
@@ -91,7 +91,7 @@ def identifier(wwn: str) -> str:
     return (ORGANISATION + digits + "0" * 25)[:32]
 
 
-def _remove_target(target: tgtadm.Target, force: bool) -> list[str]:
+def _remove_target(target: tgtadm.TgtdTarget, force: bool) -> list[str]:
     for who in (*target.initiators, *target.addresses):
         tgtadm.disallow(target.tid, who)
     if target.sessions:
@@ -106,12 +106,12 @@ def _remove_target(target: tgtadm.Target, force: bool) -> list[str]:
     return []
 
 
-def _users(target: tgtadm.Target) -> str:
+def _users(target: tgtadm.TgtdTarget) -> str:
     names = ", ".join(sorted({session.initiator for session in target.sessions}))
     return f"{names} logged in to it. Log out there first (iscsiadm -m node -T {target.iqn} --logout)"
 
 
-def _accounts(wanted: Wanted, before: Wanted) -> set[str]:
+def _accounts(wanted: WantedConfiguration, before: WantedConfiguration) -> set[str]:
     """Create the wanted accounts, after deleting unwanted ones and those with an old password; their users.
 
     tgtd 1.0.85 crashes when an account is removed from a target that has another one bound later (target.c
@@ -153,7 +153,7 @@ def _users_of(goal: WantedTarget) -> tuple[list[str], str]:
     return users, goal.outgoing.user if goal.outgoing else ""
 
 
-def _passwords(wanted: Wanted) -> Mapping[str, str]:
+def _passwords(wanted: WantedConfiguration) -> Mapping[str, str]:
     found: dict[str, str] = {}
     for target in wanted.targets:
         for account in (*target.accounts, *([target.outgoing] if target.outgoing else [])):
@@ -161,7 +161,7 @@ def _passwords(wanted: Wanted) -> Mapping[str, str]:
     return found
 
 
-def _bring_to(found: tgtadm.Target, goal: WantedTarget, known: set[str], force: bool) -> list[str]:
+def _bring_to(found: tgtadm.TgtdTarget, goal: WantedTarget, known: set[str], force: bool) -> list[str]:
     """Update one target. Initiators are only allowed once its disks and its CHAP accounts are in place."""
     tid = found.tid
     now = tgtadm.parameters(tid)
@@ -179,7 +179,7 @@ def _bring_to(found: tgtadm.Target, goal: WantedTarget, known: set[str], force: 
     return problems
 
 
-def _chap(found: tgtadm.Target, goal: WantedTarget, known: set[str]) -> None:
+def _chap(found: tgtadm.TgtdTarget, goal: WantedTarget, known: set[str]) -> None:
     users, back = _users_of(goal)
     if goal.locked and BARRIER not in known:
         tgtadm.new_account(BARRIER, secrets.token_hex(16))
@@ -191,7 +191,7 @@ def _chap(found: tgtadm.Target, goal: WantedTarget, known: set[str]) -> None:
         tgtadm.bind_account(found.tid, back, outgoing=True)
 
 
-def _disks(found: tgtadm.Target, goal: WantedTarget, force: bool) -> list[str]:
+def _disks(found: tgtadm.TgtdTarget, goal: WantedTarget, force: bool) -> list[str]:
     problems = []
     for lun in found.luns:
         if any(_same(lun, disk) for disk in goal.disks):
@@ -211,11 +211,11 @@ def _disks(found: tgtadm.Target, goal: WantedTarget, force: bool) -> list[str]:
     return problems
 
 
-def _same(lun: tgtadm.Lun, disk: Disk) -> bool:
+def _same(lun: tgtadm.TgtdLun, disk: ServedDisk) -> bool:
     return (lun.lun, lun.path, lun.serial) == (disk.lun, disk.path, disk.wwn)
 
 
-def _add(tid: int, disk: Disk) -> list[str]:
+def _add(tid: int, disk: ServedDisk) -> list[str]:
     if disk.plugin == "ramdisk":
         _ramdisk(disk)
     if fault := configuration.fault(disk):
@@ -235,7 +235,7 @@ def _add(tid: int, disk: Disk) -> list[str]:
     return []
 
 
-def _ramdisk(disk: Disk) -> None:
+def _ramdisk(disk: ServedDisk) -> None:
     """A file in /run, which is in memory like LIO's ramdisk."""
     path = Path(disk.path)
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)

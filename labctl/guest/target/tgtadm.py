@@ -20,7 +20,7 @@ class TgtError(Exception):
     """tgtd has refused a step or does not answer; str() has the step and tgtd's message."""
 
 
-class Connection(NamedTuple):
+class TgtdConnection(NamedTuple):
     """A TCP connection of a session. address: "" if tgtd does not know it."""
 
     cid: int
@@ -32,10 +32,10 @@ class Session(NamedTuple):
 
     sid: int
     initiator: str
-    connections: tuple[Connection, ...]
+    connections: tuple[TgtdConnection, ...]
 
 
-class Lun(NamedTuple):
+class TgtdLun(NamedTuple):
     """A disk as initiators see it. serial: the SCSI unit serial; identifier: of VPD page 0x83."""
 
     lun: int
@@ -46,7 +46,7 @@ class Lun(NamedTuple):
     readonly: bool
 
 
-class Target(NamedTuple):
+class TgtdTarget(NamedTuple):
     """A target. users: its CHAP accounts; outgoing: the one for mutual CHAP, "" for none.
 
     initiators, addresses: who may log in, by name or by address ("ALL": everyone).
@@ -54,7 +54,7 @@ class Target(NamedTuple):
 
     tid: int
     iqn: str
-    luns: tuple[Lun, ...]
+    luns: tuple[TgtdLun, ...]
     sessions: tuple[Session, ...]
     users: tuple[str, ...]
     outgoing: str
@@ -80,7 +80,7 @@ def answers(timeout: float = 1.0) -> bool:
 # -- reading -------------------------------------------------------------------------------------
 
 
-def targets(timeout: float = TIMEOUT) -> tuple[Target, ...]:
+def targets(timeout: float = TIMEOUT) -> tuple[TgtdTarget, ...]:
     """The current state of all targets. Raises TgtError."""
     return parse(tgtadm("--op", "show", "--mode", "target", timeout=timeout))
 
@@ -101,7 +101,7 @@ def parameters(tid: int) -> dict[str, str]:
     return dict(line.split("=", 1) for line in lines if "=" in line)
 
 
-def parse(text: str) -> tuple[Target, ...]:
+def parse(text: str) -> tuple[TgtdTarget, ...]:
     """The output of `tgtadm --op show --mode target`."""
     blocks = re.split(r"^Target (?=\d+: )", text, flags=re.MULTILINE)[1:]
     return tuple(_target(block.splitlines()) for block in blocks)
@@ -115,7 +115,7 @@ def parse_accounts(text: str) -> tuple[str, ...]:
     return tuple(line.strip() for line in text.splitlines() if line.startswith("    "))
 
 
-def _target(lines: Sequence[str]) -> Target:
+def _target(lines: Sequence[str]) -> TgtdTarget:
     tid, _, iqn = lines[0].partition(": ")
     sections: dict[str, list[str]] = {}
     current: list[str] = []
@@ -128,7 +128,7 @@ def _target(lines: Sequence[str]) -> Target:
     allowed = [line for line in sections.get("ACL information", ()) if line]
     luns = [_lun(block) for block in _blocks(sections.get("LUN information", ()), "LUN: ")]
     nexuses = _blocks(sections.get("I_T nexus information", ()), "I_T nexus: ")
-    return Target(
+    return TgtdTarget(
         tid=int(tid),
         iqn=iqn,
         luns=tuple(lun for lun in luns if lun.lun != CONTROLLER_LUN),
@@ -156,9 +156,9 @@ def _blocks(lines: Sequence[str], head: str) -> list[list[str]]:
     return found
 
 
-def _lun(block: Sequence[str]) -> Lun:
+def _lun(block: Sequence[str]) -> TgtdLun:
     about = dict(line.split(": ", 1) for line in block[1:] if ": " in line)
-    return Lun(
+    return TgtdLun(
         lun=int(block[0]),
         path=about.get("Backing store path", ""),
         serial=about.get("SCSI SN", ""),
@@ -170,13 +170,13 @@ def _lun(block: Sequence[str]) -> Lun:
 
 def _session(block: Sequence[str]) -> Session:
     initiator = ""
-    found: list[Connection] = []
+    found: list[TgtdConnection] = []
     for line in block[1:]:
         key, _, value = line.partition(": ")
         if key == "Initiator":
             initiator = value.partition(" alias: ")[0]
         elif key == "Connection":
-            found.append(Connection(int(value), ""))
+            found.append(TgtdConnection(int(value), ""))
         elif key == "IP Address" and found:
             found[-1] = found[-1]._replace(address=value)
     return Session(int(block[0]), initiator, tuple(found))

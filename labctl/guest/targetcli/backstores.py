@@ -9,12 +9,12 @@ import uuid
 from pathlib import Path
 from typing import Any
 
-from labctl.guest.targetcli.view import CONFIG, Entry, RTSLibError, View
+from labctl.guest.targetcli.view import CONFIG, Entry, ObjectView, RTSLibError
 
 BLOCK_SIZE = 512
 
 
-class StorageObject(View):
+class StorageObject(ObjectView):
     """A storage object. tgtd cannot change its attributes, so they are read-only."""
 
     version = "(tgtd, in user space)"

@@ -10,10 +10,10 @@ from typing import Any
 
 from labctl.guest.target import configuration, tgtadm
 from labctl.guest.targetcli import backstores, targets
-from labctl.guest.targetcli.view import CONFIG, RTSLibBrokenLink, RTSLibError, View
+from labctl.guest.targetcli.view import CONFIG, ObjectView, RTSLibBrokenLink, RTSLibError
 
 
-class Root(View):
+class Root(ObjectView):
     """The whole configuration. targetcli makes one wherever it needs it."""
 
     def __init__(self) -> None:
@@ -28,7 +28,7 @@ class Root(View):
     def sessions(self) -> Iterator[dict[str, Any]]:
         """Sessions of initiators that have an ACL, in the form of LIO's."""
         for served in tgtadm.targets() if tgtadm.answers() else ():
-            groups = targets.Target(self.fabric_modules[0], served.iqn).tpgs
+            groups = targets.TargetView(self.fabric_modules[0], served.iqn).tpgs
             acls = {acl.node_wwn: acl for group in groups for acl in group.node_acls}
             for session in served.sessions:
                 if session.initiator in acls:
@@ -92,12 +92,12 @@ def install() -> None:
         RTSLibError=RTSLibError,
         RTSLibBrokenLink=RTSLibBrokenLink,
         RTSRoot=Root,
-        Target=targets.Target,
+        Target=targets.TargetView,
         TPG=targets.PortalGroup,
-        LUN=targets.Lun,
+        LUN=targets.LunView,
         NodeACL=targets.Acl,
         MappedLUN=targets.MappedLun,
-        NetworkPortal=targets.Portal,
+        NetworkPortal=targets.PortalView,
         BlockStorageObject=backstores.block,
         FileIOStorageObject=backstores.fileio,
         PSCSIStorageObject=backstores.pscsi,

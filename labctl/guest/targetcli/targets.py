@@ -13,7 +13,15 @@ from typing import ClassVar
 
 from labctl.guest.target import configuration
 from labctl.guest.targetcli import backstores
-from labctl.guest.targetcli.view import CONFIG, FEATURES, Entry, RTSLibBrokenLink, RTSLibError, View, WithChap
+from labctl.guest.targetcli.view import (
+    CONFIG,
+    FEATURES,
+    Entry,
+    ObjectView,
+    RTSLibBrokenLink,
+    RTSLibError,
+    WithChap,
+)
 
 WWN_TYPES = ("iqn", "naa", "eui")
 PORT = 3260
@@ -40,7 +48,7 @@ def pick(what: str, entries: list[Entry], mode: str, new: Entry, *keys: str) -> 
     return (same or [new])[0]
 
 
-class Fabric(View):
+class Fabric(ObjectView):
     """iSCSI: of LIO's fabrics, the one that tgtd has here."""
 
     name = "iscsi"
@@ -54,14 +62,14 @@ class Fabric(View):
         super().__init__({})
 
     @property
-    def targets(self) -> list[Target]:
-        return [Target(self, entry["wwn"]) for entry in CONFIG["targets"]]
+    def targets(self) -> list[TargetView]:
+        return [TargetView(self, entry["wwn"]) for entry in CONFIG["targets"]]
 
     def to_normalized_wwn(self, wwn: str) -> str:
         return iscsi_name(wwn)
 
 
-class Target(View):
+class TargetView(ObjectView):
     def __init__(self, fabric: Fabric, wwn: str | None = None, mode: str = "lookup") -> None:
         host = socket.gethostname().partition(".")[0].lower()
         self.fabric_module = fabric
@@ -88,7 +96,7 @@ class PortalGroup(WithChap):
     }
     parameters: ClassVar = {"AuthMethod": "CHAP,None", **configuration.PARAMETERS}
 
-    def __init__(self, target: Target, tag: int | None = None, mode: str = "lookup") -> None:
+    def __init__(self, target: TargetView, tag: int | None = None, mode: str = "lookup") -> None:
         self._target = target
         self.tag = len(target.entry["tpgs"]) + 1 if tag is None else tag
         new = {"attributes": dict(self.attributes), "enable": False, "luns": [], "node_acls": [],
@@ -109,22 +117,22 @@ class PortalGroup(WithChap):
         self.entry["enable"] = value
 
     @property
-    def luns(self) -> list[Lun]:
-        return [Lun(self, entry["index"]) for entry in self.entry["luns"]]
+    def luns(self) -> list[LunView]:
+        return [LunView(self, entry["index"]) for entry in self.entry["luns"]]
 
     @property
     def node_acls(self) -> list[Acl]:
         return [Acl(self, entry["node_wwn"]) for entry in self.entry["node_acls"]]
 
     @property
-    def network_portals(self) -> list[Portal]:
-        return [Portal(self, entry["ip_address"], entry["port"]) for entry in self.entry["portals"]]
+    def network_portals(self) -> list[PortalView]:
+        return [PortalView(self, entry["ip_address"], entry["port"]) for entry in self.entry["portals"]]
 
     def delete(self) -> None:
         self._target.entry["tpgs"].remove(self.entry)
 
 
-class Lun(View):
+class LunView(ObjectView):
     """With a storage object it is created, without a number as the first free one."""
 
     LAST = 255
@@ -183,21 +191,21 @@ class Acl(WithChap):
         self.group.entry["node_acls"].remove(self.entry)
 
 
-class MappedLun(View):
+class MappedLun(ObjectView):
     """With a LUN of the group it is created."""
 
-    MAX_LUN = Lun.LAST
+    MAX_LUN = LunView.LAST
 
     def __init__(
         self,
         acl: Acl,
         mapped_lun: int | str,
-        tpg_lun: Lun | int | None = None,
+        tpg_lun: LunView | int | None = None,
         write_protect: object = None,
     ) -> None:
         self._acl = acl
         self.mapped_lun = int(mapped_lun)
-        number = tpg_lun.lun if isinstance(tpg_lun, Lun) else tpg_lun
+        number = tpg_lun.lun if isinstance(tpg_lun, LunView) else tpg_lun
         if number is not None and not self.mapped_lun:
             self.mapped_lun = number  # targetcli proposes 0 for a new LUN; tgtd uses its own number
         new = {"alias": uuid.uuid4().hex[:10], "index": self.mapped_lun, "tpg_lun": number,
@@ -210,9 +218,9 @@ class MappedLun(View):
         return bool(self.entry["write_protect"])
 
     @property
-    def tpg_lun(self) -> Lun:
+    def tpg_lun(self) -> LunView:
         try:
-            return Lun(self._acl.group, self.entry["tpg_lun"])
+            return LunView(self._acl.group, self.entry["tpg_lun"])
         except RTSLibError as error:
             raise RTSLibBrokenLink(str(error)) from None
 
@@ -220,7 +228,7 @@ class MappedLun(View):
         self._acl.entry["mapped_luns"].remove(self.entry)
 
 
-class Portal(View):
+class PortalView(ObjectView):
     """Created where there is none. iser and offload would need a network card that speaks iSCSI."""
 
     iser = offload = property(lambda _: False, lambda *_: None)

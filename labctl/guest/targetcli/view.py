@@ -22,7 +22,7 @@ class RTSLibBrokenLink(RTSLibError):
     """What an object refers to is gone."""
 
 
-class View:
+class ObjectView:
     """One object. entry: its part of the document."""
 
     attributes: ClassVar[Mapping[str, int]] = {}  # with their defaults
@@ -32,7 +32,7 @@ class View:
         self.entry = entry
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, View) and other.entry is self.entry
+        return isinstance(other, ObjectView) and other.entry is self.entry
 
     def __hash__(self) -> int:
         return id(self.entry)
@@ -66,16 +66,16 @@ class View:
         self.entry["parameters"][name] = str(value)
 
 
-class Chap:
+class ChapSetting:
     """A CHAP setting. The document leaves out the empty ones."""
 
     def __set_name__(self, owner: type, name: str) -> None:
         self._name = name
 
-    def __get__(self, holder: View, owner: type) -> str:
+    def __get__(self, holder: ObjectView, owner: type) -> str:
         return str(holder.entry.get(self._name, ""))
 
-    def __set__(self, holder: View, value: str) -> None:
+    def __set__(self, holder: ObjectView, value: str) -> None:
         if not value.isprintable() or set(value) & set(", "):
             raise RTSLibError("tgtd takes printable characters without comma and space")
         holder.entry.pop(self._name, None)
@@ -83,11 +83,11 @@ class Chap:
             holder.entry[self._name] = value
 
 
-class WithChap(View):
+class WithChap(ObjectView):
     """A portal group or an ACL."""
 
-    chap_userid, chap_password = Chap(), Chap()
-    chap_mutual_userid, chap_mutual_password = Chap(), Chap()
+    chap_userid, chap_password = ChapSetting(), ChapSetting()
+    chap_mutual_userid, chap_mutual_password = ChapSetting(), ChapSetting()
 
     @property
     def authenticate_target(self) -> bool:

@@ -23,7 +23,7 @@ from labctl.lab.engine import engine_of
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, swap
-from labctl.lab.snapshots.live_copy import Observed, copy_lab
+from labctl.lab.snapshots.live_copy import StateDuringCopy, copy_lab
 from labctl.lab.snapshots.snapshot import (
     BY_UP,
     META,
@@ -141,7 +141,7 @@ def _take(
             raise
 
 
-def _metadata(record: ResolvedLab, partial: Path, observed: Observed, note: str) -> Snapshot:
+def _metadata(record: ResolvedLab, partial: Path, observed: StateDuringCopy, note: str) -> Snapshot:
     lab, tree = record.lab, partial / TREE
     kept = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, kept)

@@ -36,7 +36,7 @@ FULL = "No space left on device"
 
 
 @dataclass(frozen=True)
-class Usage:
+class TreeUsage:
     """The size of a tree: allocated bytes, sum of file sizes, and number of entries."""
 
     disk: int
@@ -45,7 +45,7 @@ class Usage:
 
 
 @dataclass(frozen=True)
-class Changes:
+class TreeChanges:
     """The differences between a tree and its copy, as relative paths.
 
     folders and files must be copied, gone must be removed. disk: the allocated bytes of files.
@@ -60,7 +60,7 @@ class Changes:
         return bool(self.folders or self.files or self.gone)
 
 
-def usage(top: Path, names: Collection[str]) -> Usage:
+def usage(top: Path, names: Collection[str]) -> TreeUsage:
     """Measure these entries of a directory, ignoring files that disappear meanwhile."""
     disk = size = entries = 0
     seen: set[int] = set()
@@ -72,7 +72,7 @@ def usage(top: Path, names: Collection[str]) -> Usage:
             seen.add(info.st_ino)
         disk += info.st_blocks * 512
         size += info.st_size if stat.S_ISREG(info.st_mode) else 0
-    return Usage(disk, size, entries)
+    return TreeUsage(disk, size, entries)
 
 
 def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int = 0) -> None:
@@ -138,7 +138,7 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
     _cp(["-t", copy, "--", *names], top, copy, moving=moving)
 
 
-def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> Changes:
+def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
     """Compare the entries with their copy by type, size, owner, mode and modification time.
 
     since: the time of a flush() before the last copy. Files changed after it count as different even if their
@@ -160,10 +160,10 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
     there = {path for path, _ in _walk(copy, [path.name for path in copy.iterdir()])}
     gone = sorted(there - wanted, key=len, reverse=True)
     # Sorting by inode puts hard links into the same cp call, which preserves them.
-    return Changes(tuple(sorted(folders)), tuple(path for _, path in sorted(files)), tuple(gone), disk)
+    return TreeChanges(tuple(sorted(folders)), tuple(path for _, path in sorted(files)), tuple(gone), disk)
 
 
-def apply_changes(top: Path, names: Collection[str], copy: Path, found: Changes, *, moving: bool) -> None:
+def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
     """Apply the changes to the copy. Raises OSError (ENOSPC), ActionFailed.
 
     moving: the source may change during the copy.

@@ -15,10 +15,10 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member
-from labctl.nodes.engine.base import Engine, Machine, State
+from labctl.nodes.engine.base import Engine, ObservedMachine, State
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2
@@ -38,29 +38,29 @@ for disk in /dev/sd?; do [ ! -b "$disk" ] || sync "$disk"; done
 
 
 @dataclass(frozen=True)
-class Observed:
+class StateDuringCopy:
     """The lab's state during the copy. frozen: how many seconds it was frozen."""
 
-    machines: Mapping[str, Machine] = field(default_factory=dict)
+    machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
     quorate: bool = False
     frozen: float = 0.0
 
 
 def copy_lab(
     engine: Engine,
-    lab: Lab,
+    lab: LabSpec,
     paths: LabPaths,
     tree: Path,
     say: ProgressCallback,
     *,
-    used: copying.Usage,
+    used: copying.TreeUsage,
     fast: bool,
-) -> Observed:
+) -> StateDuringCopy:
     """Copy the lab's files and record its state."""
     if bubble.find(paths) is None:
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
-        return Observed()
+        return StateDuringCopy()
     longest = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=longest) as freezer:
         machines, quorate = _observe(engine, paths, say, fast=fast)
@@ -88,7 +88,7 @@ def copy_lab(
             code="snapshot.too_many_writes",
         )
     say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen))
-    return Observed(machines, quorate, frozen)
+    return StateDuringCopy(machines, quorate, frozen)
 
 
 def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
@@ -105,10 +105,10 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
     memory.in_parallel(one, names)
 
 
-def _copy_most(paths: LabPaths, tree: Path, used: copying.Usage, say: ProgressCallback) -> float | None:
+def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
     """Copy while the lab runs, until little remains. Return the time of the last flush, or None."""
     left, since = used.disk, None
-    found: copying.Changes | None = None
+    found: copying.TreeChanges | None = None
     for _ in range(ROUNDS):
         if left <= FROZEN_COPY_BYTES:
             break
@@ -150,7 +150,7 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
 
 def _observe(
     engine: Engine, paths: LabPaths, say: ProgressCallback, *, fast: bool
-) -> tuple[Mapping[str, Machine], bool]:
+) -> tuple[Mapping[str, ObservedMachine], bool]:
     """Flush the shared disks. Return the machines, and whether any node has quorum.
 
     Nodes that do not respond are skipped, so that a lab in any state can be copied.

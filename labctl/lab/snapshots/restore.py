@@ -21,13 +21,13 @@ from labctl.image.store import ImageStore
 from labctl.lab import lock, machines, resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.plan import Until
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.domain import Hardware
 
@@ -48,7 +48,7 @@ class Restored:
 def restore(
     paths: LabPaths,
     name: str,
-    progress: Progress,
+    progress: UpProgress,
     *,
     for_start: bool = False,
     discard_first: bool = False,
@@ -81,7 +81,9 @@ def restore(
             commit(paths, chosen.names, name)
             resolved.save(paths, record)
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
-        request = Request(paths.lab, reread=False, until=record.until, fencing=fencing, replaces=was_running)
+        request = UpRequest(
+            paths.lab, reread=False, until=record.until, fencing=fencing, replaces=was_running
+        )
         bring_up_locked(request, progress, memory_in=memory_directory)
         quorate = chosen.quorate  # `up` has waited for it, unless until is "nodes"
         if quorate and record.until == Until.NODES:
@@ -167,7 +169,7 @@ def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None)
             )
 
 
-def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
+def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
     """Check that the lab describes the machines in the snapshot. Raises UsageError, BadFile.
 
     Otherwise `up` would recreate the machines that differ, and their content would be lost.
@@ -221,7 +223,7 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: Lab) -> None:
 Commit = Callable[[LabPaths, Sequence[str], str], None]
 
 
-def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discard_first: bool) -> Commit:
+def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, discard_first: bool) -> Commit:
     """Copy the snapshot next to the lab, and return the function that swaps it in."""
     needed = chosen.size - chosen.memory  # memory is read in place
     what = Text("restoring snapshot {name}", name=chosen.name)
@@ -262,7 +264,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: Progress, *, discar
     return swap.commit_in_place
 
 
-def _await_quorum(lab: Lab, paths: LabPaths, progress: Progress) -> bool:
+def _await_quorum(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> bool:
     """Wait for quorum in a manually built cluster. Return False if it is not enabled at boot."""
     last: str = Text("no node responds")
 

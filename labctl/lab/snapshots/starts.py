@@ -13,8 +13,8 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import lock, machines, resolved
 from labctl.lab.plan import Until
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
 from labctl.lab.snapshots import copying, snapshot, swap
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
@@ -35,7 +35,7 @@ def snapshot_name(start: str) -> str:
 
 
 def go_to(
-    paths: LabPaths, start: str, progress: Progress, *, fencing: bool = True, lock_timeout: float = 0.0
+    paths: LabPaths, start: str, progress: UpProgress, *, fencing: bool = True, lock_timeout: float = 0.0
 ) -> bool:
     """Reset the lab to a start state, discarding its current state. Return whether it was recreated.
 
@@ -63,7 +63,7 @@ def go_to(
     return True
 
 
-def _recreate(paths: LabPaths, until: Until, progress: Progress) -> None:
+def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
     """Delete everything except the lab's secrets and record, and recreate the lab.
 
     This also works if the lab has filled the disk. UsageError and BadFile leave the lab unchanged; HostLacks
@@ -89,4 +89,4 @@ def _recreate(paths: LabPaths, until: Until, progress: Progress) -> None:
             "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
         ),
     ):
-        bring_up_locked(Request(paths.lab, reread=False, until=until, replaces=was_running), progress)
+        bring_up_locked(UpRequest(paths.lab, reread=False, until=until, replaces=was_running), progress)

@@ -20,7 +20,7 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import LabError
 from labctl.base.threads import ThreadPool
 from labctl.guest import scripts
-from labctl.lab.channel import Channel, open_channel
+from labctl.lab.channel import CommandChannel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman_exec import Frames
@@ -101,7 +101,7 @@ class Feed:
         self._journal: list[tuple[str, float]] = []
         self._lock = threading.Lock()
         self._leads = False
-        self._channel: Channel | None = None
+        self._channel: CommandChannel | None = None
         self._thread = ThreadPool(1)
         self._thread.submit(self._run)
 
@@ -163,7 +163,7 @@ class Feed:
             code = channel.close()
         return code
 
-    def _read(self, channel: Channel, cancel: Cancellation) -> None:
+    def _read(self, channel: CommandChannel, cancel: Cancellation) -> None:
         output: Callable[[bytes], bytes] = Frames() if self._node.mode == "container" else bytes
         unfinished, heartbeat = b"", Deadline.fixed(0)
         poller = select.poll()

@@ -24,7 +24,7 @@ from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed, NodeReport
 from labctl.lab.watch.journal import ReportedJournals
-from labctl.nodes.engine.base import Engine, Machine, State
+from labctl.nodes.engine.base import Engine, ObservedMachine, State
 from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.log_events import LogEvent
 
@@ -53,7 +53,7 @@ class WatchedLab:
     problem: str | None = None
     snapshots: tuple[str, ...] = ()
     faults: tuple[record.ActiveFault, ...] = ()
-    machines: Mapping[str, Machine] = field(default_factory=dict)
+    machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
     target: State = State.MISSING
     reports: Mapping[str, NodeReport] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
@@ -188,7 +188,9 @@ class _Run:
                 pause = LIST_SECONDS_NODE_DOWN
         return now >= self._listed + pause
 
-    def _connect(self, before: Mapping[str, Machine], machines: Mapping[str, Machine]) -> None:
+    def _connect(
+        self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
+    ) -> None:
         """Give each node that is on a working feed. A frozen one keeps its feed."""
         for node in self._known.lab.nodes:
             machine, feed = machines.get(node.name), self._feeds.get(node.name)
@@ -202,9 +204,11 @@ class _Run:
             if is_on and node.name not in self._feeds:
                 self._feeds[node.name] = Feed(self._transport, node, self._engine, self._changed.set)
 
-    def _note_power(self, before: Mapping[str, Machine], machines: Mapping[str, Machine]) -> None:
+    def _note_power(
+        self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
+    ) -> None:
         for name, old in before.items():
-            new, feed = machines.get(name, Machine(name, State.MISSING)), self._feeds.get(name)
+            new, feed = machines.get(name, ObservedMachine(name, State.MISSING)), self._feeds.get(name)
             went = feed.ended if feed and feed.ended else time.time()
             if old.state in (State.OFF, State.MISSING):
                 kinds = ["power-on"] if new.state is State.ON else []
@@ -227,6 +231,6 @@ class _Run:
                 self._events.append(LogEvent(time.time(), "healed", one.id, task=one.fault.words))
 
 
-def _same_boot(old: Machine | None, new: Machine | None) -> bool:
+def _same_boot(old: ObservedMachine | None, new: ObservedMachine | None) -> bool:
     powered = (State.ON, State.FROZEN)
     return bool(old and new and old.state in powered and new.state in powered and old.started == new.started)

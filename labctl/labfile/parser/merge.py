@@ -14,7 +14,7 @@ from typing import Final
 
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake
-from labctl.base.yamlfile.tree import Data, Entry, Item
+from labctl.base.yamlfile.tree import Data, Item, MappingEntry
 from labctl.labfile.parser.ports import LOCAL, as_long
 
 # By their path without the names of services and networks.
@@ -119,16 +119,18 @@ def _with_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath)
 
 
 def _mappings(
-    base: Mapping[str, Entry], over: Mapping[str, Entry], mistakes: list[Mistake], path: KeyPath
-) -> dict[str, Entry]:
+    base: Mapping[str, MappingEntry], over: Mapping[str, MappingEntry], mistakes: list[Mistake], path: KeyPath
+) -> dict[str, MappingEntry]:
     merged = dict(base)
     for key, entry in over.items():
         if entry.item.mark == "reset":
             merged.pop(key, None)
         elif key in merged:
-            merged[key] = Entry(entry.where, merge(merged[key].item, entry.item, mistakes, (*path, key)))
+            merged[key] = MappingEntry(
+                entry.where, merge(merged[key].item, entry.item, mistakes, (*path, key))
+            )
         elif entry.item.mark == "override" or isinstance(entry.item.value, Mapping):
-            merged[key] = Entry(entry.where, without_resets(replace(entry.item, mark="")))
+            merged[key] = MappingEntry(entry.where, without_resets(replace(entry.item, mark="")))
         else:
             merged[key] = entry
     return merged
@@ -139,14 +141,14 @@ def _is_collection(item: Item) -> bool:
 
 
 def _in_mapping(item: Item, key: str) -> Item:
-    return item if _is_collection(item) else Item(item.where, {key: Entry(item.where, item)})
+    return item if _is_collection(item) else Item(item.where, {key: MappingEntry(item.where, item)})
 
 
 def _listed(item: Item) -> Item:
     return item if _is_collection(item) else Item(item.where, (item,))
 
 
-def _named(item: Item) -> Mapping[str, Entry] | None:
+def _named(item: Item) -> Mapping[str, MappingEntry] | None:
     """A mapping, or the one that a list is short for: `networks: [a, b]`, `environment: [A=1]`."""
     if isinstance(item.value, Mapping):
         return item.value
@@ -155,7 +157,7 @@ def _named(item: Item) -> Mapping[str, Entry] | None:
     pairs = {}
     for child in item.value:
         name, given, value = str(child.value).partition("=")
-        pairs[name] = Entry(child.where, Item(child.where, value if given else None))
+        pairs[name] = MappingEntry(child.where, Item(child.where, value if given else None))
     return pairs
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import Problem
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.labfile.parser.form import ComposePart, ServiceForm
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -42,7 +42,7 @@ def _members_first(form: ComposePart) -> list[tuple[str, ServiceForm]]:
     return sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
 
 
-def with_cib(lab: Lab, folder: Path) -> Lab:
+def with_cib(lab: LabSpec, folder: Path) -> LabSpec:
     """The lab with the content of its CIB file. folder: the base of a relative path. Raises BadFile."""
     if not lab.cluster.cib:
         return lab

@@ -8,24 +8,28 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text, printable
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, Agent
+from labctl.pacemaker.cib.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 
 NO_ALERT = "/bin/true"
 
 
-def replacements(configuration: CibConfiguration, keep: Collection[str]) -> dict[Agent, Agent]:
+def replacements(
+    configuration: CibConfiguration, keep: Collection[str]
+) -> dict[ResourceAgent, ResourceAgent]:
     """The twin's agent for each of the CIB's. keep: full names or types. Raises UsageError."""
     resources = configuration.section("resources")
-    agents = sorted({Agent.of(one) for one in resources.iter() if one.tag in ("primitive", "template")})
+    agents = sorted(
+        {ResourceAgent.of(one) for one in resources.iter() if one.tag in ("primitive", "template")}
+    )
     agents = [agent for agent in agents if agent.type]
     keepable = [agent for agent in agents if agent.standard != "stonith"]
     for name in keep:
         if not any(name in (str(agent), agent.type) for agent in keepable):
             known = [printable(str(agent)) for agent in keepable]
             raise unknown(Text("resource agent"), name, known, code="import.agent_not_found")
-    new_agents: dict[Agent, Agent] = {}
+    new_agents: dict[ResourceAgent, ResourceAgent] = {}
     taken = {agent.type for agent in agents if agent.provider == STUB_PROVIDER}
     for agent in agents:
         if agent.standard == "stonith":
@@ -33,11 +37,11 @@ def replacements(configuration: CibConfiguration, keep: Collection[str]) -> dict
         elif agent == REMOTE_AGENT or agent.provider == STUB_PROVIDER or {str(agent), agent.type} & {*keep}:
             new_agents[agent] = agent
         else:
-            new_agents[agent] = Agent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
+            new_agents[agent] = ResourceAgent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
     return new_agents
 
 
-def _stub_name(agent: Agent, taken: set[str]) -> str:
+def _stub_name(agent: ResourceAgent, taken: set[str]) -> str:
     """A file name. Different agents get different stubs, so that rules can still tell them apart."""
     name = re.sub(r"[^A-Za-z0-9_.@-]", "_", agent.type.rpartition("/")[2])[:100].lstrip(".@-") or "agent"
     if name in taken:
@@ -48,10 +52,12 @@ def _stub_name(agent: Agent, taken: set[str]) -> str:
     return name
 
 
-def replace(configuration: CibConfiguration, agents: Mapping[Agent, Agent], report: Report) -> None:
-    """Give every resource and template its new agent. labctl.labfile.twin.fencing reports the fence devices."""
+def replace(
+    configuration: CibConfiguration, agents: Mapping[ResourceAgent, ResourceAgent], report: TwinReport
+) -> None:
+    """Give every resource and template its new agent. fencing.py reports the fence devices."""
     for element in configuration.section("resources").iter():
-        old = Agent.of(element)
+        old = ResourceAgent.of(element)
         if element.tag in ("primitive", "template") and agents.get(old, old) != old:
             agents[old].assign(element)
             if old.standard != "stonith":
@@ -63,21 +69,24 @@ def replace(configuration: CibConfiguration, agents: Mapping[Agent, Agent], repo
 
 
 def _same_resources(
-    configuration: CibConfiguration, expression: ET.Element, agents: Mapping[Agent, Agent], report: Report
+    configuration: CibConfiguration,
+    expression: ET.Element,
+    agents: Mapping[ResourceAgent, ResourceAgent],
+    report: TwinReport,
 ) -> ET.Element:
     """An expression that selects the same resources by their new agents."""
-    pattern, name = Agent.of(expression), expression.get("id", "")
+    pattern, name = ResourceAgent.of(expression), expression.get("id", "")
     wanted = {new for old, new in agents.items() if pattern.selects(old)}
     if wanted == set(filter(pattern.selects, agents.values())):
         return expression
     rule = ET.Element("rule", {"id": name, "boolean-op": "or", "score": "0"})
-    for agent in sorted(wanted) or [Agent("ocf", "none", "none")]:
+    for agent in sorted(wanted) or [ResourceAgent("ocf", "none", "none")]:
         agent.assign(configuration.add(rule, "rsc_expression", f"{name}-agent"))
     report.add("rule", name, str(pattern), " ".join(map(str, sorted(wanted))))
     return rule
 
 
-def silence_alerts(configuration: CibConfiguration, report: Report) -> None:
+def silence_alerts(configuration: CibConfiguration, report: TwinReport) -> None:
     """An alert's own parameters name mail servers and senders, so they go with its recipients."""
     unwanted = set()
     for alert in configuration.element.iterfind("alerts/alert"):

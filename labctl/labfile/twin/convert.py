@@ -10,11 +10,11 @@ from xml.etree import ElementTree as ET
 from labctl.base.text import Text, printable
 from labctl.labfile.twin import agents, corosync, fencing, nodes, passwords, properties, state
 from labctl.labfile.twin.lab_file import lab_file
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.labfile.values import COROSYNC_NAME
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, Agent
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 from labctl.pacemaker.cib.policy import is_fencing_on
 
 FEATURE_SET = "3.1.0"  # of Pacemaker 2.0; `pcs -f` needs one, and a newer one than its own stops Pacemaker
@@ -27,10 +27,10 @@ class Twin:
 
     cib: ET.Element
     lab_file: str
-    machines: list[nodes.Machine]
-    agents: Mapping[Agent, Agent]
+    machines: list[nodes.TwinNode]
+    agents: Mapping[ResourceAgent, ResourceAgent]
     resources: int
-    report: Report
+    report: TwinReport
 
     @property
     def cib_text(self) -> str:
@@ -38,7 +38,7 @@ class Twin:
         return ET.tostring(self.cib, encoding="unicode") + "\n"
 
 
-def checked(cib: ET.Element, pacemaker: schema.Runner, name: str, report: Report) -> ET.Element:
+def checked(cib: ET.Element, pacemaker: schema.CommandRunner, name: str, report: TwinReport) -> ET.Element:
     """The CIB in a schema that this Pacemaker reads. name: of its file. Raises BadFile."""
     configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
     nodes.refuse_unsupported(CibConfiguration(configuration))
@@ -54,7 +54,7 @@ def checked(cib: ET.Element, pacemaker: schema.Runner, name: str, report: Report
 
 def convert(
     cib: ET.Element,
-    report: Report,
+    report: TwinReport,
     *,
     corosync_conf: str = "",
     keep: Collection[str] = (),
@@ -91,7 +91,7 @@ def convert(
     return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)
 
 
-def _cluster_name(name: str, report: Report) -> str:
+def _cluster_name(name: str, report: TwinReport) -> str:
     if not name or re.fullmatch(COROSYNC_NAME, name):
         return name
     new = re.sub(r"^[.-]|[^A-Za-z0-9_.-]", "_", name[:64])
@@ -99,7 +99,7 @@ def _cluster_name(name: str, report: Report) -> str:
     return new
 
 
-def _warn_of_kept(new_agents: Mapping[Agent, Agent], report: Report) -> None:
+def _warn_of_kept(new_agents: Mapping[ResourceAgent, ResourceAgent], report: TwinReport) -> None:
     for old, new in new_agents.items():
         if old == new and old != REMOTE_AGENT and old.provider != STUB_PROVIDER and old.standard != "stonith":
             message = Text(

@@ -9,7 +9,7 @@ from typing import get_args
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.labfile.sections import QuorumOption, TotemOption
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.labfile.values import NODE_CHOICE
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, significant_lines, unsigned
 
@@ -42,7 +42,7 @@ class CorosyncSettings:
         return min(max([1, *(len(node.addresses) for node in self.nodes)]), MAX_LINKS)
 
 
-def read(text: str, report: Report) -> CorosyncSettings:
+def read(text: str, report: TwinReport) -> CorosyncSettings:
     """Raises BadFile."""
     conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
     if not (conf.is_complete and conf.has("totem")):

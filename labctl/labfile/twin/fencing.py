@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 
 from labctl.base.text import Text
 from labctl.labfile.twin.passwords import SECRET_NAME
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true
 from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
@@ -23,7 +23,9 @@ KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retri
 TARGETS = ("hostlist", "hostname", "nodename", "port", "plug")
 
 
-def connect(configuration: CibConfiguration, nodes: Sequence[str], report: Report, *, watchdog: bool) -> None:
+def connect(
+    configuration: CibConfiguration, nodes: Sequence[str], report: TwinReport, *, watchdog: bool
+) -> None:
     """Call it before the agents are replaced. watchdog: production relies on self-fencing through SBD."""
     parameters = {}
     covered: set[str] = set()
@@ -76,7 +78,7 @@ def _words(value: str) -> list[str]:
     return re.findall(r"[^\s,;]+", value)
 
 
-def _add_device(configuration: CibConfiguration, targets: Sequence[str], report: Report) -> None:
+def _add_device(configuration: CibConfiguration, targets: Sequence[str], report: TwinReport) -> None:
     """A container has no watchdog, so a BMC takes its place."""
     properties = configuration.properties()
     device = configuration.add(configuration.section("resources"), "primitive", ADDED_DEVICE)

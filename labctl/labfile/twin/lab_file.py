@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from labctl.labfile.twin.corosync import CorosyncSettings
-from labctl.labfile.twin.nodes import Machine
+from labctl.labfile.twin.nodes import TwinNode
 
 CIB_NAME = "cib.xml"
 HEADER = (
@@ -24,7 +24,7 @@ class _Dumper(yaml.SafeDumper):
 _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile("[0-9]"), list("0123456789"))
 
 
-def lab_file(machines: Sequence[Machine], corosync: CorosyncSettings, *, fencing: bool, family: str) -> str:
+def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencing: bool, family: str) -> str:
     """Every name in it has passed a pattern, so none has a `$` for Compose to substitute."""
     links = [f"link{number}" for number in range(corosync.links)]
     quorum = {key: int(value) if value.isdecimal() else value for key, value in corosync.quorum.items()}
@@ -51,7 +51,7 @@ def lab_file(machines: Sequence[Machine], corosync: CorosyncSettings, *, fencing
     return HEADER + yaml.dump(document, Dumper=_Dumper, sort_keys=False, default_flow_style=None, width=110)
 
 
-def _service(machine: Machine, links: Sequence[str]) -> dict[str, Any]:
+def _service(machine: TwinNode, links: Sequence[str]) -> dict[str, Any]:
     own: dict[str, object] = {"node_id": machine.id} if machine.role == "member" else {"role": machine.role}
     if machine.name != machine.hostname and machine.role != "qnetd":
         own["node_name"] = machine.name

@@ -13,7 +13,7 @@ from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Text, printable
 from labctl.labfile.sections import MAX_NODES, MIN_NODES
 from labctl.labfile.twin.corosync import CorosyncSettings
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.labfile.values import COROSYNC_NAME, MAX_NODE_ID
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT
@@ -26,7 +26,7 @@ SHOWN_NAMES = 20
 
 
 @dataclass(frozen=True)
-class Machine:
+class TwinNode:
     """name: in the cluster.  service, hostname: in the lab file.  old_id: in the original CIB."""
 
     name: str
@@ -60,7 +60,9 @@ def refuse_unsupported(configuration: CibConfiguration) -> None:
         )
 
 
-def machines(configuration: CibConfiguration, corosync: CorosyncSettings, report: Report) -> list[Machine]:
+def machines(
+    configuration: CibConfiguration, corosync: CorosyncSettings, report: TwinReport
+) -> list[TwinNode]:
     """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
     remotes = [one for one in configuration.primitives() if configuration.agent(one) == REMOTE_AGENT]
     remote_names = [one.get("id", "") for one in remotes]
@@ -78,17 +80,17 @@ def machines(configuration: CibConfiguration, corosync: CorosyncSettings, report
     for (node, entry), new_id in zip(members.items(), ids, strict=True):
         name, old_id = node.get("uname", ""), node.get("id", "")
         service, hostname = _names(name, taken)
-        found.append(Machine(name, service, hostname, "member", new_id, old_id, entry.votes if entry else 1))
+        found.append(TwinNode(name, service, hostname, "member", new_id, old_id, entry.votes if entry else 1))
         node.set("id", str(new_id))
         report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
         if str(new_id) != old_id:
             report.add("node-id", name, old_id, str(new_id))
     for connection in remotes:
         name = connection.get("id", "")
-        found.append(Machine(name, *_names(name, taken), "remote"))
+        found.append(TwinNode(name, *_names(name, taken), "remote"))
         _connect(configuration, connection, found[-1], report)
     if corosync.quorum_device is not None:
-        found.append(Machine("qnetd", *_names("qnetd", taken), "qnetd"))
+        found.append(TwinNode("qnetd", *_names("qnetd", taken), "qnetd"))
         report.add("node", "quorum.device", "", f"services.{found[-1].service}")
     _renumber(configuration, corosync, {one.old_id: str(one.id) for one in found if one.id}, report)
     return found
@@ -98,7 +100,7 @@ def _members(
     configuration: CibConfiguration,
     nodes: Sequence[ET.Element],
     nodelist: Sequence[NodelistEntry],
-    report: Report,
+    report: TwinReport,
 ) -> dict[ET.Element, NodelistEntry | None]:
     """corosync's nodelist decides who is a member: a CIB also remembers removed nodes, or has none yet."""
     if not nodelist:
@@ -185,7 +187,7 @@ def _numbered(base: str) -> Iterator[str]:
 
 
 def _connect(
-    configuration: CibConfiguration, connection: ET.Element, machine: Machine, report: Report
+    configuration: CibConfiguration, connection: ET.Element, machine: TwinNode, report: TwinReport
 ) -> None:
     """Point a remote node's connection at its machine."""
     old = configuration.declared(connection, "instance_attributes")
@@ -197,7 +199,7 @@ def _connect(
 
 
 def _renumber(
-    configuration: CibConfiguration, corosync: CorosyncSettings, ids: dict[str, str], report: Report
+    configuration: CibConfiguration, corosync: CorosyncSettings, ids: dict[str, str], report: TwinReport
 ) -> None:
     for expression in configuration.element.iterfind(".//expression[@attribute='#id']"):
         old = expression.get("value", "")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
 
 REMOVED = "REMOVED"
@@ -28,7 +28,7 @@ EMBEDDED = tuple(
 MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
 
 
-def remove(configuration: CibConfiguration, report: Report) -> None:
+def remove(configuration: CibConfiguration, report: TwinReport) -> None:
     compared = {one.get("attribute") for one in configuration.element.iter("expression")}
     unwanted = set()
     for owner in configuration.element.iter():

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import OLD_NAMES, is_true
 
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 
-def adapt(configuration: CibConfiguration, report: Report) -> bool:
+def adapt(configuration: CibConfiguration, report: TwinReport) -> bool:
     """Returns whether the cluster relied on self-fencing with a watchdog."""
     _rename(configuration, report)
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
@@ -26,7 +26,7 @@ def adapt(configuration: CibConfiguration, report: Report) -> bool:
     return watchdog
 
 
-def _rename(configuration: CibConfiguration, report: Report) -> None:
+def _rename(configuration: CibConfiguration, report: TwinReport) -> None:
     """If a property has both names, the new one counts."""
     pairs = configuration.property_pairs(*OLD_NAMES)
     _drop(configuration, {OLD_NAMES[pair.attrib["name"]] for pair in pairs}, report)
@@ -36,7 +36,7 @@ def _rename(configuration: CibConfiguration, report: Report) -> None:
         report.add("property", name, name, OLD_NAMES[name])
 
 
-def _drop(configuration: CibConfiguration, names: set[str], report: Report) -> None:
+def _drop(configuration: CibConfiguration, names: set[str], report: TwinReport) -> None:
     pairs = configuration.property_pairs(*names)
     for pair in pairs:
         report.add("property", pair.get("name", ""), pair.get("value", ""))

@@ -36,7 +36,7 @@ class TwinWarning(Result):
 
 
 @dataclass
-class Report:
+class TwinReport:
     """warnings: the things that may keep the twin from working."""
 
     substitutions: list[Substitution] = field(default_factory=list)

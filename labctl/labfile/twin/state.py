@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, printable
-from labctl.labfile.twin.nodes import Machine
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.nodes import TwinNode
+from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
 from labctl.pacemaker.cib.elements import ONLINE, REMOTE_AGENT, STUB_PROVIDER, is_true
 from labctl.pacemaker.cib.status import NodeRecord, granted_tickets, node_records
@@ -22,7 +22,7 @@ INTERNAL = re.compile(r"#(?!health)|(fail-count|last-failure)-|(shutdown|termina
 
 
 def carry_over(
-    configuration: CibConfiguration, status: ET.Element, machines: Sequence[Machine], report: Report
+    configuration: CibConfiguration, status: ET.Element, machines: Sequence[TwinNode], report: TwinReport
 ) -> ET.Element:
     """The twin's status section. Call it after the agents are replaced."""
     new = ET.Element("status")
@@ -65,7 +65,7 @@ def _globally_unique(configuration: CibConfiguration) -> set[str]:
     }
 
 
-def _online(status: ET.Element, machine: Machine) -> ET.Element:
+def _online(status: ET.Element, machine: TwinNode) -> ET.Element:
     if machine.role == "remote":
         return ET.SubElement(status, "node_state", id=machine.name, uname=machine.name, remote_node="true")
     return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **ONLINE})
@@ -84,8 +84,8 @@ def _attributes(
     configuration: CibConfiguration,
     values: dict[str, str],
     state: ET.Element,
-    machine: Machine,
-    report: Report,
+    machine: TwinNode,
+    report: TwinReport,
 ) -> None:
     """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
 
@@ -111,7 +111,9 @@ def _attributes(
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
 
 
-def _warn_of_missing_attributes(configuration: CibConfiguration, offline: set[str], report: Report) -> None:
+def _warn_of_missing_attributes(
+    configuration: CibConfiguration, offline: set[str], report: TwinReport
+) -> None:
     """Production's agents set them, but the CIB has no status, or none for a node that was offline."""
     tested = {test.get("attribute", "") for test in configuration.section("constraints").iter("expression")}
     for primitive in configuration.primitives():

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Sequence
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.nodes.cluster import state
-from labctl.nodes.engine.base import Engine, Node, State
+from labctl.nodes.engine.base import Engine, NodeAccess, State
 from labctl.pacemaker.corosync_status import member_states
 from labctl.pacemaker.idle import dc_is_busy
 
@@ -70,7 +70,7 @@ class BootGate:
             return POLL_SECONDS
         return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
 
-    def _running_peers(self) -> list[Node]:
+    def _running_peers(self) -> list[NodeAccess]:
         return [
             self._engine.node(name)
             for name, machine in self._engine.observe().items()
@@ -79,7 +79,7 @@ class BootGate:
         ]
 
 
-def _witness(peers: Sequence[Node], addresses: frozenset[str]) -> tuple[Node | None, bool]:
+def _witness(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[NodeAccess | None, bool]:
     """The peer that speaks for the node's cluster, and whether it counts the node as a corosync member.
 
     That is the first peer that has ever known the addresses; nodes of other clusters have not. No peer knows
@@ -99,7 +99,7 @@ def _witness(peers: Sequence[Node], addresses: frozenset[str]) -> tuple[Node | N
     return fallback, False
 
 
-def _is_fencing(peer: Node) -> bool:
+def _is_fencing(peer: NodeAccess) -> bool:
     try:
         view = state.membership(peer).view
     except LabError:  # it has just answered; the next poll asks it again, or another peer

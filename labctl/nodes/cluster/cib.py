@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from xml.etree import ElementTree as ET
 
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.pacemaker.cib.building import child, option_set, primitive, rule_location
-from labctl.pacemaker.cib.elements import Agent, parse_xml
+from labctl.pacemaker.cib.elements import ResourceAgent, parse_xml
 
 MONITOR = "60s"  # what pcs gives a fence device
 # Above this load average Pacemaker runs fewer actions at a time (pacemaker-controld(7)). A container reads
@@ -24,7 +24,7 @@ def fence_device(node: NodeSpec) -> str:
     return f"fence-{node.name}"
 
 
-def first_cib(lab: Lab, empty: str) -> str:
+def first_cib(lab: LabSpec, empty: str) -> str:
     """A CIB to start the lab's cluster with.
 
     empty: what `cibadmin --empty` of the nodes' own Pacemaker prints, so that feature set and
@@ -46,7 +46,7 @@ def first_cib(lab: Lab, empty: str) -> str:
     return ET.tostring(cib, encoding="unicode") + "\n"
 
 
-def cluster_properties(lab: Lab) -> dict[str, str]:
+def cluster_properties(lab: LabSpec) -> dict[str, str]:
     """The properties that the lab's description asks for."""
     return {
         # Nodes start together, so the first election need not wait the default 20 s for more of them.
@@ -57,25 +57,25 @@ def cluster_properties(lab: Lab) -> dict[str, str]:
     }
 
 
-def fence_devices(lab: Lab) -> str:
+def fence_devices(lab: LabSpec) -> str:
     """The part of a configuration that holds the fence devices, for `cibadmin --modify`."""
     configuration = ET.Element("configuration")
     _fence_devices(lab, configuration)
     return ET.tostring(configuration, encoding="unicode")
 
 
-def remote_fence_device(lab: Lab, node: NodeSpec, configuration: ET.Element) -> None:
+def remote_fence_device(lab: LabSpec, node: NodeSpec, configuration: ET.Element) -> None:
     """Add the device of a remote node, which is not in the first CIB (labctl.lab.remotes)."""
     sections = (child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
     _fence_device(lab, node, *sections)
 
 
-def fence_monitor(lab: Lab, node: NodeSpec) -> str:
+def fence_monitor(lab: LabSpec, node: NodeSpec) -> str:
     """The id of the operation that looks at the node's fence device; its interval is in it."""
     return f"{fence_device(node)}-monitor-interval-{lab.fencing.monitor or MONITOR}"
 
 
-def fence_options(lab: Lab, node: NodeSpec) -> dict[str, str]:
+def fence_options(lab: LabSpec, node: NodeSpec) -> dict[str, str]:
     """The options of fence_ipmilan(8) for one node."""
     return {
         "ip": str(lab.bmc_address),
@@ -89,7 +89,7 @@ def fence_options(lab: Lab, node: NodeSpec) -> dict[str, str]:
     }
 
 
-def _fence_devices(lab: Lab, configuration: ET.Element) -> None:
+def _fence_devices(lab: LabSpec, configuration: ET.Element) -> None:
     resources, constraints = child(configuration, "resources"), child(configuration, "constraints")
     topology = ET.SubElement(configuration, "fencing-topology")
     for node in lab.nodes:
@@ -108,12 +108,12 @@ def _without_probes(device: str, constraints: ET.Element) -> None:
 
 
 def _fence_device(
-    lab: Lab, node: NodeSpec, resources: ET.Element, constraints: ET.Element, topology: ET.Element
+    lab: LabSpec, node: NodeSpec, resources: ET.Element, constraints: ET.Element, topology: ET.Element
 ) -> None:
     name = fence_device(node)
     monitor = {"id": fence_monitor(lab, node), "interval": lab.fencing.monitor or MONITOR, "name": "monitor"}
     resources.append(
-        primitive(name, Agent("stonith", "", "fence_ipmilan"), fence_options(lab, node), [monitor])
+        primitive(name, ResourceAgent("stonith", "", "fence_ipmilan"), fence_options(lab, node), [monitor])
     )
     ET.SubElement(
         constraints,

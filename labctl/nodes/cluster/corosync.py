@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.pacemaker.corosync_conf import section
 
 TOKEN_MS = 3000  # corosync's own
@@ -25,7 +25,7 @@ ROUNDS_BEFORE_REST = 3
 NOT_REAL_TIME = (("sched_rr", "no"), ("priority", -5))
 
 
-def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
+def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str) -> str:
     """The whole file. ring N is lab.cluster.links[N], by address: no name can be resolved wrongly.
 
     The layout must stay as it is: labctl.lab.amend takes a node's file that differs for one that was edited.
@@ -74,7 +74,7 @@ def corosync_conf(lab: Lab, *, cluster_uuid: str, logfile: str) -> str:
     )
 
 
-def _quorum(lab: Lab) -> list[tuple[str, object]]:
+def _quorum(lab: LabSpec) -> list[tuple[str, object]]:
     options: dict[str, object] = {"provider": "corosync_votequorum"}
     if len(lab.nodes) == 2:
         options["two_node"] = 1

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster import passwords, pcs, remote
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -34,7 +34,7 @@ QNETD = "corosync-qnetd.service"
 NO_IPV6 = "w /proc/sys/net/ipv6/conf/all/disable_ipv6 - - - - 1\n"
 
 
-def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
+def base_files(lab: LabSpec, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
     """The files of every node: hostnames, time service, SSH key, and pcsd's certificate.
 
     paths: the family's places; chrony_conf and chrony_dropins are used.
@@ -56,7 +56,7 @@ def base_files(lab: Lab, node: NodeSpec, secrets: Secrets, paths: Mapping[str, s
     ]
 
 
-def _has_arbitrator(lab: Lab) -> bool:
+def _has_arbitrator(lab: LabSpec) -> bool:
     """Whether Booth may run in the lab: then any node may, and its commands may be called anywhere."""
     return any(node.role == "arbitrator" for node in lab.others)
 
@@ -79,7 +79,7 @@ def _settings(node: NodeSpec) -> list[File]:
     return files
 
 
-def hosts_with(lab: Lab, present: str) -> File:
+def hosts_with(lab: LabSpec, present: str) -> File:
     """/etc/hosts with the lab's names as they should be, and with the names that somebody has added."""
     own = set(lab.hosts_table().lower().split())
     added = []
@@ -92,7 +92,7 @@ def hosts_with(lab: Lab, present: str) -> File:
     return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
 
 
-def chrony_conf(lab: Lab, node: NodeSpec) -> str:
+def chrony_conf(lab: LabSpec, node: NodeSpec) -> str:
     """The time server serves its own clock; the others follow it over the first cluster link.
 
     chrony.conf(5). The clock itself belongs to the kernel, so chronyd runs with -x.
@@ -107,7 +107,7 @@ def chrony_conf(lab: Lab, node: NodeSpec) -> str:
 
 
 def pcs_token_files(
-    lab: Lab, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
+    lab: LabSpec, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
 ) -> list[File]:
     """What `pcs host auth` writes: the token for each host, and the token that this node accepts.
 
@@ -132,7 +132,7 @@ def pcs_token_files(
     ]
 
 
-def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[File]:
+def pcs_files(lab: LabSpec, secrets: Secrets, cluster: LabSpec | None = None) -> list[File]:
     """The tokens, and pcsd's list of clusters and permissions.
 
     cluster: the lab as the node's cluster sees it; None for a machine that belongs to none.
@@ -153,7 +153,7 @@ def pcs_files(lab: Lab, secrets: Secrets, cluster: Lab | None = None) -> list[Fi
     ]
 
 
-def other_files(lab: Lab, node: NodeSpec, secrets: Secrets) -> list[File]:
+def other_files(lab: LabSpec, node: NodeSpec, secrets: Secrets) -> list[File]:
     """The files of a node that is not a cluster member.
 
     corosync-qnetd wants its certificates, which Debian's package makes: the plan starts it where it has none.
@@ -179,14 +179,14 @@ def pacemaker_key_files(key: bytes) -> list[File]:
 
 
 def cluster_files(
-    lab: Lab,
+    lab: LabSpec,
     secrets: Secrets,
     *,
     empty_cib: str,
     corosync_log: str,
     first: bool,
     living: Mapping[str, bytes] = {},
-    whole: Lab | None = None,
+    whole: LabSpec | None = None,
 ) -> list[File]:
     """The files that make a node a cluster member and start the cluster at boot.
 

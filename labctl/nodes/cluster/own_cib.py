@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.cib import AWAITING, cluster_properties
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
@@ -18,7 +18,7 @@ OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "h
 MAX_DELAY_SECONDS = 30.0
 
 
-def for_lab(element: ET.Element, lab: Lab, live: Mapping[str, str]) -> ET.Element:
+def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.Element:
     """Change a configuration to fit the lab's cluster. live: that cluster's current properties.
 
     The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
@@ -72,7 +72,7 @@ class NodeState:
 
 
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
-    """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes into the status."""
+    """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes."""
     return {
         name: NodeState(
             roles={

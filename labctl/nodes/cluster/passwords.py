@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.labfile.model import Lab
-from labctl.nodes.engine.base import UNITS, File, Node, at_boot
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import UNITS, File, NodeAccess, at_boot
 
 IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/reference/lab-file.md)
 PENDING = "/etc/labctl-passwords"
@@ -22,7 +22,7 @@ ExecStart=/bin/sh -c 'chpasswd <{PENDING} && rm {PENDING}'
 """
 
 
-def first_boot_files(lab: Lab) -> list[File]:
+def first_boot_files(lab: LabSpec) -> list[File]:
     """Let the node set its passwords before it accepts logins, so that an interrupted `up` cannot skip it."""
     wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
     if set(wanted.values()) <= {IMAGE_PASSWORD, ""}:
@@ -34,7 +34,7 @@ def first_boot_files(lab: Lab) -> list[File]:
     ]
 
 
-def set_passwords(node: Node, wanted: Mapping[str, str]) -> None:
+def set_passwords(node: NodeAccess, wanted: Mapping[str, str]) -> None:
     """Set the passwords of a running node, by account. An empty one leaves the account unchanged."""
     if lines := _chpasswd_input(wanted):
         node.run(["chpasswd"], stdin=lines, timeout=30)

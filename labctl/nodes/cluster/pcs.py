@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from labctl.nodes.engine.base import RELEASE_PCSD, UNITS, WANTS, File
 
 if TYPE_CHECKING:
-    from labctl.nodes.engine.base import Node
+    from labctl.nodes.engine.base import NodeAccess
 
 PCSD_PORT: Final = 2224
 START_SECONDS = 120.0
@@ -21,8 +21,8 @@ AFTER_CLUSTER = "[Unit]\nAfter=corosync.service pacemaker.service\n"
 ONE_WORKER = "[Service]\nEnvironment=PCSD_WORKER_COUNT=1 PCSD_CHECK_INTERVAL_MS=400\n"
 
 # systemd knows whether pcsd is due: it has a start job, or on a slow node its timer is waiting
-# (labctl.nodes.engine.guest_files). `systemctl start` joins that job. The unit is Type=notify, so the job ends when
-# pcsd listens (pcs, pcs/daemon/run.py).
+# (labctl.nodes.engine.guest_files). `systemctl start` joins that job. The unit is Type=notify, so the job
+# ends when pcsd listens (pcs, pcs/daemon/run.py).
 AWAIT = f"""
 {RELEASE_PCSD}
 until jobs=$(systemctl list-jobs --no-legend --plain pcsd.service 2>/dev/null); do sleep 0.2; done
@@ -44,7 +44,7 @@ def unit_files() -> list[File]:
     ]
 
 
-def await_pcsd(node: Node, timeout: float = START_SECONDS) -> bool:
+def await_pcsd(node: NodeAccess, timeout: float = START_SECONDS) -> bool:
     """If pcsd is due to start on the node, wait until it accepts requests. Returns whether it was due.
 
     A pcsd that a user has stopped or disabled stays stopped. Raises TimedOut, CommandFailed.

@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster.cib import remote_fence_device
-from labctl.nodes.engine.base import Node
+from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib.building import primitive, rule_location
 from labctl.pacemaker.cib.elements import REMOTE_AGENT
 from labctl.pacemaker.cib.parsing import read_configuration
@@ -39,7 +39,7 @@ exit 0
 
 
 @dataclass(frozen=True)
-class Daemon:
+class RemoteDaemonState:
     """The state of pacemaker-remoted on a machine. key: the digest of the machine's key, "" without one."""
 
     key: str = ""
@@ -49,12 +49,14 @@ class Daemon:
     connected: bool = False
 
 
-def ask(node: Node, timeout_factor: float) -> Daemon:
+def ask(node: NodeAccess, timeout_factor: float) -> RemoteDaemonState:
     """Raises LabError if the machine does not respond."""
     seconds = f"{scaled(5, timeout_factor):.0f}"
     lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
-    return Daemon(key, *(word in lines for word in ("installed", "enabled", "running", "connected")))
+    return RemoteDaemonState(
+        key, *(word in lines for word in ("installed", "enabled", "running", "connected"))
+    )
 
 
 def has_resource(configuration: str, name: str) -> bool:
@@ -63,7 +65,9 @@ def has_resource(configuration: str, name: str) -> bool:
     return cib is not None and cib.has_id(name)
 
 
-def additions(lab: Lab, node: NodeSpec, configuration: str, lengthen: Callable[[float], int]) -> ET.Element:
+def additions(
+    lab: LabSpec, node: NodeSpec, configuration: str, lengthen: Callable[[float], int]
+) -> ET.Element:
     """The part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
 
     configuration: the cluster's. The node gets a fence device unless one names it already.

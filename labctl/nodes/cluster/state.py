@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
-from labctl.nodes.engine.base import Engine, Node, State
+from labctl.nodes.engine.base import Engine, NodeAccess, State
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
@@ -103,7 +103,7 @@ class Member:
         return replace(self.details, conf=self.conf, view=self.view)
 
 
-def ask(node: Node, more: str = "") -> Member:
+def ask(node: NodeAccess, more: str = "") -> Member:
     """Query one node. If it does not answer, the reason is in `silent`.
 
     more: a shell fragment to run first. Each line of its output must begin with a distinctive word.
@@ -114,7 +114,7 @@ def ask(node: Node, more: str = "") -> Member:
         return Member(silent=error.message)
 
 
-def membership(node: Node) -> Membership:
+def membership(node: NodeAccess) -> Membership:
     """What one machine knows about its cluster; cheaper than ask(). Raises LabError."""
     return parse(node.run(["sh", "-c", MEMBERSHIP], timeout=ASK_TIMEOUT).stdout).membership
 

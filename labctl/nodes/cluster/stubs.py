@@ -6,7 +6,7 @@ import functools
 import re
 
 from labctl.guest import scripts
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import File
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER, parse_xml
@@ -17,7 +17,7 @@ BODY = "/usr/lib/labctl/stub-agent.sh"
 PLAIN = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,199}")
 
 
-def agent_files(lab: Lab) -> list[File]:
+def agent_files(lab: LabSpec) -> list[File]:
     """lab: the whole lab. Empty unless it has its own CIB."""
     if not lab.cib_text:
         return []

@@ -14,10 +14,10 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 
 if TYPE_CHECKING:  # pydantic takes a fifth of a second, and the lab's own daemon needs none of it
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))
@@ -36,7 +36,7 @@ class State(StrEnum):
 
 
 @dataclass(frozen=True)
-class Machine:
+class ObservedMachine:
     """One node's machine as observed; spec_hash identifies the description that it was created from.
 
     ended: the exit code of a container that is off, 0 for a machine.  From 128 on it was switched off,
@@ -92,7 +92,7 @@ class Appliance:
         return hashlib.sha256(facts.encode()).hexdigest()[:16]
 
 
-class Node(Protocol):
+class NodeAccess(Protocol):
     """Acts inside one node that is on."""
 
     @property
@@ -100,7 +100,7 @@ class Node(Protocol):
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> Result:
+    ) -> RunResult:
         """Run a command as root inside the node. Same errors as labctl.base.run.run."""
         ...
 
@@ -123,19 +123,19 @@ class Engine(Protocol):
     def timeout_factor(self) -> float:
         """How many times longer things take inside a machine than they could; 1 or more.
 
-        Apply it with labctl.base.deadline. Node.run() and stop() apply it to their timeouts themselves.
+        Apply it with labctl.base.deadline. NodeAccess.run() and stop() apply it themselves.
         """
         ...
 
-    def observe(self) -> Mapping[str, Machine]:
+    def observe(self) -> Mapping[str, ObservedMachine]:
         """Every node's machine of this lab by node name; missing ones are absent."""
         ...
 
-    def appliances(self) -> Mapping[str, Machine]:
+    def appliances(self) -> Mapping[str, ObservedMachine]:
         """Every appliance of this lab by name; missing ones are absent."""
         ...
 
-    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+    def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         """Make a node's machine, switched off, with these files in place."""
         ...
 
@@ -175,7 +175,7 @@ class Engine(Protocol):
         """Let a frozen node continue."""
         ...
 
-    def node(self, name: str) -> Node:
+    def node(self, name: str) -> NodeAccess:
         """The handle to act inside a node."""
         ...
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from labctl.nodes.engine.base import Appliance
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, Network, NodeSpec, Volume
+    from labctl.labfile.model import LabSpec, Network, NodeSpec, Volume
 
 LABEL_LAB = "labctl.lab"
 LABEL_SPEC = "labctl.spec"
@@ -22,7 +22,7 @@ SIGRTMIN_3 = 37  # systemd's orderly halt
 Limits = Mapping[str, tuple[int, int]]
 
 
-def of_node(name: str, lab: Lab, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
+def of_node(name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
     """A node's container. name: the lab's own; limits: see PodmanEngine."""
     nics = {
         network_name(interface.network): {

@@ -13,7 +13,7 @@ from xml.etree import ElementTree as ET
 from labctl.nodes.engine.container import bridge_name, mac
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
     from labctl.nodes.engine.base import Appliance
 
 NAMESPACE = "urn:labctl:machine:1"
@@ -50,7 +50,7 @@ class Hardware:
 
 
 @dataclass(frozen=True)
-class Nic:
+class DomainNic:
     """A network interface: the bridge it hangs on, its name in the machine."""
 
     bridge: str
@@ -58,7 +58,7 @@ class Nic:
 
 
 @dataclass(frozen=True)
-class Machine:
+class DomainSpec:
     """One virtual machine. folder: holds disk.qcow2, files.tar and console.log."""
 
     name: str
@@ -67,7 +67,7 @@ class Machine:
     image: str
     memory_mib: int
     cpus: int
-    nics: tuple[Nic, ...]
+    nics: tuple[DomainNic, ...]
     folder: Path
     kernel_arguments: str = ""
 
@@ -84,24 +84,24 @@ class Machine:
         return self.folder / "console.log"
 
 
-def of_node(lab: Lab, node: NodeSpec, image: str, folder: Path) -> Machine:
+def of_node(lab: LabSpec, node: NodeSpec, image: str, folder: Path) -> DomainSpec:
     """The VM of a node. Its interfaces are ordered by name, so that eth0 comes first."""
-    nics = tuple(Nic(bridge_name(nic.network), nic.name) for nic in node.interfaces)
+    nics = tuple(DomainNic(bridge_name(nic.network), nic.name) for nic in node.interfaces)
     spec = node.spec_hash(lab)
-    return Machine(node.name, NODE, spec, image, node.memory_mib, node.cpus, nics, folder)
+    return DomainSpec(node.name, NODE, spec, image, node.memory_mib, node.cpus, nics, folder)
 
 
-def of_appliance(appliance: Appliance, image: str, folder: Path) -> Machine:
+def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
     """An appliance's machine: it starts its one program, and nothing of a cluster."""
-    nics = (Nic(bridge_name(appliance.network), "eth0"),)
+    nics = (DomainNic(bridge_name(appliance.network), "eth0"),)
     kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
     spec = appliance.spec_hash(image)
-    return Machine(
+    return DomainSpec(
         appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, kernel_arguments
     )
 
 
-def document(machine: Machine, hardware: Hardware) -> ET.Element:
+def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
     """The domain, as the lab's own libvirt is to have it."""
     domain = ET.Element("domain", type="kvm" if hardware.kind == "kvm" else "qemu")
     _add(domain, "name", machine.name)
@@ -169,7 +169,7 @@ def memory_only(document: str, file: str) -> str:
     return ET.tostring(snapshot, encoding="unicode")
 
 
-def _disks(devices: ET.Element, machine: Machine) -> None:
+def _disks(devices: ET.Element, machine: DomainSpec) -> None:
     # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
     _add(devices, "controller", type="scsi", model="virtio-scsi")
     # Writes that a guest flushes are in the host's page cache, so they outlive a killed machine; to the
@@ -190,7 +190,7 @@ def _disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -
     return disk
 
 
-def _add_nic(devices: ET.Element, machine: str, nic: Nic) -> None:
+def _add_nic(devices: ET.Element, machine: str, nic: DomainNic) -> None:
     interface = _add(devices, "interface", type="bridge")
     _add(interface, "mac", address=mac(machine, nic.name))
     _add(interface, "source", bridge=nic.bridge)
@@ -199,7 +199,7 @@ def _add_nic(devices: ET.Element, machine: str, nic: Nic) -> None:
     _add(interface, "driver", name="qemu")  # vhost_net may not be there
 
 
-def port_name(machine: str, nic: Nic) -> str:
+def port_name(machine: str, nic: DomainNic) -> str:
     """The name of a VM's interface on the bridge, at most 15 characters.
 
     A longer name is shortened and made unique with the end of the MAC address.

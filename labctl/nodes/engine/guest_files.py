@@ -13,7 +13,7 @@ from labctl.nodes.engine.domain import APPLIANCE_TARGET
 from labctl.nodes.engine.timeout_factor import EMULATED
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Interface, Lab, NodeSpec
+    from labctl.labfile.model import Interface, LabSpec, NodeSpec
 
 PROFILES = "/etc/NetworkManager/system-connections"
 # pcsd takes more processor time to start than all the rest of a boot, and Pacemaker gives a fence agent
@@ -106,7 +106,7 @@ StandardError=journal+console
 }  # fmt: skip
 
 
-def network_files(lab: Lab, node: NodeSpec) -> list[File]:
+def network_files(lab: LabSpec, node: NodeSpec) -> list[File]:
     """A NetworkManager profile for each of the node's interfaces."""
     return [_profile(lab, node, interface) for interface in node.interfaces]
 
@@ -207,7 +207,7 @@ def appliance_files(appliance: Appliance) -> list[File]:
     ]
 
 
-def _profile(lab: Lab, node: NodeSpec, interface: Interface) -> File:
+def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:
     network = lab.network(interface.network)
     address = f"{interface.address}/{network.subnet.prefixlen}"
     gateway = "" if network.internal else str(network.bridge)

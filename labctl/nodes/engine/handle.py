@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Generic, Protocol, TypeVar
 
 from labctl.base.errors import CommandFailed, TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.nodes.engine.base import TIMEOUT_CODES, File
 
@@ -44,9 +44,9 @@ class Handle(Generic[EngineT]):
 
     def judged(
         self, argv: Sequence[str], rc: int, out: str, err: str, *, limit: float, check: bool
-    ) -> Result:
+    ) -> RunResult:
         """The command's result. With check: raises TimedOut at the limit, CommandFailed for a failure."""
-        result = Result((f"[{self._name}]", *argv), rc, out, err)
+        result = RunResult((f"[{self._name}]", *argv), rc, out, err)
         if check and rc in TIMEOUT_CODES:
             raise TimedOut(
                 Text(

@@ -55,7 +55,7 @@ class Hypervisor:
     def require(self, say: ProgressCallback) -> None:
         """Check that this hypervisor can run the lab's VMs. Raises HostLacks, NotPermitted."""
 
-    def host(self) -> capacity.Host:
+    def host(self) -> capacity.HostCapacity:
         """The memory and CPUs of the host that runs the VMs, and the free disk space of this host."""
         return capacity.read_host(self.paths.root)
 
@@ -141,7 +141,7 @@ class Hypervisor:
         """A VM's domain. Raises libvirtError if there is none, ActionFailed if it belongs to another lab."""
         return connection.lookupByName(machine)
 
-    def define(self, connection: Any, machine: domain.Machine, hardware: domain.Hardware) -> None:
+    def define(self, connection: Any, machine: domain.DomainSpec, hardware: domain.Hardware) -> None:
         """Define a new VM, whose disks already exist in its directory."""
         connection.defineXML(domain.text(domain.document(machine, hardware)))
 

@@ -27,7 +27,7 @@ from labctl.host.trial_guest import Bootable
 from labctl.nodes.engine import domain, libvirt_host, trial_domain
 from labctl.nodes.engine.container import mac
 from labctl.nodes.engine.hypervisor import Hypervisor, undefine
-from labctl.nodes.engine.libvirt_host import Account
+from labctl.nodes.engine.libvirt_host import QemuAccount
 from labctl.nodes.engine.libvirt_uri import socket_folder
 
 DESCRIPTION = "domain.xml"
@@ -83,10 +83,10 @@ class HostHypervisor(Hypervisor):
         with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
             yield connection, trial_domain.here
 
-    def _look(self, connection: Any) -> Account:
+    def _look(self, connection: Any) -> QemuAccount:
         return libvirt_host.look(connection, self.uri, socket_folder(self.uri))
 
-    def _account(self, connection: Any) -> Account:
+    def _account(self, connection: Any) -> QemuAccount:
         """The account that the lab's VMs run as."""
         return self._look(connection)
 
@@ -198,7 +198,7 @@ class HostHypervisor(Hypervisor):
             )
         return found
 
-    def define(self, connection: Any, machine: domain.Machine, hardware: domain.Hardware) -> None:
+    def define(self, connection: Any, machine: domain.DomainSpec, hardware: domain.Hardware) -> None:
         """Define the VM, and store its XML as completed by libvirt."""
         account = self._account(connection)
         self._hand_over(account, [machine.folder])
@@ -208,7 +208,9 @@ class HostHypervisor(Hypervisor):
         api, made = binding(), connection.defineXML(text)
         files.write(file, str(made.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
 
-    def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
+    def document(
+        self, machine: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount
+    ) -> ET.Element:
         """The domain XML, with the name, network interfaces and QEMU account adapted to this libvirtd."""
         document = domain.document(machine, hardware)
         domain.part(document, "name").text = self.title(machine.name)
@@ -221,7 +223,7 @@ class HostHypervisor(Hypervisor):
         libvirt_host.confine(document, account)
         return document
 
-    def _add_cards(self, document: ET.Element, machine: domain.Machine) -> None:
+    def _add_cards(self, document: ET.Element, machine: domain.DomainSpec) -> None:
         """Network cards on sockets, for which libvirt has no words of its own but for its passt.
 
         QEMU is the server: then a relay that was ended joins it again (labctl.bubble.wires).
@@ -245,7 +247,7 @@ class HostHypervisor(Hypervisor):
     def _wire(self, machine: str, document: str) -> None:
         """Prepare what a machine needs there before it starts."""
 
-    def _hand_over(self, account: Account, machines: Sequence[Path]) -> None:
+    def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
         """Let that libvirt's QEMU reach the disks in the folders of machines, and nothing else of the lab.
 
         Folders stay root's, so that QEMU's account can put no link where root writes; that of sockets is
@@ -264,7 +266,7 @@ class HostHypervisor(Hypervisor):
         os.chown(self.paths.wires, account.uid, account.gid)
 
 
-def wire_name(machine: str, nic: domain.Nic) -> str:
+def wire_name(machine: str, nic: domain.DomainNic) -> str:
     """The socket name of one interface, which labctl.bubble.wires parses."""
     return f"{domain.port_name(machine, nic)}@{nic.bridge}"
 

@@ -1,6 +1,6 @@
 """A lab's machines in another host's libvirt, by one ssh connection (docs/adr/0018-another-libvirtd.md).
 
-Their disks stay files of this host, and are served to that one (labctl.nodes.engine.exports). All that their QEMU
+Their disks stay files of this host, and are served to that one (exports.py). All that their QEMU
 opens there is in one directory, whose name nobody can guess.
 """
 
@@ -24,7 +24,7 @@ from labctl.host.libvirt_binding import binding
 from labctl.nodes.engine import domain, exports, libvirt_host, trial_domain
 from labctl.nodes.engine.hypervisor import CONSOLE_BYTES
 from labctl.nodes.engine.hypervisor_host import DESCRIPTION, HostHypervisor
-from labctl.nodes.engine.libvirt_host import Account
+from labctl.nodes.engine.libvirt_host import QemuAccount
 from labctl.nodes.engine.libvirt_uri import RUN
 from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
 
@@ -65,14 +65,14 @@ class RemoteHypervisor(HostHypervisor):
         ):
             yield connection, partial(trial_domain.there, there)
 
-    def _look(self, connection: Any) -> Account:
+    def _look(self, connection: Any) -> QemuAccount:
         return libvirt_host.look(connection, self.uri, RUN)
 
-    def _account(self, connection: Any) -> Account:
+    def _account(self, connection: Any) -> QemuAccount:
         """The QEMU account with the SSH user's group, so that only these two can access the sockets."""
         return replace(self._look(connection), gid=int((self.paths.remote / GROUP).read_text()))
 
-    def host(self) -> capacity.Host:
+    def host(self) -> capacity.HostCapacity:
         with temporary_connection(self.uri) as there:
             meminfo, processors = there.resources()
         return capacity.read_host(self.paths.root, meminfo=meminfo, processors=processors)
@@ -160,7 +160,9 @@ class RemoteHypervisor(HostHypervisor):
                 code="remote.connection_lost",
             ) from None
 
-    def document(self, machine: domain.Machine, hardware: domain.Hardware, account: Account) -> ET.Element:
+    def document(
+        self, machine: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount
+    ) -> ET.Element:
         """The domain XML, with every file that QEMU opens moved to the remote directory."""
         document = super().document(machine, hardware, account)
         for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
@@ -188,7 +190,7 @@ class RemoteHypervisor(HostHypervisor):
         """The names of the sockets that are network cards of a described machine."""
         return sorted(set(re.findall(re.escape(f"{self.folder}/") + r"([\w.-]+@[\w.-]+)", document)))
 
-    def _hand_over(self, account: Account, machines: Sequence[Path]) -> None:
+    def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
         """Do nothing: the remote QEMU opens no file on this host."""
 
     def start_lock(self, machine: str) -> contextlib.AbstractContextManager[object]:

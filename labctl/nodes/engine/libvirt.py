@@ -16,13 +16,13 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import agent_binding, binding
 from labctl.nodes.engine import agent, domain, pending
 from labctl.nodes.engine.archive import pack
-from labctl.nodes.engine.base import Appliance, File, Machine, State
+from labctl.nodes.engine.base import Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.guest_files import (
     appliance_files,
@@ -34,10 +34,10 @@ from labctl.nodes.engine.guest_files import (
 )
 from labctl.nodes.engine.handle import Handle
 from labctl.nodes.engine.hypervisor import Hypervisor, undefine
-from labctl.nodes.engine.libvirt_link import Link
+from labctl.nodes.engine.libvirt_link import LibvirtConnection
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
 DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
@@ -49,7 +49,7 @@ class LibvirtNode(Handle["LibvirtEngine"]):
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> Result:
+    ) -> RunResult:
         """Run a command as root. The machine itself enforces the scaled timeout."""
         limit = scaled(timeout, self._engine)
         data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
@@ -58,7 +58,7 @@ class LibvirtNode(Handle["LibvirtEngine"]):
         return self.judged(argv, rc, *texts, limit=limit, check=check)
 
 
-class LibvirtEngine(Link):
+class LibvirtEngine(LibvirtConnection):
     """One lab's virtual machines. Safe to use from several threads."""
 
     def __init__(
@@ -76,20 +76,20 @@ class LibvirtEngine(Link):
 
     # -- machines -------------------------------------------------------------------------
 
-    def observe(self) -> Mapping[str, Machine]:
+    def observe(self) -> Mapping[str, ObservedMachine]:
         return self._machines(domain.NODE)
 
-    def appliances(self) -> Mapping[str, Machine]:
+    def appliances(self) -> Mapping[str, ObservedMachine]:
         return self._machines(domain.APPLIANCE)
 
-    def _machines(self, role: str) -> Mapping[str, Machine]:
+    def _machines(self, role: str) -> Mapping[str, ObservedMachine]:
         machines = {}
         with self._errors(Text("libvirt failed to list the VMs.")):
             for found in self._connection().listAllDomains():
                 about = self._hypervisor.about(found)
                 if about.get("role") == role:
                     name, started = about.get("name", found.name()), found.ID()
-                    machines[name] = Machine(
+                    machines[name] = ObservedMachine(
                         name=name,
                         state=self._state_of(found),
                         image=about["image"],
@@ -99,7 +99,7 @@ class LibvirtEngine(Link):
                     )
         return machines
 
-    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+    def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         machine = domain.of_node(lab, node, image, self._folder(node.name))
         tuning = [
             *timeout_files(self.timeout_factor),
@@ -115,7 +115,7 @@ class LibvirtEngine(Link):
             [*identity_files(), *appliance_files(appliance), *timeout_files(self.timeout_factor), *files],
         )
 
-    def _create(self, machine: domain.Machine, files: Sequence[File]) -> None:
+    def _create(self, machine: domain.DomainSpec, files: Sequence[File]) -> None:
         hardware = self._hardware
         if hardware is None:
             raise ActionFailed(

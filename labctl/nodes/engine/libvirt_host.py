@@ -22,7 +22,7 @@ START = Text("systemctl start libvirtd   (or virtqemud; test the connection with
 
 
 @dataclass(frozen=True)
-class Account:
+class QemuAccount:
     """The account that a libvirtd runs QEMU as. models: its security drivers."""
 
     uid: int
@@ -92,7 +92,7 @@ def _refusal(uri: str, error: Any) -> LabError:
     )
 
 
-def look(connection: Any, uri: str, folder: Path) -> Account:
+def look(connection: Any, uri: str, folder: Path) -> QemuAccount:
     """The account that this libvirtd runs QEMU as. Raises HostLacks if its QEMU is too old."""
     api = binding()
     try:
@@ -118,7 +118,7 @@ def look(connection: Any, uri: str, folder: Path) -> Account:
     return account_of(capabilities, folder)
 
 
-def account_of(capabilities: str, folder: Path) -> Account:
+def account_of(capabilities: str, folder: Path) -> QemuAccount:
     """The QEMU account from libvirt's capabilities XML. folder: of the socket, owned by the daemon's user."""
     owner = folder.stat() if folder.exists() else None
     uid, gid = (owner.st_uid, owner.st_gid) if owner else (0, 0)
@@ -130,10 +130,10 @@ def account_of(capabilities: str, folder: Path) -> Account:
         models.append(model)
         if model == "dac" and (label := security.findtext("baselabel")):
             uid, gid = (int(word.lstrip("+")) for word in label.split(":"))
-    return Account(uid, gid, tuple(models))
+    return QemuAccount(uid, gid, tuple(models))
 
 
-def confine(domain: ET.Element, account: Account) -> None:
+def confine(domain: ET.Element, account: QemuAccount) -> None:
     """Have a domain run as that libvirt's machines do, and leave our files to us.
 
     libvirt would give each file to its account when a machine starts, the base disk of other labs, too, and
@@ -153,7 +153,7 @@ def forget_log(title: str) -> None:
         file.unlink(missing_ok=True)
 
 
-def require_reachable(path: Path, account: Account) -> None:
+def require_reachable(path: Path, account: QemuAccount) -> None:
     """Raise HostLacks, naming the blocking directory, if the QEMU account cannot reach this path."""
     if account.uid == 0:
         return

@@ -20,7 +20,7 @@ MIN_FREE_BYTES = 64 * 1024**2  # bytes that must be free before a machine contin
 STOPS_AGAIN = 2.0  # s; a write that found no free space is repeated as soon as the machine continues
 
 
-class Link:
+class LibvirtConnection:
     """Connects on first use, and reconnects after a lost connection. Thread-safe."""
 
     def __init__(self, hypervisor: Hypervisor) -> None:

@@ -6,10 +6,10 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from labctl.nodes.engine.base import Appliance, Engine, File, Machine, Node
+from labctl.nodes.engine.base import Appliance, Engine, File, NodeAccess, ObservedMachine
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 
 class MixedEngine:
@@ -28,13 +28,13 @@ class MixedEngine:
     def timeout_factor(self) -> float:
         return max(self._containers.timeout_factor, self._machines.timeout_factor)
 
-    def observe(self) -> Mapping[str, Machine]:
+    def observe(self) -> Mapping[str, ObservedMachine]:
         return {**self._containers.observe(), **self._machines.observe()}
 
-    def appliances(self) -> Mapping[str, Machine]:
+    def appliances(self) -> Mapping[str, ObservedMachine]:
         return {**self._containers.appliances(), **self._machines.appliances()}
 
-    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+    def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         self._of(node.name).create(lab, node, image, files)
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
@@ -64,7 +64,7 @@ class MixedEngine:
     def thaw(self, name: str) -> None:
         self._of(name).thaw(name)
 
-    def node(self, name: str) -> Node:
+    def node(self, name: str) -> NodeAccess:
         return self._of(name).node(name)
 
     def writable_layer(self, name: str) -> Path | None:

@@ -18,11 +18,11 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.deadline import WallSeconds, scaled
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.nodes.engine import container
 from labctl.nodes.engine.archive import first_file, pack
-from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, Machine, State
+from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
 from labctl.nodes.engine.handle import Handle
@@ -37,7 +37,7 @@ from labctl.nodes.engine.podman_exec import (
 )
 
 if TYPE_CHECKING:
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
@@ -50,7 +50,7 @@ class PodmanNode(Handle["PodmanEngine"]):
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> Result:
+    ) -> RunResult:
         """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
         limit, data = scaled(timeout, self._engine), (stdin or "").encode(errors="replace")
         host_limit = WallSeconds(limit + scaled(5, self._engine))
@@ -86,20 +86,20 @@ class PodmanEngine:
 
     # -- machines -------------------------------------------------------------------------
 
-    def observe(self) -> Mapping[str, Machine]:
+    def observe(self) -> Mapping[str, ObservedMachine]:
         return self._machines(appliances=False)
 
-    def appliances(self) -> Mapping[str, Machine]:
+    def appliances(self) -> Mapping[str, ObservedMachine]:
         return self._machines(appliances=True)
 
-    def _machines(self, *, appliances: bool) -> Mapping[str, Machine]:
+    def _machines(self, *, appliances: bool) -> Mapping[str, ObservedMachine]:
         machines = {}
         for item in self._listed():
             name = item["Names"][0]
             labels = item.get("Labels") or {}
             if (LABEL_APPLIANCE in labels) is not appliances or name.endswith(MAKING):
                 continue
-            machines[name] = Machine(
+            machines[name] = ObservedMachine(
                 name=name,
                 state=STATES.get(item["State"], State.OFF),
                 image=item.get("ImageID", ""),
@@ -110,7 +110,7 @@ class PodmanEngine:
             )
         return machines
 
-    def create(self, lab: Lab, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+    def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         tuning = [*timeout_files(self.timeout_factor), *cluster_timeout_files(self.timeout_factor)]
         if lab.is_large:
             tuning += peer_files(PEER_SECONDS * len(lab.nodes))

@@ -17,7 +17,7 @@ from pathlib import Path, PurePosixPath
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
-from labctl.base.run import Process, Result, kill_group, run, spawn
+from labctl.base.run import Process, RunResult, kill_group, run, spawn
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
@@ -158,7 +158,7 @@ class SshConnection:
         timeout: float = SHELL_SECONDS,
         check: bool = True,
         stdin: Path | None = None,
-    ) -> Result:
+    ) -> RunResult:
         """Run a POSIX shell script on the remote host. words: its arguments. stdin: a local file.
 
         Raises CommandFailed, unless check is False; TimedOut.
@@ -166,7 +166,7 @@ class SshConnection:
         line = shlex.join(["sh", "-c", f"echo {BEGIN}; {script}", "sh", *words])
         argv = ["ssh", *self._words, self.at.destination, line]
 
-        def answer() -> Result | None:
+        def answer() -> RunResult | None:
             result = run(argv, timeout=timeout, check=False, stdin=stdin)
             return None if result.rc == 255 and NO_TURN in result.stderr else result
 
@@ -303,7 +303,7 @@ class SshConnection:
         """Add a text to a file there. Raises CommandFailed, TimedOut."""
         self.shell('printf %s "$1" >>"$2"', text, file)
 
-    def _control(self, command: str, *words: str, check: bool = True) -> Result:
+    def _control(self, command: str, *words: str, check: bool = True) -> RunResult:
         return run(
             ["ssh", *self._words, "-O", command, *words, self.at.destination], timeout=30, check=check
         )  # fmt: skip

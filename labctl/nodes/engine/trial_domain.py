@@ -26,7 +26,7 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import binding
 from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial, timed_out
-from labctl.nodes.engine.libvirt_host import Account, confine, forget_log
+from labctl.nodes.engine.libvirt_host import QemuAccount, confine, forget_log
 from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
 BRING_SECONDS = 600.0
@@ -45,15 +45,15 @@ class GuestFiles:
     kernel: str
     initramfs: str
     serial: str
-    account: Account
+    account: QemuAccount
     said: Callable[[], str]
 
 
-PrepareGuest = Callable[[Bootable, Account], AbstractContextManager[GuestFiles]]
+PrepareGuest = Callable[[Bootable, QemuAccount], AbstractContextManager[GuestFiles]]
 
 
 @contextlib.contextmanager
-def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
+def here(image: Bootable, account: QemuAccount) -> Iterator[GuestFiles]:
     """Prepare the test VM's files for a libvirtd on this host."""
     for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
         if folder.is_relative_to(vm_images()):
@@ -69,7 +69,7 @@ def here(image: Bootable, account: Account) -> Iterator[GuestFiles]:
 
 
 @contextlib.contextmanager
-def there(ssh: SshConnection, image: Bootable, account: Account) -> Iterator[GuestFiles]:
+def there(ssh: SshConnection, image: Bootable, account: QemuAccount) -> Iterator[GuestFiles]:
     """Prepare the test VM's files for a libvirtd on a remote host."""
     folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
     try:
@@ -94,11 +94,11 @@ def cache_file(uri: str) -> Path:
 
 
 class LibvirtRunner:
-    """A labctl.host.acceleration.Runner that starts the test VM through libvirt."""
+    """A labctl.host.acceleration.TrialVmRunner that starts the test VM through libvirt."""
 
     unusable = ""  # only the trial tells
 
-    def __init__(self, connection: Any, account: Account, prepare_guest: PrepareGuest) -> None:
+    def __init__(self, connection: Any, account: QemuAccount, prepare_guest: PrepareGuest) -> None:
         self._name = f"labctl-trial-{secrets.token_hex(4)}"
         self._connection = connection
         self._account = account

@@ -42,7 +42,7 @@ class Unit:
 
 
 @dataclass(frozen=True)
-class Nic:
+class NicFacts:
     """A network interface: its IPv4 addresses as "192.0.2.1/24"."""
 
     name: str
@@ -102,7 +102,7 @@ class NodeFacts:
     units: Mapping[str, Unit] = field(default_factory=dict)
     failed_units: tuple[str, ...] = ()
     jobs: tuple[str, ...] = ()
-    nics: Mapping[str, Nic] = field(default_factory=dict)
+    nics: Mapping[str, NicFacts] = field(default_factory=dict)
     gateway: str = ""
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     reach: Mapping[str, bool] = field(default_factory=dict)
@@ -251,13 +251,13 @@ def _units(text: str, now: float) -> dict[str, Unit]:
     return units
 
 
-def _nic(item: Mapping[str, Any]) -> Nic:
+def _nic(item: Mapping[str, Any]) -> NicFacts:
     addresses = [
         f"{address['local']}/{address['prefixlen']}"
         for address in item.get("addr_info", ())
         if address.get("family") == "inet"
     ]
-    return Nic(str(item.get("ifname", "")), "UP" in item.get("flags", ()), tuple(addresses))
+    return NicFacts(str(item.get("ifname", "")), "UP" in item.get("flags", ()), tuple(addresses))
 
 
 def _blocks(text: str) -> dict[str, int]:

@@ -9,7 +9,7 @@ from pathlib import Path
 from labctl.base.errors import HostLacks, LabError, UsageError
 from labctl.base.run import run
 from labctl.base.text import Joined, Text
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
 from labctl.nodes.storage.lio_host import Lack
 
@@ -90,14 +90,16 @@ def _other_driver(wanted: str, other: str) -> str:
     return "labctl up --storage none"
 
 
-def finding(lacks: Sequence[Lack]) -> Finding:
+def finding(lacks: Sequence[Lack]) -> RequirementFinding:
     """What `labctl doctor` says about the kernel's own iSCSI: only a note, since the lab works without it.
 
     lacks: of lio_host.lacks().
     """
     if not lacks:
-        return Finding("lio", True, Text("the optional storage driver lio is available"), required=False)
-    return Finding(
+        return RequirementFinding(
+            "lio", True, Text("the optional storage driver lio is available"), required=False
+        )
+    return RequirementFinding(
         "lio",
         None,
         Text(

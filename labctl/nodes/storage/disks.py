@@ -16,10 +16,10 @@ from labctl.nodes.storage.base import CONFIG_NAME
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.labfile.model import Lab
+    from labctl.labfile.model import LabSpec
 
 
-def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:
+def current(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> bool:
     """Whether the configuration is what the model says. Raises ActionFailed for a damaged disk.
 
     on_host: the disks are files in the lab's directory (Driver.disks_on_host), here and below.
@@ -29,7 +29,7 @@ def current(lab: Lab, paths: LabPaths, *, on_host: bool) -> bool:
     return known == saveconfig.document(lab)
 
 
-def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
+def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
     """Make the sparse files that are missing and write the configuration.
 
     A file that was there before and is gone, or shorter, is not made again: its data would be
@@ -56,7 +56,7 @@ def prepare(lab: Lab, paths: LabPaths, *, on_host: bool) -> None:
 
 
 @contextlib.contextmanager
-def changing(lab: Lab, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
+def changing(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
     """prepare(); the caller then brings the running target to it.
 
     If that fails, the configuration is the former one again: what the target has not taken must not
@@ -73,14 +73,14 @@ def changing(lab: Lab, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
         raise
 
 
-def leaving(lab: Lab, paths: LabPaths) -> list[str]:
+def leaving(lab: LabSpec, paths: LabPaths) -> list[str]:
     """The names of exported disks that the lab file no longer has. Their backing files are kept."""
     wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
     had = (_configuration(paths) or {}).get("storage_objects", ())
     return [entry["name"] for entry in had if entry["name"] not in wanted]
 
 
-def _images(lab: Lab, paths: LabPaths) -> dict[Path, int]:
+def _images(lab: LabSpec, paths: LabPaths) -> dict[Path, int]:
     """Host path of every disk's file → its size in bytes."""
     return {
         paths.disks / Path(entry["dev"]).name: int(entry["size"])
@@ -88,7 +88,7 @@ def _images(lab: Lab, paths: LabPaths) -> dict[Path, int]:
     }
 
 
-def _check(lab: Lab, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
+def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
     """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
     Of disks in the target's own machine only the size can be checked from here.

@@ -11,18 +11,18 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.guest import scripts
 from labctl.guest.initiator.records import record_path, record_text
 from labctl.labfile.family import load_family
-from labctl.nodes.engine.base import Appliance, Engine, File, Node
+from labctl.nodes.engine.base import Appliance, Engine, File, NodeAccess
 from labctl.nodes.facts import TargetFacts
 from labctl.nodes.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 SESSIONS = "/run/labctl-iscsi/sessions"
 LOGIN_SECONDS = 60.0
@@ -39,10 +39,10 @@ class Driver(ABC):
     name: str
     disks_on_host = True
 
-    def prepare(self, lab: Lab, paths: LabPaths) -> None:  # noqa: B027 (often nothing)
+    def prepare(self, lab: LabSpec, paths: LabPaths) -> None:  # noqa: B027 (often nothing)
         """Make the host ready for the target. Can be repeated. Raises HostLacks, ActionFailed."""
 
-    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
+    def appliance(self, lab: LabSpec, paths: LabPaths) -> Appliance:
         """The target's machine: PROGRAM serves what CONFIG says, from the files of paths.disks."""
         domain = lab.nodes[0].hostname.partition(".")[2]
         return Appliance(
@@ -60,26 +60,26 @@ class Driver(ABC):
         """What the target's machine needs beyond the node image and its mounted directories."""
 
     @abstractmethod
-    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         """What a node needs before its first boot; login: it is to log in by itself then."""
 
     @abstractmethod
-    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
+    def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:
         """Apply the configuration file to the running target. Raises ActionFailed."""
 
-    def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:  # noqa: B027 (often nothing)
+    def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:  # noqa: B027 (often nothing)
         """What a node that has just been switched on needs from outside. Raises ActionFailed."""
 
     @abstractmethod
-    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """Log a running node in to the lab's target, now and at every boot. Raises ActionFailed."""
 
-    def in_use(self, engine: Engine, lab: Lab, node: NodeSpec) -> list[str]:
+    def in_use(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> list[str]:
         """Which of the lab's disks a running node has mounted or otherwise holds, a phrase each."""
         argv = ["python3", "-IS", "-c", scripts.source("disks_in_use.py"), lab.storage.target]
         return engine.node(node.name).run(argv, timeout=30).stdout.splitlines()
 
-    def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_out(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """End a running node's session with the lab's target. Raises ActionFailed."""
         argv = ["iscsiadm", *_record(lab), "--logout"]
         done = engine.node(node.name).run(argv, timeout=LOGIN_SECONDS, check=False)
@@ -91,7 +91,7 @@ class Driver(ABC):
             )
             raise _failed(what, node.name, lab, done)
 
-    def show(self, engine: Engine, lab: Lab) -> TargetFacts:
+    def show(self, engine: Engine, lab: LabSpec) -> TargetFacts:
         """Query the target's state. Errors are reported in the result, not raised."""
         iqn = lab.storage.target
         try:
@@ -113,7 +113,7 @@ class Driver(ABC):
         """The node's latest log lines about its iSCSI session, for an error's details."""
 
     @abstractmethod
-    def question(self, lab: Lab) -> str:
+    def question(self, lab: LabSpec) -> str:
         """A shell fragment that prints a node's storage state, which answered() parses."""
 
     def answered(self, lines: Sequence[str]) -> NodeDisks:
@@ -125,17 +125,17 @@ class Driver(ABC):
         )
 
 
-def login_unit(lab: Lab) -> str:
+def login_unit(lab: LabSpec) -> str:
     """The unit that logs a node in at boot."""
     return load_family(lab.family).units["iscsi_login"]
 
 
-def record_file(lab: Lab) -> str:
+def record_file(lab: LabSpec) -> str:
     """Where a node keeps the record of the lab's target."""
     return record_path(lab.storage.target, _portal(lab), root=load_family(lab.family).paths["iscsi_records"])
 
 
-def login_record(lab: Lab) -> str:
+def login_record(lab: LabSpec) -> str:
     """The content of the iSCSI node record: automatic login, with the lab's CHAP credentials."""
     chap = lab.storage.chap
     return record_text(
@@ -146,7 +146,7 @@ def login_record(lab: Lab) -> str:
     )
 
 
-def log_in(node: Node, lab: Lab, files: Sequence[File]) -> None:
+def log_in(node: NodeAccess, lab: LabSpec, files: Sequence[File]) -> None:
     """Put the files of a login into a running node and log in, now. Raises ActionFailed."""
     node.put(files)
     node.run(["systemctl", "daemon-reload"], timeout=30)
@@ -160,7 +160,7 @@ def log_in(node: Node, lab: Lab, files: Sequence[File]) -> None:
         raise _failed(what, node.name, lab, done)
 
 
-def _failed(what: Text, node: str, lab: Lab, done: Result) -> ActionFailed:
+def _failed(what: Text, node: str, lab: LabSpec, done: RunResult) -> ActionFailed:
     return ActionFailed(
         what,
         details=done.describe(),
@@ -171,7 +171,7 @@ def _failed(what: Text, node: str, lab: Lab, done: Result) -> ActionFailed:
     )
 
 
-def journal(node: Node, *units: str) -> str:
+def journal(node: NodeAccess, *units: str) -> str:
     """The last lines of these units; a node that does not answer gives its reason."""
     which = [word for unit in units for word in ("-u", unit)]
     argv = ["journalctl", "--no-pager", "-n", "8", "-o", "cat", *which]
@@ -181,9 +181,9 @@ def journal(node: Node, *units: str) -> str:
         return error.message
 
 
-def _portal(lab: Lab) -> str:
+def _portal(lab: LabSpec) -> str:
     return f"{lab.storage.address}:{PORT}"
 
 
-def _record(lab: Lab) -> list[str]:
+def _record(lab: LabSpec) -> list[str]:
     return ["-m", "node", "-T", lab.storage.target, "-p", _portal(lab)]

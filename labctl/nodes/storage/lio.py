@@ -16,14 +16,14 @@ from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 from labctl.nodes.storage import lio_host, lio_kernel, lio_node, saveconfig
 from labctl.nodes.storage.base import CONFIG, LIO, PORT, PROGRAM, TARGET
 from labctl.nodes.storage.driver import Driver
 from labctl.nodes.storage.lio_access import SERVING_SECONDS, AccessPlan, DiskAccess
 from labctl.nodes.storage.lio_host import Claim
-from labctl.nodes.storage.lio_session import Account, Initiator
+from labctl.nodes.storage.lio_session import ChapCredentials, Initiator
 from labctl.nodes.storage.userspace import Userspace
 
 
@@ -32,7 +32,7 @@ class Lio(Driver):
 
     name = LIO
 
-    def prepare(self, lab: Lab, paths: LabPaths) -> None:
+    def prepare(self, lab: LabSpec, paths: LabPaths) -> None:
         """Claim the kernel's one target of this name, load the modules, have iscsid run. Can be repeated.
 
         Before the target's machine starts.  Raises HostLacks, CommandFailed.
@@ -68,14 +68,14 @@ class Lio(Driver):
         program = "#!/usr/bin/python3 -I\n" + scripts.source("lio_target.py")
         return [File(PROGRAM, program.encode(), mode=0o755)]
 
-    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         """The user-space front ends, for what learners build: a node cannot reach the kernel's initiator.
 
         The lab's own disks come from outside; the node only waits for them.
         """
         return [*Userspace().node_files(lab, node, login=False), *(lio_node.boot_files() if login else ())]
 
-    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:
+    def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:
         """Bring the running target to its configuration; nodes that are logged in see new disks."""
         self.prepare(lab, paths)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
@@ -84,7 +84,7 @@ class Lio(Driver):
             if engine.is_on(node.name):
                 link.rescan(engine, node.name)
 
-    def started(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """Hand the node its devices: /dev is empty after each start."""
         paths = lab_paths(lab.name)
         # prepare() runs in parallel with the nodes' start.
@@ -95,11 +95,11 @@ class Lio(Driver):
         )
         _link(lab).attach(engine, node.name)
 
-    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         engine.node(node.name).put(lio_node.boot_files())
         _link(lab).attach(engine, node.name)
 
-    def log_out(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_out(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         _link(lab).detach(engine, node.name)
 
     def recent_log(self, engine: Engine, node: str) -> str:
@@ -110,7 +110,7 @@ class Lio(Driver):
             "\n".join(f"{one.initiator}: {one.state}, {len(one.luns)} disks" for one in ours) or "no session"
         )
 
-    def question(self, lab: Lab) -> str:
+    def question(self, lab: LabSpec) -> str:
         """A node counts as configured if it has received its disks since it last booted."""
         del lab
         file = lio_node.STATE_FILE
@@ -123,7 +123,7 @@ class Lio(Driver):
         )
 
 
-def access_plan(lab: Lab, paths: LabPaths, port: int) -> AccessPlan:
+def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
     """The settings for attaching the lab's nodes to its disks. port: of the portal on 127.0.0.1."""
     chap = lab.storage.chap
     return AccessPlan(
@@ -134,7 +134,7 @@ def access_plan(lab: Lab, paths: LabPaths, port: int) -> AccessPlan:
         port=port,
         names=tuple(disk.name for disk in lab.storage.disks),
         initiators={node.name: node.initiator for node in lab.members},
-        chap=Account(chap.userid, chap.password, chap.mutual_userid or "", chap.mutual_password or "")
+        chap=ChapCredentials(chap.userid, chap.password, chap.mutual_userid or "", chap.mutual_password or "")
         if chap
         else None,
     )
@@ -207,7 +207,7 @@ def _plan(paths: LabPaths) -> AccessPlan | None:
     return None
 
 
-def _link(lab: Lab) -> DiskAccess:
+def _link(lab: LabSpec) -> DiskAccess:
     """The lab's DiskAccess on the host. Raises ActionFailed before prepare()."""
     paths = lab_paths(lab.name)
     claim = _claim(lab.name, paths)

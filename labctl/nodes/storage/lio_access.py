@@ -25,7 +25,13 @@ from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage import lio_kernel, lio_node
 from labctl.nodes.storage.base import CONFIG, TARGET
 from labctl.nodes.storage.lio_kernel import IscsiSession
-from labctl.nodes.storage.lio_session import LOOPBACK, RECOVERY_SECONDS, Account, Initiator, iface_name
+from labctl.nodes.storage.lio_session import (
+    LOOPBACK,
+    RECOVERY_SECONDS,
+    ChapCredentials,
+    Initiator,
+    iface_name,
+)
 
 log = logging.getLogger(__name__)
 
@@ -51,7 +57,7 @@ class AccessPlan(Frozen):
     port: int
     names: tuple[str, ...]
     initiators: dict[str, str]
-    chap: Account | None = Field(default=None, repr=False)
+    chap: ChapCredentials | None = Field(default=None, repr=False)
 
     def save(self) -> None:
         files.write(Path(self.conf) / FILE, self.model_dump_json(indent=1), mode=0o600)

@@ -31,7 +31,7 @@ class BlockDevice:
 
 
 @dataclass(frozen=True)
-class Lun:
+class SessionLun:
     """One LUN of a session. size in bytes; naa: the hex digits of its NAA name (VPD page 0x83), or ""."""
 
     lun: int
@@ -52,7 +52,7 @@ class IscsiSession:
     initiator: str
     target: str
     state: str
-    luns: tuple[Lun, ...]
+    luns: tuple[SessionLun, ...]
 
 
 def sessions(sys: Path = SYS) -> list[IscsiSession]:
@@ -73,7 +73,7 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
     return sorted(found, key=lambda session: session.sid)
 
 
-def _luns(session: Path) -> Iterator[Lun]:
+def _luns(session: Path) -> Iterator[SessionLun]:
     for device in sorted(_devices(session)):
         blocks = _entries(device / "block")
         if not blocks:  # not probed yet, or no disk
@@ -85,7 +85,7 @@ def _luns(session: Path) -> Iterator[Lun]:
             if (entry / "partition").is_file()
         ]
         wwid = NAA_WWID.fullmatch(_read(device / "wwid"))
-        yield Lun(
+        yield SessionLun(
             lun=int(device.name.rpartition(":")[2]),
             disk=disk,
             partitions=tuple(sorted(partitions, key=lambda part: part.partition)),

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from labctl.guest import scripts
 from labctl.guest.initiator.state import LIO, file
 from labctl.nodes.engine.base import UNITS, File, at_boot
-from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, Lun
+from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, SessionLun
 
 STATE = "/run/labctl-iscsi"  # the same place and form as the userspace driver's
 STATE_FILE = str(file("sessions", LIO))
@@ -86,7 +86,7 @@ def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
     return "\n".join(lines) + "\n\n" + json.dumps(state, indent=1) + "\n"
 
 
-def named(luns: Sequence[Lun], names: Sequence[str]) -> list[tuple[Lun, str]]:
+def named(luns: Sequence[SessionLun], names: Sequence[str]) -> list[tuple[SessionLun, str]]:
     """Each LUN with its name in the node."""
     free = iter(
         name for name in (f"sd{chr(letter)}" for letter in range(ord("b"), ord("z") + 1)) if name not in names
@@ -97,7 +97,7 @@ def named(luns: Sequence[Lun], names: Sequence[str]) -> list[tuple[Lun, str]]:
     ]
 
 
-def ids(lun: Lun) -> list[str]:
+def ids(lun: SessionLun) -> list[str]:
     """Names in /dev/disk/by-id, as udev's 60-persistent-storage.rules make them from VPD page 0x83."""
     return [f"scsi-3{lun.naa}", f"wwn-0x{lun.naa}"] if lun.naa else []
 

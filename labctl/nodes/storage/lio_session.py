@@ -16,7 +16,7 @@ from pathlib import Path
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.nodes.storage import lio_kernel
@@ -36,7 +36,7 @@ ALREADY = 15  # ISCSI_ERR_SESS_EXISTS
 
 
 @dataclass(frozen=True)
-class Account:
+class ChapCredentials:
     """CHAP: user and password; mutual: what the target answers with."""
 
     user: str
@@ -58,7 +58,7 @@ class Initiator:
     sys: Path = lio_kernel.SYS
     roots: tuple[Path, ...] = RECORD_ROOTS
 
-    def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> Result:
+    def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> RunResult:
         """Raises CommandFailed for an exit code that is neither 0 nor accepted, HostLacks, TimedOut."""
         result = run([*self.enter, "iscsiadm", *words], timeout=timeout, check=False, pass_fds=self.fds)
         if not result.ok and result.rc not in accept:
@@ -75,7 +75,7 @@ class Initiator:
         return next((one for one in lio_kernel.sessions(self.sys) if one.iface == iface), None)
 
     def log_in(
-        self, iface: str, initiator: str, target: str, port: int, chap: Account | None
+        self, iface: str, initiator: str, target: str, port: int, chap: ChapCredentials | None
     ) -> IscsiSession:
         """Make the record and log in. The host never logs in by itself: node.startup is manual.
 
@@ -187,7 +187,7 @@ def iface_name(lab: str, node: str) -> str:
     return f"{PREFIX}.{lab}.{node}"
 
 
-def _settings(chap: Account | None) -> dict[str, str]:
+def _settings(chap: ChapCredentials | None) -> dict[str, str]:
     settings = {
         "node.startup": "manual",
         "node.conn[0].startup": "manual",

@@ -17,7 +17,7 @@ from labctl.nodes.storage.driver import Driver
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 OWN_DISKS = "--own-disks"
 
@@ -28,7 +28,7 @@ class VmLio(Driver):
     name = LIO
     disks_on_host = False
 
-    def appliance(self, lab: Lab, paths: LabPaths) -> Appliance:
+    def appliance(self, lab: LabSpec, paths: LabPaths) -> Appliance:
         # Without the host's folders: its disks and its configuration are in the machine.
         argv = (PROGRAM, "serve", OWN_DISKS, "--config", CONFIG)
         return replace(super().appliance(lab, paths), argv=argv, mounts=())
@@ -37,15 +37,15 @@ class VmLio(Driver):
         program = "#!/usr/bin/python3\n" + scripts.source("lio_target.py")
         return [File(PROGRAM, program.encode(), mode=0o755), _config(paths)]
 
-    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
         return _login_files(lab) if login else []
 
-    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002
+    def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002
         machine = engine.node(TARGET)
         machine.put([_config(paths)])
         machine.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
 
-    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         machine = engine.node(node.name)
         driver.log_in(machine, lab, _login_files(lab))
         machine.run(["systemctl", "reset-failed", driver.login_unit(lab)], timeout=30, check=False)
@@ -53,7 +53,7 @@ class VmLio(Driver):
     def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
 
-    def question(self, lab: Lab) -> str:
+    def question(self, lab: LabSpec) -> str:
         """A failed login at boot counts as not configured, so that `up` retries it."""
         units, record = self.login_units(lab), driver.record_file(lab)
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
@@ -69,7 +69,7 @@ class VmLio(Driver):
             lines.append(f"[ -b '{link}' ] && echo 'storage disk {disk.name}'")
         return "\n".join(lines) + "\n"
 
-    def login_units(self, lab: Lab) -> str:
+    def login_units(self, lab: LabSpec) -> str:
         """What logs in at boot: systemd's units, for a shell."""
         return driver.login_unit(lab)
 
@@ -78,7 +78,7 @@ def _config(paths: LabPaths) -> File:
     return File(CONFIG, (paths.target / CONFIG_NAME).read_bytes(), mode=0o600)
 
 
-def _login_files(lab: Lab) -> list[File]:
+def _login_files(lab: LabSpec) -> list[File]:
     text, chap = driver.login_record(lab), lab.storage.chap
     if chap and chap.mutual_userid and chap.mutual_password:
         own = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}

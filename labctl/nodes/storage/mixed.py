@@ -6,7 +6,7 @@ programs of their own: on the wire both are initiators (RFC 7143).
 
 from __future__ import annotations
 
-from labctl.labfile.model import Lab, NodeSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 from labctl.nodes.storage.driver import Driver
 from labctl.nodes.storage.machines import VmLio
@@ -23,16 +23,16 @@ class Mixed(VmLio):
     def _driver_for(self, node: NodeSpec) -> Driver:
         return self._containers if node.mode == "container" else self._machines
 
-    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         return self._driver_for(node).node_files(lab, node, login=login)
 
-    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         self._driver_for(node).log_in(engine, lab, node)
 
-    def in_use(self, engine: Engine, lab: Lab, node: NodeSpec) -> list[str]:
+    def in_use(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> list[str]:
         return self._driver_for(node).in_use(engine, lab, node)
 
-    def login_units(self, lab: Lab) -> str:
+    def login_units(self, lab: LabSpec) -> str:
         # A container gives up after two minutes, as open-iscsi does; its target may still be booting then.
         return f"{super().login_units(lab)} 'labctl-iscsi-session@*'"
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 import uuid
 from typing import Any
 
-from labctl.labfile.model import Lab
-from labctl.labfile.sections import Chap
+from labctl.labfile.model import LabSpec
+from labctl.labfile.sections import ChapSpec
 from labctl.nodes.storage.base import DISKS_INSIDE, PORT
 
 FIRST_LUN = 1  # tgtd's LUN 0 is its controller
@@ -19,7 +19,7 @@ ORGANISATION = "6001405"  # LIO's, in a disk's NAA name
 _NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "labctl.storage")
 
 
-def document(lab: Lab) -> dict[str, Any]:
+def document(lab: LabSpec) -> dict[str, Any]:
     """The whole configuration: the lab's target, and a second one where `validate` may write.
 
     Passwords are in it.  Sizes are bytes.
@@ -40,12 +40,12 @@ def document(lab: Lab) -> dict[str, Any]:
     }
 
 
-def wwn(lab: Lab, disk: str) -> str:
+def wwn(lab: LabSpec, disk: str) -> str:
     """The unit serial of a disk: the same for every lab and driver that has this target and disk."""
     return str(uuid.uuid5(_NAMESPACE, f"{lab.storage.target} {disk}"))
 
 
-def stable_path(lab: Lab, disk: str) -> str:
+def stable_path(lab: LabSpec, disk: str) -> str:
     """Where every node has a disk, under a name that no boot changes; the same with every driver.
 
     The NAA name is the one that LIO makes from a unit serial (spc_parse_naa_6h_vendor_specific()).
@@ -54,7 +54,7 @@ def stable_path(lab: Lab, disk: str) -> str:
     return f"/dev/disk/by-id/wwn-0x{ORGANISATION}{digits}"
 
 
-def check_target(lab: Lab) -> str:
+def check_target(lab: LabSpec) -> str:
     """The hidden target's name: the lab's, with `check` behind its colon."""
     return f"{lab.storage.target.partition(':')[0]}:{CHECK}"
 
@@ -83,7 +83,9 @@ def _disk(name: str, size: int, serial: str) -> dict[str, Any]:
     }
 
 
-def _target(lab: Lab, iqn: str, disks: list[str], initiators: list[str], chap: Chap | None) -> dict[str, Any]:
+def _target(
+    lab: LabSpec, iqn: str, disks: list[str], initiators: list[str], chap: ChapSpec | None
+) -> dict[str, Any]:
     luns = list(enumerate(disks, FIRST_LUN))
     tpg = {
         "attributes": {
@@ -111,7 +113,7 @@ def _target(lab: Lab, iqn: str, disks: list[str], initiators: list[str], chap: C
     return {"fabric": "iscsi", "tpgs": [tpg], "wwn": iqn}
 
 
-def _acl(iqn: str, initiator: str, luns: list[int], chap: Chap | None) -> dict[str, Any]:
+def _acl(iqn: str, initiator: str, luns: list[int], chap: ChapSpec | None) -> dict[str, Any]:
     acl: dict[str, Any] = {
         "attributes": {},
         "mapped_luns": [

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.guest.command import BUNDLE
-from labctl.labfile.model import Lab, NodeSpec
-from labctl.nodes.engine.base import Engine, Node, State
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.nodes.engine.base import Engine, NodeAccess, State
 from labctl.nodes.facts import DataTestFacts, TargetFacts
 from labctl.nodes.storage import saveconfig
 from labctl.nodes.storage.base import PORT
@@ -22,7 +22,7 @@ STEP_SECONDS = 20.0
 BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb each other
 
 
-def trial(engine: Engine, lab: Lab, target: TargetFacts) -> DataTestFacts:
+def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
     """Run the test on the first two running nodes. Failures are reported in the result, not raised."""
     if target.trouble:
         return DataTestFacts(
@@ -68,7 +68,7 @@ def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
         return False
 
 
-def _image(lab: Lab, target: str, initiator: str) -> list[str]:
+def _image(lab: LabSpec, target: str, initiator: str) -> list[str]:
     """qemu-io's arguments for the first LUN of a target, under this initiator name."""
     options = {
         "driver": "raw",
@@ -86,7 +86,7 @@ def _image(lab: Lab, target: str, initiator: str) -> list[str]:
     return [*arguments, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
 
 
-def _io(node: Node, image: Sequence[str], commands: Sequence[str]) -> str:
+def _io(node: NodeAccess, image: Sequence[str], commands: Sequence[str]) -> str:
     """Run qemu-io. Returns the error; empty on success."""
     argv = ["qemu-io", *(word for command in commands for word in ("-c", command)), *image]
     try:

@@ -18,7 +18,7 @@ from labctl.nodes.storage.driver import SESSIONS, Driver
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
-    from labctl.labfile.model import Lab, NodeSpec
+    from labctl.labfile.model import LabSpec, NodeSpec
 
 GUEST = Path(guest.__file__).parent
 LIBRARY = "/usr/local/lib"
@@ -50,21 +50,21 @@ class Userspace(Driver):
     def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
         return [*_library(), _program("labctl-target")]
 
-    def node_files(self, lab: Lab, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
         files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(lab), _login_at_boot(lab)]
         files.append(File(ROOT_SETTING, load_family(lab.family).paths["iscsi_records"].encode()))
         return files + ([_record(lab)] if login else [])
 
-    def update(self, engine: Engine, lab: Lab, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
+    def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
 
-    def log_in(self, engine: Engine, lab: Lab, node: NodeSpec) -> None:
+    def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         driver.log_in(engine.node(node.name), lab, [_record(lab), _login_at_boot(lab)])
 
     def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "labctl-iscsi-session@*")
 
-    def question(self, lab: Lab) -> str:
+    def question(self, lab: LabSpec) -> str:
         path = driver.record_file(lab)
         return (
             f"[ -e '{path}' ] && echo 'storage configured'\n"
@@ -93,7 +93,7 @@ def _program(name: str) -> File:
     return File(f"/usr/local/sbin/{name}", text.encode(), mode=0o755)
 
 
-def _units(lab: Lab) -> list[File]:
+def _units(lab: LabSpec) -> list[File]:
     """The units in place of the distribution's own, and their aliases."""
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
@@ -109,10 +109,10 @@ def _units(lab: Lab) -> list[File]:
     return files
 
 
-def _login_at_boot(lab: Lab) -> File:
+def _login_at_boot(lab: LabSpec) -> File:
     """As the packages have it: what has a record with node.startup = automatic is logged in to at boot."""
     return at_boot(driver.login_unit(lab), UNITS)
 
 
-def _record(lab: Lab) -> File:
+def _record(lab: LabSpec) -> File:
     return File(driver.record_file(lab), driver.login_record(lab).encode(), mode=0o600)

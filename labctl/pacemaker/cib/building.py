@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib.elements import Agent
+from labctl.pacemaker.cib.elements import ResourceAgent
 
 
 def child(parent: ET.Element, tag: str) -> ET.Element:
@@ -22,7 +22,7 @@ def option_set(kind: str, set_id: str, values: Mapping[str, str], **attributes: 
 
 
 def primitive(
-    name: str, agent: Agent, parameters: Mapping[str, str], operations: Iterable[dict[str, str]]
+    name: str, agent: ResourceAgent, parameters: Mapping[str, str], operations: Iterable[dict[str, str]]
 ) -> ET.Element:
     """operations: the attributes of each, with its id."""
     element = ET.Element("primitive", id=name)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.building import child
-from labctl.pacemaker.cib.elements import Agent, is_true, milliseconds, score
+from labctl.pacemaker.cib.elements import ResourceAgent, is_true, milliseconds, score
 from labctl.pacemaker.cib.rules import CibRule, RuleContext, combined
 
 META, PARAMETERS, PROPERTIES = "meta_attributes", "instance_attributes", "cluster_property_set"
@@ -110,8 +110,8 @@ class CibConfiguration:
             users.setdefault(primitive.get("template", ""), []).append(primitive.get("id", ""))
         return users
 
-    def agent(self, primitive: ET.Element) -> Agent:
-        return Agent.of(self.definitions(primitive)[-1])
+    def agent(self, primitive: ET.Element) -> ResourceAgent:
+        return ResourceAgent.of(self.definitions(primitive)[-1])
 
     def definitions(self, resource: ET.Element) -> list[ET.Element]:
         """The resource, followed by its template if it has one."""

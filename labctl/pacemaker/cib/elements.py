@@ -10,7 +10,7 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 
 
-class Agent(NamedTuple):
+class ResourceAgent(NamedTuple):
     """A resource agent. Only the standard ocf has providers."""
 
     standard: str
@@ -21,10 +21,10 @@ class Agent(NamedTuple):
         return ":".join(filter(None, self))
 
     @classmethod
-    def of(cls, element: ET.Element) -> Agent:
+    def of(cls, element: ET.Element) -> ResourceAgent:
         return cls(element.get("class", ""), element.get("provider", ""), element.get("type", ""))
 
-    def selects(self, agent: Agent) -> bool:
+    def selects(self, agent: ResourceAgent) -> bool:
         """As a pattern, whose empty parts match everything."""
         return all(wanted in ("", part) for wanted, part in zip(self, agent, strict=True))
 
@@ -37,8 +37,8 @@ class Agent(NamedTuple):
 
 INFINITY = 1_000_000
 STUB_PROVIDER = "stub"
-REMOTE_AGENT = Agent("ocf", "pacemaker", "remote")
-FENCE_AGENT = Agent("stonith", "", "fence_labctl")
+REMOTE_AGENT = ResourceAgent("ocf", "pacemaker", "remote")
+FENCE_AGENT = ResourceAgent("stonith", "", "fence_labctl")
 ONLINE = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}  # of a node_state
 # Cluster properties. Newer Pacemakers accept both names, the families' only the old (lib/common/options.c).
 OLD_NAMES = {
@@ -84,7 +84,7 @@ def score(text: str) -> int:
 
 
 def parse_xml(text: str) -> ET.Element:
-    """The root of a document that Pacemaker wrote or labctl.pacemaker.cibfile has checked. Raises ActionFailed."""
+    """The root of a document that Pacemaker wrote or cibfile.read() has checked. Raises ActionFailed."""
     try:
         return ET.fromstring(text)  # noqa: S314
     except ET.ParseError as error:

@@ -18,7 +18,7 @@ from labctl.pacemaker.cib.parsing import PROMOTED, read_configuration
 
 
 @dataclass(frozen=True)
-class Location:
+class LocationScore:
     """How much a resource wants to be on a node.  node: "" where a rule chooses the nodes.
 
     promoted: it only says where the resource is promoted.  limited: it ends at some time, or has ended.
@@ -109,7 +109,7 @@ class ClusterPolicy:
     """
 
     properties: Mapping[str, str] = field(default_factory=dict)
-    locations: tuple[Location, ...] = ()
+    locations: tuple[LocationScore, ...] = ()
     together: tuple[Dependency, ...] = ()
     orders: tuple[Dependency, ...] = ()
     tickets: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -197,7 +197,7 @@ def is_fencing_on(properties: Mapping[str, str]) -> bool:
     return is_true(properties.get("fencing-enabled", properties.get("stonith-enabled", "true")))
 
 
-def _locations(cib: CibConfiguration) -> Iterator[Location]:
+def _locations(cib: CibConfiguration) -> Iterator[LocationScore]:
     for item in cib.constraints("rsc_location"):
         rule = next(map(cib.resolved, item.iterfind("rule")), None)
         weight = item.get("score") or (rule.get("score", "0") if rule is not None else "0")
@@ -207,7 +207,7 @@ def _locations(cib: CibConfiguration) -> Iterator[Location]:
             cib.resolved(each).find("date_expression") is not None for each in item.iterfind("rule")
         )
         for resource in constraints.constrained(cib, item):
-            yield Location(item.get("id", ""), resource, node, score(weight), role in PROMOTED, limited)
+            yield LocationScore(item.get("id", ""), resource, node, score(weight), role in PROMOTED, limited)
 
 
 def _node(rule: ET.Element | None) -> str:

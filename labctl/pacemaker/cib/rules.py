@@ -14,7 +14,7 @@ from datetime import datetime, timedelta
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib.elements import Agent, milliseconds
+from labctl.pacemaker.cib.elements import ResourceAgent, milliseconds
 
 COMPARISONS = {
     "eq": operator.eq, "ne": operator.ne, "lt": operator.lt, "lte": operator.le, "gt": operator.gt,
@@ -45,7 +45,7 @@ class RuleContext:
 
     now: datetime | None = None
     attributes: Mapping[str, str] | None = None
-    agent: Agent | None = None
+    agent: ResourceAgent | None = None
     operation: tuple[str, int] | None = None
 
 
@@ -84,7 +84,7 @@ class CibRule:
             except (ValueError, OverflowError):  # e.g. an ordinal date, which Python does not read
                 return None
         if element.tag == "rsc_expression":
-            return context.agent is not None and Agent.of(element).selects(context.agent)
+            return context.agent is not None and ResourceAgent.of(element).selects(context.agent)
         if element.tag == "op_expression":
             name, interval = context.operation or ("", 0)
             return element.get("name") == name and interval == milliseconds(

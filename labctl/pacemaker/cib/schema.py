@@ -9,7 +9,7 @@ from typing import Protocol
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.pacemaker.cib.elements import parse_xml
 
@@ -38,12 +38,12 @@ print(json.dumps(None if schema.validate(cib) else [describe(e) for e in list(sc
 """
 
 
-class Runner(Protocol):
+class CommandRunner(Protocol):
     """A node, or a sandbox of a node image."""
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> Result: ...
+    ) -> RunResult: ...
 
 
 def version(schema: str) -> tuple[int, ...]:
@@ -59,7 +59,7 @@ def document(configuration: ET.Element, schema: str) -> ET.Element:
     return cib
 
 
-def accepted(runner: Runner, configuration: ET.Element, declared: str, name: str) -> str:
+def accepted(runner: CommandRunner, configuration: ET.Element, declared: str, name: str) -> str:
     """The schema that the configuration follows: the declared one, else the newest of a major version.
 
     A CIB of a newer Pacemaker passes as long as it uses no newer syntax. name: of the file, for the error.
@@ -98,7 +98,9 @@ def accepted(runner: Runner, configuration: ET.Element, declared: str, name: str
     )
 
 
-def upgraded(runner: Runner, configuration: ET.Element, schema: str, name: str) -> tuple[ET.Element, str]:
+def upgraded(
+    runner: CommandRunner, configuration: ET.Element, schema: str, name: str
+) -> tuple[ET.Element, str]:
     """The configuration in the runner's newest schema, and that schema's name. Raises BadFile."""
     text = ET.tostring(document(configuration, schema), encoding="unicode")
     result = runner.run(["sh", "-c", UPGRADE], stdin=text, timeout=SECONDS)

@@ -10,7 +10,7 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.parsing import parse
-from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, Runner
+from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, CommandRunner
 from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.placement import Placement
 from labctl.pacemaker.scheduler.scores import Scores, parse_scores
@@ -60,7 +60,7 @@ class Decision:
     changes: tuple[Change, ...] = ()
 
 
-def decide(runner: Runner, cib: ET.Element) -> Decision:
+def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
     """Raises LabError; its code is scheduler.failed if Pacemaker rejects the CIB."""
     result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
     output, graph, upgraded = map(parse, (*result.stdout.split(SEPARATOR), "", "")[:3])
@@ -75,7 +75,7 @@ def decide(runner: Runner, cib: ET.Element) -> Decision:
     return Decision(upgraded, view, scores, placement.after(view, graph), parse_changes(output))
 
 
-def placements(runner: Runner, cibs: Sequence[ET.Element]) -> list[Placement | None]:
+def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placement | None]:
     """The placement after each CIB's transition, from one command; None where the scheduler failed."""
     # Line breaks in attributes are written as references, so only white space is replaced.
     lines = "".join(ET.tostring(cib, encoding="unicode").replace("\n", " ") + "\n" for cib in cibs)

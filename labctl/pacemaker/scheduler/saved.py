@@ -8,7 +8,7 @@ from labctl.base.errors import ActionFailed, BadFile
 from labctl.base.text import Text
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.elements import OLD_NAMES, ONLINE
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Decision, decide
 
 # Pacemaker 2.1.7 and later write the time of joining, or 0 (lib/pengine/unpack.c, unpack_node_member()).
@@ -41,7 +41,7 @@ def use_old_words(cib: ET.Element) -> None:
             pair.attrib.update(name=name, value=renamed[name].get("value", ""))
 
 
-def decide_saved(runner: Runner, cib: ET.Element, path: str) -> Decision:
+def decide_saved(runner: CommandRunner, cib: ET.Element, path: str) -> Decision:
     """The decision for a CIB, also if it declares a schema that the runner lacks. Raises BadFile."""
     for is_last in (False, True):
         try:

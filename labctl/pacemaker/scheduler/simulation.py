@@ -14,7 +14,7 @@ from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.parsing import PROMOTED
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.status import STARTED
 
 SIMULATE = ("crm_simulate", "--xml-pipe", "--simulate", "--show-scores", "--output-as=xml")
@@ -42,12 +42,12 @@ class Simulation:
     monitors: Mapping[str, set[float]] = field(default_factory=dict)
 
 
-def live_cib(node: Runner) -> ET.Element:
+def live_cib(node: CommandRunner) -> ET.Element:
     """The live CIB, including its status section. Raises LabError."""
     return parse_xml(node.run(["cibadmin", "--query"], timeout=SECONDS).stdout)
 
 
-def simulate(runner: Runner, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
+def simulate(runner: CommandRunner, cib: ET.Element, events: Sequence[str] = ()) -> Simulation:
     """Simulate a transition. events: options of crm_simulate, e.g. --node-down. Raises LabError."""
     text = ET.tostring(cib, encoding="unicode")
     if events:

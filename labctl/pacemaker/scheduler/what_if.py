@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.configuration import META, CibConfiguration
 from labctl.pacemaker.cib.elements import ONLINE
-from labctl.pacemaker.cib.schema import Runner
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.cib.status import NOT_RUNNING, node_records
 from labctl.pacemaker.scheduler.simulation import simulate
 
@@ -17,7 +17,7 @@ FAILURES = re.compile("fail-count-|last-failure-")
 GONE = frozenset({"stop", "migrate_to"})
 
 
-def can_run(runner: Runner, cib: ET.Element, resource: str, there: str) -> bool:
+def can_run(runner: CommandRunner, cib: ET.Element, resource: str, there: str) -> bool:
     """Whether the resource would run on a node if it were banned from all others. Raises LabError.
 
     A node that is down counts as online, so that the answer depends on the configuration.

@@ -19,7 +19,7 @@ from labctl.base.errors import LabError
 from labctl.base.files import tail
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.bubble import start as bubble
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
 from labctl.lab.request import mode_of
@@ -36,7 +36,7 @@ _CREDENTIALS = re.compile(
 )
 
 
-def bug_report(findings: Sequence[Finding]) -> dict[str, Any]:
+def bug_report(findings: Sequence[RequirementFinding]) -> dict[str, Any]:
     """The report as JSON (docs/how-to/troubleshooting.md). Nothing is read from inside a user's node."""
     document = {
         "format": FORMAT,

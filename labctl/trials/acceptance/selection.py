@@ -14,12 +14,12 @@ from labctl.image.build import BuiltImage, attempt_notice, find_image, has_faile
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
 from labctl.lab.options import LabOptions, settled
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request, mode_of
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest, mode_of
 from labctl.lab.resolve import node_image
-from labctl.lab.verdicts import Combination, Verdict
+from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import AUTO, auto_families
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.trials.acceptance import temporary_lab, units
 
 VARIABLE = "LABCTL_ACCEPTANCE"
@@ -57,7 +57,7 @@ class Rejection:
         )
 
 
-def select(lab: Lab, request: Request, progress: Progress) -> Lab:
+def select(lab: LabSpec, request: UpRequest, progress: UpProgress) -> LabSpec:
     """The lab with a family and a driver that work on this host. Raises LabError if no candidate does."""
     if lab.name == temporary_lab.NAME:
         raise UsageError(
@@ -77,7 +77,7 @@ def preferred_family(family: str | None) -> str:
     if family and family != AUTO:
         return family
     lab = LabOptions().describe(temporary_lab.NAME)
-    first = Selection(lab, Request(lab.name), Progress(lambda _: None)).candidates()[0]
+    first = Selection(lab, UpRequest(lab.name), UpProgress(lambda _: None)).candidates()[0]
     return first.family if first.image else AUTO
 
 
@@ -93,7 +93,9 @@ def is_transient(check: str, error: LabError, load: float) -> bool:
 class Selection:
     """One search through the candidates. retest: ignore cached verdicts, and keep the order of `auto`."""
 
-    def __init__(self, lab: Lab, request: Request, progress: Progress, *, retest: bool = False) -> None:
+    def __init__(
+        self, lab: LabSpec, request: UpRequest, progress: UpProgress, *, retest: bool = False
+    ) -> None:
         self._lab, self._request, self._progress, self._retest = lab, request, progress, retest
         self._store = ImageStore(image_store())
         self._images: dict[str, BuiltImage | None] = {}
@@ -184,7 +186,7 @@ class Selection:
         failure = test.run()
         if failure is None:
             tolerated = tuple(sorted(test.tolerated_units))
-            verdicts.save(Verdict(combination=candidate, passed=True, tolerated_units=tolerated))
+            verdicts.save(AcceptanceVerdict(combination=candidate, passed=True, tolerated_units=tolerated))
             return candidate
         check, error = failure.check, failure.error
         rejection = Rejection(candidate.family, candidate.driver, check, error, str(candidate.logs))
@@ -193,7 +195,9 @@ class Selection:
         if not transient:
             for driver in self._drivers if rejection.of_family else [candidate.driver]:
                 failed = candidate.model_copy(update={"driver": driver})
-                verdicts.save(Verdict(combination=failed, passed=False, check=check, reason=error.message))
+                verdicts.save(
+                    AcceptanceVerdict(combination=failed, passed=False, check=check, reason=error.message)
+                )
         return rejection
 
     def _mention_known_failures(self, untried: Sequence[Combination], chosen: Combination) -> None:

@@ -15,14 +15,14 @@ from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble import start as bubble
 from labctl.course.contents import named_by_exercises
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 from labctl.diagnose.probe import gather
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
 from labctl.lab.options import Mode, Storage, UpOptions
-from labctl.lab.progress import Progress
-from labctl.lab.request import MIXED, Request
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import MIXED, UpRequest
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up
@@ -47,7 +47,7 @@ BLOCK = ("bs=4096", "count=1", "status=none")
 
 
 @dataclass(frozen=True)
-class Failure:
+class AcceptanceFailure:
     """check: the id of a step, or of a check of `validate`."""
 
     check: str
@@ -60,7 +60,7 @@ class AcceptanceTest:
     tolerated_units: after run(), the failed units that the lab does not need.
     """
 
-    def __init__(self, combination: Combination, request: Request, say: ProgressCallback) -> None:
+    def __init__(self, combination: Combination, request: UpRequest, say: ProgressCallback) -> None:
         self._combination = combination
         self._request = request
         self._say = say
@@ -69,9 +69,9 @@ class AcceptanceTest:
         self._has_disk = combination.driver != NONE
         self.tolerated_units: set[str] = set()
 
-    def run(self) -> Failure | None:
+    def run(self) -> AcceptanceFailure | None:
         """The first failure, None if every step passes."""
-        steps: Sequence[tuple[str, str, Callable[[], Failure | None]]] = (
+        steps: Sequence[tuple[str, str, Callable[[], AcceptanceFailure | None]]] = (
             ("boot", Text("starting a temporary lab of two nodes"), self._boot),
             (CONTENTS, Text("checking the image's units, paths, programs and agents"), self._contents),
             ("validate", Text("validating the lab and logging in"), self._validate),
@@ -88,7 +88,7 @@ class AcceptanceTest:
                 if failure := step():
                     return failure
             except (ActionFailed, HostLacks, Busy) as error:
-                return Failure(check, error)
+                return AcceptanceFailure(check, error)
         return None
 
     def _boot(self) -> None:
@@ -104,7 +104,7 @@ class AcceptanceTest:
             libvirt_uri=self._request.options.libvirt_uri,
             snapshot=False,
         )
-        bring_up(Request(NAME, options), self._progress())
+        bring_up(UpRequest(NAME, options), self._progress())
 
     def _contents(self) -> None:
         family, machines = self._combination.family, self._combination.mode != "container"
@@ -117,7 +117,7 @@ class AcceptanceTest:
                 )
             )
 
-    def _validate(self) -> Failure | None:
+    def _validate(self) -> AcceptanceFailure | None:
         running = bubble.find(self._paths)
         if running is None:
             raise ActionFailed(Text("Lab {lab} is not running.", lab=NAME))
@@ -125,17 +125,17 @@ class AcceptanceTest:
         self._tolerate(failed := self._failed_units())
         if needed := ", ".join(sorted(failed - self.tolerated_units)):
             message = Text("The lab needs these systemd units, which have failed: {units}.", units=needed)
-            return Failure(UNITS, ActionFailed(message))
+            return AcceptanceFailure(UNITS, ActionFailed(message))
         wrong = [
             result
             for result in results
             if (result.failed and result.id not in {*IGNORED_CHECKS, UNITS})
-            or (result.id in LOGINS and result.status is Status.SKIPPED)
+            or (result.id in LOGINS and result.status is CheckStatus.SKIPPED)
         ]
         if not wrong:
             return None
         lines = [Joined(" ", filter(None, [one.id, one.node, one.message])) for one in wrong]
-        return Failure(wrong[0].id, ActionFailed(wrong[0].message, details=Joined("\n", lines)))
+        return AcceptanceFailure(wrong[0].id, ActionFailed(wrong[0].message, details=Joined("\n", lines)))
 
     def _failed_units(self) -> set[str]:
         lab = resolved.known(self._paths).lab
@@ -173,9 +173,9 @@ class AcceptanceTest:
             raise ActionFailed(Text("The restored lab differs from its snapshot."))
         self._tolerate(self._failed_units())  # some units fail only at a later boot
 
-    def _progress(self) -> Progress:
+    def _progress(self) -> UpProgress:
         """Steps in containers take seconds. Virtual machines take minutes, and report their details."""
-        return Progress(self._say if self._combination.mode != "container" else lambda _: None)
+        return UpProgress(self._say if self._combination.mode != "container" else lambda _: None)
 
     def _disk(self) -> str:
         lab = resolved.known(self._paths).lab

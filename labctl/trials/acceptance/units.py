@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from labctl.base.text import Text
-from labctl.lab.verdicts import Verdict
+from labctl.lab.verdicts import AcceptanceVerdict
 from labctl.labfile.family import Family
 
 # Needed besides those that family.yaml names, and labctl's own.
@@ -19,7 +19,7 @@ def is_needed(unit: str, family: Family) -> bool:
     return name.startswith("labctl-") or name in ALWAYS_NEEDED or name in map(_name, family.units.values())
 
 
-def warning(verdict: Verdict) -> Text:
+def warning(verdict: AcceptanceVerdict) -> Text:
     """For a verdict with tolerated units."""
     return Text(
         "These systemd units fail in {family} nodes on this host: {units}. The lab does not need them, so"

@@ -11,13 +11,21 @@ from typing import Any, Final, Literal
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.guest import scripts
 from labctl.nodes.engine.base import Engine, File
-from labctl.trials.agents.environment import PROBE, ROOT, Host, Instance, Site, calls, parameter_variables
+from labctl.trials.agents.environment import (
+    PROBE,
+    ROOT,
+    AgentTestEnvironment,
+    AgentTestNode,
+    ResourceInstance,
+    calls,
+    parameter_variables,
+)
 from labctl.trials.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
-from labctl.trials.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, Request, ResourceSetup
+from labctl.trials.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, AgentTestRequest, ResourceSetup
 
 DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
 RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"
@@ -32,7 +40,7 @@ HELPER_SECONDS: Final = 8.0  # a process that lives longer belongs to the servic
 
 
 @dataclass
-class Agent:
+class AgentUnderTest:
     """path: its file on the host.
 
     metadata, configuration: set by the steps that read the one and choose the other.
@@ -41,13 +49,13 @@ class Agent:
     """
 
     path: Path
-    request: Request
+    request: AgentTestRequest
     engine: Engine
-    site: Site
+    site: AgentTestEnvironment
     metadata: MetaData = field(default_factory=MetaData)
     configuration: ResourceSetup = field(default_factory=ResourceSetup)
-    started: set[Host] = field(default_factory=set)
-    unfinished: set[Host] = field(default_factory=set)
+    started: set[AgentTestNode] = field(default_factory=set)
+    unfinished: set[AgentTestNode] = field(default_factory=set)
 
     @property
     def name(self) -> str:
@@ -70,11 +78,11 @@ class Agent:
             self.engine.node(host.name).put([File(path, text, 0o755) for path, text in programs.items()])
 
     def plan(
-        self, host: Host, actions: Iterable[str], *, instance: str = "", notify: bool = True
+        self, host: AgentTestNode, actions: Iterable[str], *, instance: str = "", notify: bool = True
     ) -> dict[str, Any]:
         """The input of guest/scripts/run_agent.py for these actions."""
         name = instance or self.configuration.instance_ids[0]
-        one = Instance(self.name, self.metadata, self.configuration, self.site, host, name)
+        one = ResourceInstance(self.name, self.metadata, self.configuration, self.site, host, name)
         planned = {
             action: [
                 {
@@ -90,7 +98,7 @@ class Agent:
         parameters = parameter_variables(self.request.parameters)
         return {"file": self.file, "parameters": parameters, "actions": planned}
 
-    def run_plan(self, host: Host, plan: dict[str, Any], *argv: str, repeats: int = 1) -> Result:
+    def run_plan(self, host: AgentTestNode, plan: dict[str, Any], *argv: str, repeats: int = 1) -> RunResult:
         """Run a command that uses the runner, and calls each action at most `repeats` times."""
         seconds = sum(call["timeout"] for each in plan["actions"].values() for call in each)
         command = ["env", f"AGENT_PLAN={json.dumps(plan)}", *argv]
@@ -99,7 +107,7 @@ class Agent:
         self.unfinished.discard(host)
         return result
 
-    def call(self, host: Host, action: str, *, instance: str = "", notify: bool = True) -> Result:
+    def call(self, host: AgentTestNode, action: str, *, instance: str = "", notify: bool = True) -> RunResult:
         """Run an action. Raises ActionFailed if it times out."""
         if action == "start":
             self.started.add(host)
@@ -116,7 +124,7 @@ class Agent:
             )
         return result
 
-    def stop(self, host: Host, *, instance: str = "", notify: bool = True) -> Result:
+    def stop(self, host: AgentTestNode, *, instance: str = "", notify: bool = True) -> RunResult:
         """Stop an instance as Pacemaker does, which first demotes a promoted one."""
         if (
             self.configuration.mode == "promotable"
@@ -125,7 +133,7 @@ class Agent:
             self.call(host, "demote", instance=instance, notify=notify)
         return self.call(host, "stop", instance=instance, notify=notify)
 
-    def kill(self, host: Host, spare_helpers: Literal["age", "wait"] | None = None) -> list[str]:
+    def kill(self, host: AgentTestNode, spare_helpers: Literal["age", "wait"] | None = None) -> list[str]:
         """Kill the resource's processes and return their names.
 
         spare_helpers: how short-lived processes get the time to exit (guest/scripts/kill_service.py).
@@ -133,11 +141,11 @@ class Agent:
         seconds = scaled(HELPER_SECONDS, self.engine) if spare_helpers else 0
         return self._kill(host, rf"OCF_RESOURCE_INSTANCE={ID}(:\d+)?", seconds, spare_helpers or "wait")
 
-    def abort_calls(self, host: Host) -> None:
+    def abort_calls(self, host: AgentTestNode) -> None:
         """End direct calls that have outlived their caller. They could start the resource again."""
         self._kill(host, "AGENT_PLAN=.*", 0, "wait")
 
-    def _kill(self, host: Host, pattern: str, seconds: float, rule: str) -> list[str]:
+    def _kill(self, host: AgentTestNode, pattern: str, seconds: float, rule: str) -> list[str]:
         argv = ["python3", "-IS", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
         killed = self.engine.node(host.name).run(argv, timeout=HELPER_SECONDS + GRACE)
         return sorted(set(killed.stdout.splitlines()))
@@ -148,19 +156,19 @@ def type_name(path: Path) -> str:
     return re.sub(r"[^\w.-]", "-", path.name, flags=re.ASCII)
 
 
-def require(result: Result, action: str, accepted: Collection[int] = (SUCCESS,)) -> None:
+def require(result: RunResult, action: str, accepted: Collection[int] = (SUCCESS,)) -> None:
     """Raises ActionFailed for another exit code."""
     if result.rc not in accepted:
         raise wrong_exit_code(result, action)
 
 
-def wrong_exit_code(result: Result, action: str) -> ActionFailed:
+def wrong_exit_code(result: RunResult, action: str) -> ActionFailed:
     text = Text(
         "{action} exited with {code}; expected {wanted}", action=action, code=result.rc, wanted=SUCCESS
     )
     return ActionFailed(text, details=output(result))
 
 
-def output(result: Result) -> str:
+def output(result: RunResult) -> str:
     """The last lines of a program's output."""
     return "\n".join(f"{result.stderr.strip()}\n{result.stdout.strip()}".strip().splitlines()[-10:])

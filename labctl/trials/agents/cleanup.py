@@ -9,9 +9,9 @@ from typing import Final
 
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Joined, Text
-from labctl.trials.agents.agent import DIRECTORIES, DIRECTORY, GRACE, RUNNER, STOP_PLAN, Agent
-from labctl.trials.agents.cluster import Cluster
-from labctl.trials.agents.environment import PROBE, Host
+from labctl.trials.agents.agent import DIRECTORIES, DIRECTORY, GRACE, RUNNER, STOP_PLAN, AgentUnderTest
+from labctl.trials.agents.cluster import AgentTestCluster
+from labctl.trials.agents.environment import PROBE, AgentTestNode
 from labctl.trials.agents.metadata import NOT_RUNNING, REFUSALS, RUNS
 from labctl.trials.agents.observation import Attribute
 
@@ -27,7 +27,7 @@ PACEMAKERS_OWN: Final = (
 )
 
 
-def clear_interrupted(cluster: Cluster) -> None:
+def clear_interrupted(cluster: AgentTestCluster) -> None:
     """Remove the remains of a test that was killed."""
     engine = cluster.agent.engine
     look = ["test", "-e", DIRECTORY]
@@ -44,14 +44,16 @@ def clear_interrupted(cluster: Cluster) -> None:
         _remove_traces(cluster)
 
 
-def _undo_direct_start(agent: Agent, host: Host) -> None:
+def _undo_direct_start(agent: AgentUnderTest, host: AgentTestNode) -> None:
     """Stop with the earlier test's agent and parameters. Pacemaker does not know of that start."""
     saved = agent.engine.node(host.name).run(["cat", STOP_PLAN], timeout=GRACE, check=False)
     with contextlib.suppress(json.JSONDecodeError):  # there was no start
         agent.run_plan(host, json.loads(saved.stdout), RUNNER, "stop")
 
 
-def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection[Attribute]) -> str:
+def clear(
+    cluster: AgentTestCluster, *, crashed: Collection[AgentTestNode], attributes: Collection[Attribute]
+) -> str:
     """Return the success message. Raises ActionFailed if the resource may still be active.
 
     crashed: nodes on which monitor is known to report a failed instance.  attributes: those before the test.
@@ -61,7 +63,7 @@ def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection
         agent.abort_calls(host)
     stopped = cluster.stop()
     notes: list[str] = []
-    problems: list[tuple[Host, str]] = []
+    problems: list[tuple[AgentTestNode, str]] = []
     for host in filter(agent.started.__contains__, cluster.hosts):
         _stop(agent, host)
         if killed := agent.kill(host):
@@ -84,14 +86,14 @@ def clear(cluster: Cluster, *, crashed: Collection[Host], attributes: Collection
     return Joined("\n", [Text("the test resource and the agent were removed"), *notes])
 
 
-def _stop(agent: Agent, host: Host) -> None:
+def _stop(agent: AgentUnderTest, host: AgentTestNode) -> None:
     """Stop even what monitor does not report: a failed start may have taken effect in part."""
     for instance in agent.configuration.instance_ids:
         with contextlib.suppress(LabError):  # _still_active() judges the result
             agent.stop(host, instance=instance, notify=False)
 
 
-def _still_active(agent: Agent, host: Host) -> str:
+def _still_active(agent: AgentUnderTest, host: AgentTestNode) -> str:
     for instance in agent.configuration.instance_ids:
         try:
             code = agent.call(host, PROBE, instance=instance).rc
@@ -109,7 +111,7 @@ def _still_active(agent: Agent, host: Host) -> str:
     return ""
 
 
-def _remove_traces(cluster: Cluster) -> None:
+def _remove_traces(cluster: AgentTestCluster) -> None:
     for host in cluster.hosts:
         cluster.agent.engine.node(host.name).run(["rm", "-rf", *DIRECTORIES], timeout=GRACE)
     cluster.remove_attributes()

@@ -9,15 +9,15 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.nodes.cluster.removal import removal_command
 from labctl.pacemaker.commands import COROSYNC_TOOLS
 from labctl.pacemaker.corosync_status import parse_corosync
-from labctl.pacemaker.status import FailedAction
-from labctl.trials.agents.agent import Agent
-from labctl.trials.agents.environment import Host
+from labctl.pacemaker.status import ActionFailure
+from labctl.trials.agents.agent import AgentUnderTest
+from labctl.trials.agents.environment import AgentTestNode
 from labctl.trials.agents.metadata import PROMOTED, SUCCESS
 from labctl.trials.agents.observation import AgentResourceState, observe
 from labctl.trials.agents.resource import BAN_ID, ID, ban_xml, placement_xml, resource_xml
@@ -31,21 +31,21 @@ ACTIONS: Final = ("monitor", "start", "stop", "promote", "demote", "notify", "mi
 
 
 @dataclass
-class Cluster:
+class AgentTestCluster:
     """source: the node for commands, while nothing has happened that could have taken it away.
 
     powered_off: a node that is expected to be missing.
     """
 
-    agent: Agent
+    agent: AgentUnderTest
     source: str = ""
-    powered_off: Host | None = None
+    powered_off: AgentTestNode | None = None
 
     @property
-    def hosts(self) -> tuple[Host, ...]:
+    def hosts(self) -> tuple[AgentTestNode, ...]:
         return self.agent.site.hosts
 
-    def host(self, uname: str) -> Host:
+    def host(self, uname: str) -> AgentTestNode:
         return next(host for host in self.hosts if host.uname == uname)
 
     def wait(
@@ -109,7 +109,7 @@ class Cluster:
         )
 
     def settle(
-        self, *, without: Host | None = None, promoted: bool = True, tolerated: Collection[str] = ()
+        self, *, without: AgentTestNode | None = None, promoted: bool = True, tolerated: Collection[str] = ()
     ) -> AgentResourceState:
         """Wait until all instances run in their roles, and Pacemaker's monitor has confirmed each."""
         configuration = self.agent.configuration
@@ -140,7 +140,7 @@ class Cluster:
                 others, Text("no other instance can be promoted, because none has a promotion score")
             )
 
-    def run(self, *argv: str, stdin: str | None = None, check: bool = True) -> Result:
+    def run(self, *argv: str, stdin: str | None = None, check: bool = True) -> RunResult:
         """Run a cluster-wide command on a node with quorum."""
         if not self.source:
             self.observe()
@@ -176,7 +176,7 @@ class Cluster:
         target = ("--resource", resource or self.agent.configuration.id)
         self.run("crm_resource", *target, "--meta", "--set-parameter", name, "--parameter-value", value)
 
-    def ban(self, host: Host, *, promoted: bool = False, probe: bool = True) -> None:
+    def ban(self, host: AgentTestNode, *, promoted: bool = False, probe: bool = True) -> None:
         self._add([], [ban_xml(self.agent.configuration.id, host.uname, promoted=promoted, probe=probe)])
 
     def lift_ban(self) -> None:
@@ -254,7 +254,7 @@ class Cluster:
         self.run("cibadmin", "--modify", "--scope", "configuration", "--xml-pipe", stdin=xml)
 
 
-def _describe(failure: FailedAction) -> Text:
+def _describe(failure: ActionFailure) -> Text:
     """A monitor also fails if it reports the wrong role, and crm_mon then shows a status such as "ok"."""
     codes = {"ok": (SUCCESS, PROMOTED), "promoted": (PROMOTED, SUCCESS)}
     if failure.task == "monitor" and failure.status.lower() in codes:

@@ -20,7 +20,7 @@ NOTIFIED: Final = {"start": "running", "stop": "stopped", "promote": "promoted",
 
 
 @dataclass(frozen=True)
-class Host:
+class AgentTestNode:
     """A cluster node. name: in the lab.  uname, id: in the cluster."""
 
     name: str
@@ -29,10 +29,10 @@ class Host:
 
 
 @dataclass(frozen=True)
-class Site:
+class AgentTestEnvironment:
     """The cluster. hosts: the nodes that take part in the test.  nodes: the names of all its nodes."""
 
-    hosts: tuple[Host, ...]
+    hosts: tuple[AgentTestNode, ...]
     nodes: tuple[str, ...]
     feature_set: str
 
@@ -59,14 +59,14 @@ def parameter_variables(parameters: Mapping[str, str]) -> dict[str, str]:
 
 
 @dataclass(frozen=True)
-class Instance:
+class ResourceInstance:
     """An instance of the resource on a node. id: one of configuration.instance_ids."""
 
     agent: str
     metadata: MetaData
     configuration: ResourceSetup
-    site: Site
-    host: Host
+    site: AgentTestEnvironment
+    host: AgentTestNode
     id: str
 
     def timeout(self, call: Call) -> float:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text
-from labctl.trials.agents.agent import GRACE, NOTIFICATIONS, Agent
+from labctl.trials.agents.agent import GRACE, NOTIFICATIONS, AgentUnderTest
 
 
 @dataclass(frozen=True)
@@ -19,7 +19,7 @@ class Notification:
     code: int | None
 
 
-def collect(agent: Agent) -> list[Notification]:
+def collect(agent: AgentUnderTest) -> list[Notification]:
     """Read and empty the log of each node."""
     if not agent.configuration.notifies:
         return []

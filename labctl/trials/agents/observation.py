@@ -19,7 +19,7 @@ from labctl.pacemaker.cib.parsing import PROMOTED, parse
 from labctl.pacemaker.cib.status import OperationRecord, node_records
 from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.scheduler.decision import parse_changes
-from labctl.pacemaker.status import ClusterView, FailedAction, Resource, parse_crm_mon
+from labctl.pacemaker.status import ActionFailure, ClusterView, Resource, parse_crm_mon
 from labctl.trials.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.trials.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
 
@@ -90,7 +90,7 @@ class AgentResourceState:
         return [node for each in self.active if is_promoted(each) for node in each.nodes]
 
     @property
-    def failures(self) -> list[FailedAction]:
+    def failures(self) -> list[ActionFailure]:
         """crm_mon also lists degraded results, which are no failures."""
         ours = (each for each in self.view.failures if is_ours(each.resource))
         return [each for each in ours if "degraded" not in each.status.lower()]

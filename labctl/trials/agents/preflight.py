@@ -8,10 +8,10 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import for_lab, lab_flag
 from labctl.base.text import Text
 from labctl.diagnose.checks.result import in_node
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.status import ClusterView
-from labctl.trials.agents.environment import Host, Site
+from labctl.trials.agents.environment import AgentTestEnvironment, AgentTestNode
 from labctl.trials.agents.observation import QUERY_SECONDS, observe
 
 MIN_NODES = 2  # the test moves the resource
@@ -22,7 +22,7 @@ def eligible_nodes(view: ClusterView) -> frozenset[str]:
     return view.healthy - {node.name for node in view.nodes if node.standby or node.maintenance}
 
 
-def find_site(engine: Engine, lab: Lab) -> Site:
+def find_site(engine: Engine, lab: LabSpec) -> AgentTestEnvironment:
     """Return the nodes that can run the test, by the names that the cluster uses. Raises ActionFailed."""
     flag = lab_flag(lab.name)
     names = [node.name for node in lab.nodes]
@@ -53,13 +53,15 @@ def find_site(engine: Engine, lab: Lab) -> Site:
             fix=f"labctl validate{flag}",
             code="agent.too_few_nodes",
         )
-    return Site(hosts, tuple(node.name for node in view.nodes), found.cib.get("crm_feature_set", ""))
+    return AgentTestEnvironment(
+        hosts, tuple(node.name for node in view.nodes), found.cib.get("crm_feature_set", "")
+    )
 
 
-def _host(engine: Engine, name: str) -> Host | None:
+def _host(engine: Engine, name: str) -> AgentTestNode | None:
     """None if the machine is off or not in a cluster."""
     script = "crm_node --name && crm_node --cluster-id"
     with contextlib.suppress(LabError, ValueError):
         uname, number = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS).stdout.split()
-        return Host(name, uname, number)
+        return AgentTestNode(name, uname, number)
     return None

@@ -14,7 +14,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.pacemaker.cib.building import option_set, primitive
-from labctl.pacemaker.cib.elements import Agent, is_true
+from labctl.pacemaker.cib.elements import ResourceAgent, is_true
 from labctl.trials.agents.metadata import MetaData
 
 ID: Final = "labctl-agent-test"
@@ -86,7 +86,7 @@ class ResourceSetup:
 
 
 @dataclass(frozen=True)
-class Request:
+class AgentTestRequest:
     """What the user asks for. mode: None to find the modes that the agent supports."""
 
     parameters: Mapping[str, str] = field(default_factory=dict)
@@ -94,7 +94,9 @@ class Request:
     mode: Mode | None = None
 
     @classmethod
-    def checked(cls, parameters: Mapping[str, str], meta: Mapping[str, str], mode: str | None) -> Request:
+    def checked(
+        cls, parameters: Mapping[str, str], meta: Mapping[str, str], mode: str | None
+    ) -> AgentTestRequest:
         """Validate and normalize the user's values. Raises UsageError."""
         for name, value in parameters.items():
             _check_parameter(name, value)
@@ -201,7 +203,7 @@ def resource_xml(
         operations.append(
             {**values, "id": f"{ID}-{name}-{values['interval']}", "name": name, "timeout": timeout}
         )
-    top = resource = primitive(ID, Agent("ocf", provider, agent), parameters, operations)
+    top = resource = primitive(ID, ResourceAgent("ocf", provider, agent), parameters, operations)
     if configuration.mode != "primitive":
         top = ET.Element("clone", id=CLONE_ID)
         top.append(resource)

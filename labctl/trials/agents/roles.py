@@ -8,16 +8,16 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.status import Resource
 from labctl.trials.agents.agent import output
-from labctl.trials.agents.environment import Host
+from labctl.trials.agents.environment import AgentTestNode
 from labctl.trials.agents.metadata import NOT_CONFIGURED
 from labctl.trials.agents.observation import AgentResourceState, is_promoted
 from labctl.trials.agents.standalone import refuse, repeat_failed
-from labctl.trials.agents.steps import Outcome, Skipped, Steps
+from labctl.trials.agents.steps import AgentTestSteps, Outcome, Skipped
 
 
 @dataclass
 class Roles:
-    steps: Steps
+    steps: AgentTestSteps
 
     def promote(self) -> Outcome:
         agent, cluster = self.steps.agent, self.steps.cluster
@@ -85,7 +85,7 @@ class Roles:
             self.steps.return_to_primitive(refuse(result, action))
         self.steps.start()
 
-    def _repeat(self, action: str, instance: Resource) -> Host:
+    def _repeat(self, action: str, instance: Resource) -> AgentTestNode:
         """Call an action on an instance that is already in its role, which must succeed."""
         agent, cluster = self.steps.agent, self.steps.cluster
         host = cluster.host(instance.nodes[0])

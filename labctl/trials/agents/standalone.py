@@ -14,11 +14,11 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Joined, Text
-from labctl.trials.agents.agent import GRACE, RUNNER, TOOLS, Agent, output, require, wrong_exit_code
-from labctl.trials.agents.cluster import Cluster
-from labctl.trials.agents.environment import PROBE, Host
+from labctl.trials.agents.agent import GRACE, RUNNER, TOOLS, AgentUnderTest, output, require, wrong_exit_code
+from labctl.trials.agents.cluster import AgentTestCluster
+from labctl.trials.agents.environment import PROBE, AgentTestNode
 from labctl.trials.agents.metadata import (
     NOT_RUNNING,
     REFUSALS,
@@ -40,7 +40,7 @@ PARSERS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 
 
-class Refused(ActionFailed):
+class ConfigurationRefused(ActionFailed):
     """The agent does not accept the resource's configuration."""
 
 
@@ -52,7 +52,7 @@ def mode_name(mode: Mode) -> Text:
     }[mode]
 
 
-def check_file(agent: Agent, host: Host) -> str:
+def check_file(agent: AgentUnderTest, host: AgentTestNode) -> str:
     """Check that the file is executable and has no syntax errors."""
     node = agent.engine.node(host.name)
     content, name = agent.path.read_bytes(), shlex.quote(str(agent.path))
@@ -87,7 +87,7 @@ def check_file(agent: Agent, host: Host) -> str:
     return Text("{program} reports no syntax errors", program=program)
 
 
-def read_meta_data(agent: Agent, host: Host) -> str:
+def read_meta_data(agent: AgentUnderTest, host: AgentTestNode) -> str:
     """Check the metadata against its schema and the given parameters, and store it in agent.metadata."""
     result = agent.call(host, "meta-data")
     require(result, "meta-data")
@@ -123,15 +123,15 @@ def read_meta_data(agent: Agent, host: Host) -> str:
     return Text("the metadata declares {count} actions", count=len(metadata.actions))
 
 
-def try_actions(agent: Agent, host: Host) -> str:
+def try_actions(agent: AgentUnderTest, host: AgentTestNode) -> str:
     """Start, monitor and stop the resource in the first mode that the agent accepts, and keep that mode."""
-    refusals: dict[Mode, Refused] = {}
+    refusals: dict[Mode, ConfigurationRefused] = {}
     for configuration in agent.request.candidates(agent.metadata, len(agent.site.hosts)):
         agent.configuration = configuration
-        Cluster(agent).declare()
+        AgentTestCluster(agent).declare()
         try:
             _start(agent, host)
-        except Refused as refusal:
+        except ConfigurationRefused as refusal:
             refusals[configuration.mode] = refusal
             continue
         _monitor_and_stop(agent, host)
@@ -145,22 +145,22 @@ def try_actions(agent: Agent, host: Host) -> str:
     raise ActionFailed(Joined("\n", [describe_refusal(*each) for each in refusals.items()]))
 
 
-def describe_refusal(mode: Mode, refusal: Refused) -> Text:
+def describe_refusal(mode: Mode, refusal: ConfigurationRefused) -> Text:
     return Text("the agent refuses to run as {mode}: {reason}", mode=mode_name(mode), reason=refusal.text)
 
 
-def refuse(result: Result, action: str) -> Refused:
+def refuse(result: RunResult, action: str) -> ConfigurationRefused:
     error = wrong_exit_code(result, action)
-    return Refused(error.message, details=error.details)
+    return ConfigurationRefused(error.message, details=error.details)
 
 
-def validate(agent: Agent, host: Host) -> None:
-    """Raises Refused if the optional action validate-all fails."""
+def validate(agent: AgentUnderTest, host: AgentTestNode) -> None:
+    """Raises ConfigurationRefused if the optional action validate-all fails."""
     if (valid := agent.call(host, "validate-all")).rc not in (SUCCESS, UNIMPLEMENTED):
         raise refuse(valid, "validate-all")
 
 
-def _start(agent: Agent, host: Host) -> None:
+def _start(agent: AgentUnderTest, host: AgentTestNode) -> None:
     validate(agent, host)
     before = agent.call(host, PROBE)
     if before.rc in RUNS:  # the user may have started the service
@@ -168,7 +168,7 @@ def _start(agent: Agent, host: Host) -> None:
         before = agent.call(host, PROBE)
     if before.rc != NOT_RUNNING:
         text = Text("before start, monitor exited with {code}; expected 7 (not running)", code=before.rc)
-        raise (Refused if before.rc in REFUSALS else ActionFailed)(text, details=output(before))
+        raise (ConfigurationRefused if before.rc in REFUSALS else ActionFailed)(text, details=output(before))
     started = agent.call(host, "start")
     if started.rc in REFUSALS:
         agent.call(host, "stop")  # as after every failed start
@@ -176,7 +176,7 @@ def _start(agent: Agent, host: Host) -> None:
     require(started, "start")
 
 
-def _monitor_and_stop(agent: Agent, host: Host) -> None:
+def _monitor_and_stop(agent: AgentUnderTest, host: AgentTestNode) -> None:
     if (running := agent.call(host, "monitor")).rc not in RUNS_UNPROMOTED:
         if running.rc in RUNS:
             text = Text("after start, monitor exited with {code}; start must not promote", code=running.rc)
@@ -201,7 +201,7 @@ def _monitor_and_stop(agent: Agent, host: Host) -> None:
         raise ActionFailed(Text("stop left processes running: {names}", names=", ".join(left)))
 
 
-def ocf_tester(agent: Agent, host: Host) -> str:
+def ocf_tester(agent: AgentUnderTest, host: AgentTestNode) -> str:
     """Check the remaining requirements of the standard, mainly that actions can be repeated."""
     node = agent.engine.node(host.name)
     installed = node.run(["sh", "-c", "command -v ocf-tester"], timeout=GRACE, check=False).ok
@@ -219,7 +219,7 @@ def ocf_tester(agent: Agent, host: Host) -> str:
     return Text("start and stop can be repeated; ocf-tester is not installed in this lab")
 
 
-def _run_ocf_tester(agent: Agent, host: Host) -> list[str]:
+def _run_ocf_tester(agent: AgentUnderTest, host: AgentTestNode) -> list[str]:
     """ocf-tester prints "* rc=CODE: PROBLEM" for each failure (resource-agents, tools/ocf-tester.in).
 
     It would also call promote, demote, notify and migrate_to in states in which Pacemaker never does. These
@@ -236,7 +236,7 @@ def _run_ocf_tester(agent: Agent, host: Host) -> list[str]:
     )
 
 
-def _repeat_actions(agent: Agent, host: Host) -> list[str]:
+def _repeat_actions(agent: AgentUnderTest, host: AgentTestNode) -> list[str]:
     expected: list[tuple[str, Collection[int]]] = [("start", RUNS_UNPROMOTED), ("stop", (NOT_RUNNING,))]
     for action, codes in expected:
         require(agent.call(host, action), action)
@@ -249,7 +249,7 @@ def _repeat_actions(agent: Agent, host: Host) -> list[str]:
     return []
 
 
-def repeat_failed(action: str, result: Result) -> Text:
+def repeat_failed(action: str, result: RunResult) -> Text:
     return Text(
         "{action} exited with {code} although the resource was already in that state; expected 0",
         action=action,

@@ -18,14 +18,14 @@ from labctl.base.text import Joined, Text
 from labctl.bubble.switch import switch
 from labctl.pacemaker.status import Resource
 from labctl.trials.agents import notifications
-from labctl.trials.agents.agent import Agent, output
-from labctl.trials.agents.cluster import FENCING_SECONDS, Cluster
-from labctl.trials.agents.environment import PROBE, Host
+from labctl.trials.agents.agent import AgentUnderTest, output
+from labctl.trials.agents.cluster import FENCING_SECONDS, AgentTestCluster
+from labctl.trials.agents.environment import PROBE, AgentTestNode
 from labctl.trials.agents.metadata import NOT_RUNNING, RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.trials.agents.notifications import Notification
 from labctl.trials.agents.observation import AgentResourceState, is_promoted
 from labctl.trials.agents.resource import Mode
-from labctl.trials.agents.standalone import Refused, describe_refusal, mode_name, validate
+from labctl.trials.agents.standalone import ConfigurationRefused, describe_refusal, mode_name, validate
 
 NOTICE_SECONDS: Final = 15.0  # several monitor intervals; the monitor's timeout is added
 
@@ -41,21 +41,21 @@ class Skipped(Exception):
 
 
 @dataclass
-class Steps:
+class AgentTestSteps:
     """Each step returns an Outcome, or raises Skipped or ActionFailed.
 
     modes: those in which the resource was created.
     crashed: nodes whose instance needs a manual repair after the loss of power.
     """
 
-    cluster: Cluster
+    cluster: AgentTestCluster
     paths: LabPaths
     modes: list[Mode] = field(default_factory=list)
-    crashed: set[Host] = field(default_factory=set)
+    crashed: set[AgentTestNode] = field(default_factory=set)
     notified: list[Notification] = field(default_factory=list)
 
     @property
-    def agent(self) -> Agent:
+    def agent(self) -> AgentUnderTest:
         return self.cluster.agent
 
     def start(self) -> Outcome:
@@ -149,10 +149,10 @@ class Steps:
         self._declare(mode)
         try:
             validate(self.agent, self.cluster.hosts[0])
-        except Refused as refusal:
+        except ConfigurationRefused as refusal:
             self.return_to_primitive(refusal)
 
-    def return_to_primitive(self, refusal: Refused) -> NoReturn:
+    def return_to_primitive(self, refusal: ConfigurationRefused) -> NoReturn:
         reason = describe_refusal(self.agent.configuration.mode, refusal)
         self._declare("primitive")
         self.start()
@@ -211,7 +211,7 @@ class Steps:
         self.cluster.settle()
         return node, message
 
-    def _after_power_loss(self, host: Host) -> str:
+    def _after_power_loss(self, host: AgentTestNode) -> str:
         """Probe the old promoted instance. Return why it cannot rejoin, or "" if it can."""
         for instance in self.agent.configuration.instance_ids:
             probe = self.agent.call(host, PROBE, instance=instance)

@@ -12,16 +12,16 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
 from labctl.trials.agents import cleanup, standalone
-from labctl.trials.agents.agent import Agent
-from labctl.trials.agents.cluster import Cluster
-from labctl.trials.agents.environment import Host
+from labctl.trials.agents.agent import AgentUnderTest
+from labctl.trials.agents.cluster import AgentTestCluster
+from labctl.trials.agents.environment import AgentTestNode
 from labctl.trials.agents.preflight import find_site
-from labctl.trials.agents.resource import Mode, Request
+from labctl.trials.agents.resource import AgentTestRequest, Mode
 from labctl.trials.agents.roles import Roles
-from labctl.trials.agents.steps import Outcome, Skipped, Steps
+from labctl.trials.agents.steps import AgentTestSteps, Outcome, Skipped
 
 # Pacemaker runs agents that fail these, so the later steps can still pass.
 NOT_FATAL: Final = ("agent.ocf-tester", "agent.notify")
@@ -37,18 +37,18 @@ class AgentTest:
     """
 
     engine: Engine
-    lab: Lab
+    lab: LabSpec
     paths: LabPaths
     say: ProgressCallback
     results: list[CheckResult] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
     modes: list[Mode] = field(default_factory=list)
 
-    def run(self, file: Path, request: Request) -> list[CheckResult]:
+    def run(self, file: Path, request: AgentTestRequest) -> list[CheckResult]:
         """Run the steps in order, skip the rest after a failure, and always clean up."""
-        agent = Agent(file, request, self.engine, find_site(self.engine, self.lab))
-        cluster = Cluster(agent)
-        steps = Steps(cluster, self.paths, self.modes)
+        agent = AgentUnderTest(file, request, self.engine, find_site(self.engine, self.lab))
+        cluster = AgentTestCluster(agent)
+        steps = AgentTestSteps(cluster, self.paths, self.modes)
         cleanup.clear_interrupted(cluster)
         attributes = cluster.observe().attributes
         try:
@@ -61,10 +61,10 @@ class AgentTest:
             )
         return self.results
 
-    def _run_steps(self, steps: Steps) -> None:
+    def _run_steps(self, steps: AgentTestSteps) -> None:
         agent, roles = steps.agent, Roles(steps)
 
-        def alone(check: Callable[[Agent, Host], str]) -> Callable[[], Outcome]:
+        def alone(check: Callable[[AgentUnderTest, AgentTestNode], str]) -> Callable[[], Outcome]:
             return lambda: (agent.site.hosts[0].name, check(agent, agent.site.hosts[0]))
 
         remaining = {
@@ -110,7 +110,7 @@ class AgentTest:
         self.seconds[name] = time.monotonic() - began
 
 
-def _mode_note(steps: Steps) -> str:
+def _mode_note(steps: AgentTestSteps) -> str:
     if steps.modes[:1] == ["primitive"] and steps.agent.configuration.mode != "primitive":
         return Text("If these parameters are not meant for a clone, use --as primitive.")
     return ""

@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 
-from labctl import faults
 from labctl.base import files
 from labctl.base.errors import ActionFailed, Busy, LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
+from labctl.bubble.faults import client
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.trials.drills import service
@@ -110,7 +110,7 @@ def clean_up_interrupted_locked(members: Members, paths: LabPaths) -> bool:
     """Like clean_up_interrupted(), for a caller that holds the lab's lock."""
     if not paths.drill.exists():
         return False
-    faults.heal(paths, pace=members.engine.timeout_factor)
+    client.heal(paths, timeout_factor=members.engine.timeout_factor)
     return clear(members, paths)
 
 

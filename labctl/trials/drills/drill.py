@@ -15,7 +15,7 @@ from labctl.bubble.start import Bubble
 from labctl.trials.drills import cleanup, rounds
 from labctl.trials.drills.actions import REJOIN_SECONDS, ClusterActions
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.plan import Step
+from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.steps import STEPS
 from labctl.trials.drills.testbed import Testbed, prepared
@@ -27,7 +27,7 @@ INTERRUPTED = Text("interrupted; healing the fault and cleaning up")
 
 
 @dataclass(frozen=True)
-class Drill:
+class DrillRun:
     """One drill in one lab. The caller must hold the lab's lock.
 
     resource_name: the user's resource to test instead of the built-in service.
@@ -42,7 +42,7 @@ class Drill:
     probe: Sequence[str] = ()
     on_round: Callable[[Round, str], object] | None = None  # receives each result with its summary
 
-    def run(self, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
+    def run(self, steps: Callable[[ClusterActions], Iterable[DrillStep]]) -> DrillOutcome:
         """Inject each fault, wait until the cluster is healthy again, and finally clean up.
 
         steps: yields the faults. Ctrl-C, or a cluster that does not recover, ends the drill early with the
@@ -73,7 +73,9 @@ class Drill:
             return error.text
         return ""
 
-    def _faults(self, testbed: Testbed, steps: Callable[[ClusterActions], Iterable[Step]]) -> DrillOutcome:
+    def _faults(
+        self, testbed: Testbed, steps: Callable[[ClusterActions], Iterable[DrillStep]]
+    ) -> DrillOutcome:
         outcome = DrillOutcome(self.paths.lab, promotable=bool(testbed.actions.watchlist.promotable))
         try:
             for step in steps(testbed.actions):
@@ -95,7 +97,7 @@ class Drill:
             outcome = replace(outcome, interrupted=True)
         return testbed.compare(outcome)
 
-    def _round(self, testbed: Testbed, step: Step, earlier: DrillOutcome) -> Round:
+    def _round(self, testbed: Testbed, step: DrillStep, earlier: DrillOutcome) -> Round:
         actions, reader, error = testbed.actions, testbed.actions.reader, ""
         reader.begin(timeout=REJOIN_SECONDS)
         actions.locate_service()

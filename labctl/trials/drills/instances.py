@@ -10,7 +10,7 @@ from pydantic import Field
 from labctl.base.deadline import scaled
 from labctl.base.result_model import Result
 from labctl.pacemaker.cib.clones import Clone
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, View, overlaps
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, TracedView, overlaps
 from labctl.trials.drills.watchlist import Watchlist, promoted_key, resource_of
 
 LAG_SECONDS = 0.5  # by which one node's copy of the CIB may be behind another's
@@ -50,7 +50,7 @@ def periods(
 
 
 def _reported(trace: NodeTrace, key: str, *, alone: bool) -> Iterator[ActivePeriod]:
-    def count(view: View) -> int:
+    def count(view: TracedView) -> int:
         nodes = view.started.get(key, ())
         is_valid = trace.node in view.healthy and not (alone and len(nodes) > 1)
         return nodes.count(trace.node) if is_valid else 0
@@ -65,7 +65,7 @@ def _reported(trace: NodeTrace, key: str, *, alone: bool) -> Iterator[ActivePeri
                 )
 
 
-def _end(trace: NodeTrace, key: str, later: Sequence[View]) -> float:
+def _end(trace: NodeTrace, key: str, later: Sequence[TracedView]) -> float:
     """When a reported period ended. An instance whose processes outlive Pacemaker keeps its role."""
     if not later:
         return trace.updated

@@ -10,7 +10,7 @@ from typing import NamedTuple
 OUTAGE_SECONDS = 1.0  # a shorter gap counts as a slow reply
 
 
-class Answer(NamedTuple):
+class ServiceReply(NamedTuple):
     """A reply to request `number`. at: seconds since the epoch. life: id of the service instance."""
 
     number: int
@@ -40,22 +40,22 @@ class Run:
     last: int
 
 
-def parse(text: str) -> list[Answer]:
+def parse(text: str) -> list[ServiceReply]:
     """Parse the client's lines "NUMBER TIME LIFE NODE", ignoring an incomplete last line."""
     found = []
     for line in text.split("\n")[:-1]:
         number, at, *who = line.split(" ")
-        found.append(Answer(int(number), float(at), *who))
+        found.append(ServiceReply(int(number), float(at), *who))
     return found
 
 
-def longest_gap(answers: Iterable[Answer], begin: float, end: float) -> Gap:
+def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Gap:
     """Return the longest gap between replies. begin and end count as replies."""
     times = [begin, *sorted(each.at for each in answers if begin < each.at < end), end]
     return max((Gap(*pair) for pair in pairwise(times)), key=lambda gap: gap.seconds)
 
 
-def lost(answers: Iterable[Answer], runs: Sequence[Run]) -> list[int]:
+def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
     """Return the numbers that were acknowledged but are not on the disk."""
     there: set[int] = set()
     for run in runs:

@@ -11,13 +11,13 @@ from typing import TypeVar
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_flag
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.observe import current_rosters
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State
 from labctl.pacemaker.commands import CRM_MON
@@ -35,14 +35,14 @@ class Members:
     """The nodes of a lab's first cluster, by their machines' names. They are looked up at the first use."""
 
     engine: Engine
-    full_lab: Lab
+    full_lab: LabSpec
 
     @cached_property
     def roster(self) -> Roster:
         return current_rosters(self.engine, self.full_lab)[0]
 
     @property
-    def lab(self) -> Lab:
+    def lab(self) -> LabSpec:
         """The lab, restricted to this cluster."""
         return self.roster.lab
 
@@ -62,13 +62,15 @@ class Members:
         online = self.roster.view.healthy if self.roster.view else frozenset()
         return tuple(name for name in self.machines if name in self.names or self.node_name(name) in online)
 
-    def on(self, node: str, *argv: str, timeout: float = COMMAND_SECONDS, stdin: str | None = None) -> Result:
+    def on(
+        self, node: str, *argv: str, timeout: float = COMMAND_SECONDS, stdin: str | None = None
+    ) -> RunResult:
         """Run a command on a node."""
         return self.engine.node(node).run(argv, timeout=timeout, stdin=stdin)
 
     def run(
         self, *argv: str, stdin: str | None = None, timeout: float = COMMAND_SECONDS, not_on: str = ""
-    ) -> Result:
+    ) -> RunResult:
         """Run a cluster-wide command on a node whose Pacemaker responds. Raises ActionFailed."""
         able = [name for name in self.names if name != not_on]
         name = state.require_responsive_node(self.engine, able, fix=f"labctl up{lab_flag(self.lab.name)}")

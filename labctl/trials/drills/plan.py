@@ -16,7 +16,7 @@ from labctl.bubble.faults.daemons import DAEMONS
 
 
 @dataclass(frozen=True)
-class Step:
+class DrillStep:
     """One fault of a drill.
 
     nodes: the affected nodes.
@@ -88,7 +88,7 @@ CTS: Final[Mapping[str, Choose]] = {
 }
 
 
-def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[Step]:
+def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[DrillStep]:
     """Yield steps endlessly. Each cycle runs every test once, in a new random order.
 
     first: the step number to resume the sequence at.
@@ -99,11 +99,11 @@ def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[Step]:
         yield step(number, order[index], CTS[order[index]], nodes, seed)
 
 
-def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int) -> Step:
+def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int) -> DrillStep:
     rng = random.Random(f"{seed}/{number}/{test}")  # noqa: S311
     daemon = rng.choice(DAEMONS) if test in ("ComponentFail", "hang-daemon") else ""
     hit, others = choose(rng, nodes)
-    return Step(number, test, hit, others, daemon)
+    return DrillStep(number, test, hit, others, daemon)
 
 
 # The fault kinds (labctl.faults) that `drill random` uses.
@@ -122,7 +122,9 @@ FAULTS: Final[Mapping[str, Choose]] = {
 }
 
 
-def random_steps(nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)) -> Iterator[Step]:
+def random_steps(
+    nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)
+) -> Iterator[DrillStep]:
     """Yield random CTS tests and faults endlessly. possible: the FAULTS that the lab supports."""
     tests = {**CTS, **{name: FAULTS[name] for name in possible}}
     rng = random.Random(f"{seed}/anything")  # noqa: S311

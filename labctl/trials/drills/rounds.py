@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from labctl.trials.drills import instances
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.ledger import OUTAGE_SECONDS, Gap
-from labctl.trials.drills.plan import Step
+from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
@@ -32,7 +32,7 @@ class Round:
     error: why the fault could not be injected or healed.
     """
 
-    step: Step
+    step: DrillStep
     began: float
     noticed: float | None = None
     fencing: float | None = None
@@ -53,7 +53,7 @@ class Round:
 
 
 def figures(
-    step: Step,
+    step: DrillStep,
     began: float,
     traces: Sequence[NodeTrace],
     outage: Gap,

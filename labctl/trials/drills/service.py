@@ -23,7 +23,7 @@ from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.nodes.storage import saveconfig
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.building import option_set, primitive, rule_location
-from labctl.pacemaker.cib.elements import Agent
+from labctl.pacemaker.cib.elements import ResourceAgent
 from labctl.pacemaker.commands import CRM_MON
 from labctl.trials.drills.ledger import Run
 from labctl.trials.drills.members import STOP_SECONDS, Members
@@ -147,12 +147,12 @@ def create(members: Members, service: Service) -> None:
     group = ET.SubElement(ET.SubElement(added, "resources"), "group", id=GROUP)
     address = {"ip": str(service.address), "cidr_netmask": str(subnet.prefixlen)}
     timeouts = ClusterTimeouts(members.engine.timeout_factor)
-    group.append(_primitive(ADDRESS, Agent("ocf", "heartbeat", "IPaddr2"), address, timeouts))
+    group.append(_primitive(ADDRESS, ResourceAgent("ocf", "heartbeat", "IPaddr2"), address, timeouts))
     group.append(option_set("meta_attributes", f"{GROUP}-meta", META))
     options = {"address": str(service.address), "port": str(PORT), "drill": service.drill}
     if service.disk:
         options["disk"] = service.disk
-    group.append(_primitive(LOG, Agent("ocf", GROUP, "log"), options, timeouts))
+    group.append(_primitive(LOG, ResourceAgent("ocf", GROUP, "log"), options, timeouts))
     # An opt-in cluster must allow the service on its members. Remote nodes have no shared disks.
     constraints = ET.SubElement(added, "constraints")
     constraints.append(rule_location(f"{GROUP}-kind-eq", GROUP, "#kind eq cluster", "0", "always"))
@@ -161,7 +161,9 @@ def create(members: Members, service: Service) -> None:
     members.run("cibadmin", "--modify", "--allow-create", "--xml-pipe", stdin=xml)
 
 
-def _primitive(name: str, agent: Agent, options: Mapping[str, str], timeouts: ClusterTimeouts) -> ET.Element:
+def _primitive(
+    name: str, agent: ResourceAgent, options: Mapping[str, str], timeouts: ClusterTimeouts
+) -> ET.Element:
     scaled, operations = timeouts.operation_seconds, []
     for action, interval, seconds in (("monitor", scaled(5), 20), ("start", 0, 60), ("stop", 0, 60)):
         times = {"interval": f"{interval}s", "timeout": f"{scaled(seconds)}s"}

@@ -13,7 +13,7 @@ from labctl.base.deadline import scaled
 from labctl.base.text import Text
 from labctl.bubble.faults.record import Fault
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.plan import FAULTS, Step
+from labctl.trials.drills.plan import FAULTS, DrillStep
 
 # How long a fault is kept if the cluster does not recover from it.
 HOLD_SECONDS = 60.0
@@ -23,13 +23,13 @@ UNFENCED_SECONDS = 8.0  # added to a split without fencing
 CIB = "/var/lib/pacemaker/cib"
 
 
-def failover(actions: ClusterActions, _: Step) -> None:
+def failover(actions: ClusterActions, _: DrillStep) -> None:
     """Power off the node that runs the service."""
     with actions.fault(Fault("power-off", nodes=(actions.service_node,))):
         actions.await_recovery(timeout=HOLD_SECONDS)
 
 
-def split_brain(actions: ClusterActions, _: Step) -> None:
+def split_brain(actions: ClusterActions, _: DrillStep) -> None:
     """Isolate the node that runs the service from all other nodes."""
     others = [node for node in actions.members.traced if node != actions.service_node]
     _cut(actions, f"{actions.service_node}/{','.join(others)}")
@@ -43,14 +43,14 @@ def _cut(actions: ClusterActions, between: str) -> None:
             cancellation().sleep(scaled(UNFENCED_SECONDS, actions.members.engine))
 
 
-def flip(actions: ClusterActions, step: Step) -> None:
+def flip(actions: ClusterActions, step: DrillStep) -> None:
     with actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
         actions.await_recovery(timeout=HOLD_SECONDS)
         actions.start(*step.nodes)
 
 
-def restart(actions: ClusterActions, step: Step) -> None:
+def restart(actions: ClusterActions, step: DrillStep) -> None:
     """Restart the cluster services on one node at a time."""
     with actions.stopping(*step.nodes):
         for node in step.nodes:
@@ -58,27 +58,27 @@ def restart(actions: ClusterActions, step: Step) -> None:
             actions.start(node)
 
 
-def stop_together(actions: ClusterActions, step: Step) -> None:
+def stop_together(actions: ClusterActions, step: DrillStep) -> None:
     with actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
         actions.start(*step.nodes)
 
 
-def stop_one_by_one(actions: ClusterActions, step: Step) -> None:
+def stop_one_by_one(actions: ClusterActions, step: DrillStep) -> None:
     with actions.stopping(*step.nodes):
         for node in step.nodes:
             actions.stop(node)
         actions.start(*step.nodes)
 
 
-def start_one_by_one(actions: ClusterActions, step: Step) -> None:
+def start_one_by_one(actions: ClusterActions, step: DrillStep) -> None:
     with actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
         for node in step.nodes:
             actions.start(node)
 
 
-def partial_start(actions: ClusterActions, step: Step) -> None:
+def partial_start(actions: ClusterActions, step: DrillStep) -> None:
     """Stop a node's cluster services while they start, as soon as the controller responds.
 
     An earlier stop request is lost, and systemd then waits for half an hour.
@@ -96,55 +96,55 @@ def partial_start(actions: ClusterActions, step: Step) -> None:
         actions.start(node)
 
 
-def fence(actions: ClusterActions, step: Step) -> None:
+def fence(actions: ClusterActions, step: DrillStep) -> None:
     [node] = step.nodes
     host = actions.members.node_name(node)
     timeout_option = f"--timeout={scaled(HOLD_SECONDS, actions.members.engine):.0f}"  # the default is 120 s
     actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
 
 
-def standby(actions: ClusterActions, step: Step) -> None:
+def standby(actions: ClusterActions, step: DrillStep) -> None:
     [node] = step.nodes
     with actions.standby(node):
         actions.await_leaving(node, timeout=HOLD_SECONDS)
 
 
-def maintenance(actions: ClusterActions, _: Step) -> None:
+def maintenance(actions: ClusterActions, _: DrillStep) -> None:
     """Fail the service in maintenance mode. It must be recovered afterwards."""
     with actions.maintenance():
         actions.fail_service()
         cancellation().sleep(MOMENT_SECONDS)  # the cluster must not act, so there is nothing to wait for
 
 
-def fail(actions: ClusterActions, _: Step) -> None:
+def fail(actions: ClusterActions, _: DrillStep) -> None:
     actions.fail_service()
 
 
-def kill_daemon(actions: ClusterActions, step: Step) -> None:
+def kill_daemon(actions: ClusterActions, step: DrillStep) -> None:
     """Kill a daemon. The cluster must recover unaided, by respawning it or by fencing the node."""
     with actions.fault(Fault("kill-daemon", nodes=step.nodes, daemon=step.daemon)):
         actions.reader.await_healthy([actions.service], timeout=HOLD_SECONDS)
 
 
-def any_fault(actions: ClusterActions, step: Step) -> None:
+def any_fault(actions: ClusterActions, step: DrillStep) -> None:
     """Keep a fault until the cluster has recovered from losing a node, or for FAULT_SECONDS."""
     where = {"between": step.where} if step.others else {"nodes": step.nodes}
     with actions.fault(Fault(step.test, daemon=step.daemon, **where)):
         actions.await_recovery(timeout=FAULT_SECONDS)
 
 
-def split(actions: ClusterActions, step: Step) -> None:
+def split(actions: ClusterActions, step: DrillStep) -> None:
     _cut(actions, step.where)
 
 
-def reattach(actions: ClusterActions, step: Step) -> None:
+def reattach(actions: ClusterActions, step: DrillStep) -> None:
     """Restart the cluster while the service keeps running. The cluster must detect it again."""
     with actions.maintenance(), actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
         actions.start(*step.nodes)
 
 
-def lose_cib(actions: ClusterActions, step: Step) -> None:
+def lose_cib(actions: ClusterActions, step: DrillStep) -> None:
     """Start a node first and without its CIB. It must receive the CIB from the other nodes."""
     [node] = step.nodes
     others = [each for each in actions.nodes if each != node]
@@ -155,7 +155,7 @@ def lose_cib(actions: ClusterActions, step: Step) -> None:
         actions.start(*others)
 
 
-STEPS: Mapping[str, Callable[[ClusterActions, Step], None]] = {
+STEPS: Mapping[str, Callable[[ClusterActions, DrillStep], None]] = {
     "failover": failover,
     "split-brain": split_brain,
     "Flip": flip,

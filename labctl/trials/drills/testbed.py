@@ -17,7 +17,7 @@ from labctl.trials.drills import rounds, service
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.cleanup import CleanupRecord
 from labctl.trials.drills.evidence import evidence
-from labctl.trials.drills.ledger import Answer, Gap, interleaved, longest_gap, lost
+from labctl.trials.drills.ledger import Gap, ServiceReply, interleaved, longest_gap, lost
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import LOG, PORT, Service
 from labctl.trials.drills.trace_reader import TraceReader
@@ -44,7 +44,7 @@ class Testbed:
     workload: Workload | None
 
     @property
-    def answers(self) -> Sequence[Answer]:
+    def answers(self) -> Sequence[ServiceReply]:
         return self.workload.answers() if self.workload else ()
 
     def outage(self, begin: float, end: float) -> Gap:

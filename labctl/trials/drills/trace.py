@@ -26,8 +26,8 @@ class ActivePeriod:
 
 
 @dataclass(frozen=True)
-class View:
-    """The cluster state on one node, with short node names. It is valid until the next View.
+class TracedView:
+    """The cluster state on one node, with short node names. It is valid until the next TracedView.
 
     answers: whether Pacemaker responded.
     unclean: the nodes that await fencing.
@@ -62,17 +62,17 @@ class NodeTrace:
     updated: float = 0.0
     asked: float = 0.0
     periods: tuple[ActivePeriod, ...] = ()
-    views: tuple[View, ...] = ()
+    views: tuple[TracedView, ...] = ()
     timeout_factor: float = 1.0
 
     @property
-    def view(self) -> View | None:
+    def view(self) -> TracedView | None:
         """The latest cluster state; None if the trace is stale."""
         is_fresh = self.asked - self.updated < scaled(FRESH_SECONDS, self)
         return self.views[-1] if self.views and is_fresh else None
 
 
-def quorate(traces: Iterable[NodeTrace]) -> list[View]:
+def quorate(traces: Iterable[NodeTrace]) -> list[TracedView]:
     """Return the current views of the nodes that have quorum."""
     return [each.view for each in traces if each.view and each.view.quorate]
 
@@ -88,7 +88,7 @@ def parse(
     updated = float(head or 0)
     since: dict[str, float] = {}
     periods: list[ActivePeriod] = []
-    views: list[View] = []
+    views: list[TracedView] = []
     for line in lines[:-1]:
         data = json.loads(line)
         if "runs" not in data:
@@ -104,15 +104,15 @@ def parse(
     return NodeTrace(node, updated, asked, tuple(periods), tuple(views), timeout_factor)
 
 
-def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> View:
+def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> TracedView:
     seen, before = data["view"], data.get("before", data["at"])
     if seen is None:
-        return View(data["at"], node, before=before)
+        return TracedView(data["at"], node, before=before)
 
     def short(name: str) -> str:
         return names.get(name, name)
 
-    return View(
+    return TracedView(
         at=data["at"],
         node=node,
         answers=True,
@@ -182,7 +182,7 @@ def recovered(traces: Sequence[NodeTrace], service: str, since: float, instances
     """
     everyone = frozenset(trace.node for trace in traces)
 
-    def count(view: View, key: str) -> int:
+    def count(view: TracedView, key: str) -> int:
         return sum(node in view.healthy for node in view.started.get(key, ()))
 
     return any(

@@ -17,7 +17,7 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble.start import Bubble
 from labctl.trials.drills import ledger
-from labctl.trials.drills.ledger import Answer
+from labctl.trials.drills.ledger import ServiceReply
 
 CLIENT = "labctl.trials.drills.client"
 END_SECONDS = 10.0
@@ -43,9 +43,9 @@ class Workload:
         finally:
             os.close(reader)
         self._read = 0
-        self._answers: list[Answer] = []
+        self._answers: list[ServiceReply] = []
 
-    def answers(self) -> Sequence[Answer]:
+    def answers(self) -> Sequence[ServiceReply]:
         """Return all replies received so far."""
         with contextlib.suppress(FileNotFoundError), self._ledger.open("rb") as file:
             file.seek(self._read)

@@ -13,7 +13,7 @@ from labctl import Context, Lab
 from labctl.api.course import environment, results
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, Busy
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.course import attempt, catalog, progress
 from labctl.course.record import ExerciseRecord
@@ -54,7 +54,7 @@ def exercise(name):
 
 
 def answer(engine, argv, stdout="", rc=0, **options):
-    engine.script(argv, Result((), rc, stdout, ""), **options)
+    engine.script(argv, RunResult((), rc, stdout, ""), **options)
 
 
 @pytest.fixture
@@ -73,7 +73,7 @@ def engine(running_lab, paths):
 
     def solve(argv, _):
         answer(running_lab, ["bash", "-c", "say"], "yes")
-        return Result(argv, 0, "solved\n", "")
+        return RunResult(argv, 0, "solved\n", "")
 
     running_lab.script(["bash", "-e"], solve)
     return running_lab
@@ -185,7 +185,7 @@ def test_check_records_the_grade_and_keeps_the_released_keys(course):
 def test_a_grade_does_not_count_if_the_exercise_ends_meanwhile(course, engine, method):
     def finish(argv, _):
         progress.change(course.lab.paths, lambda now: now.model_copy(update={"active": ""}))
-        return Result(argv, 0, "yes", "")
+        return RunResult(argv, 0, "yes", "")
 
     engine.script(["bash", "-c", "say"], finish)
     with raises_code("exercise.no_longer_active"):
@@ -206,7 +206,7 @@ def test_a_full_disk_does_not_hide_the_grade(course, seen, monkeypatch, capsys):
 
 def test_watch_yields_changes_until_nothing_fails(course, engine):
     answers = iter(["no", "no", "maybe", "yes"])
-    engine.script(["bash", "-c", "say"], lambda argv, _: Result(argv, 0, next(answers), ""))
+    engine.script(["bash", "-c", "say"], lambda argv, _: RunResult(argv, 0, next(answers), ""))
     assert [grade.failed for grade in course.watch(interval=0)] == [1, 1, 0]
 
 

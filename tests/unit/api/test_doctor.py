@@ -11,10 +11,10 @@ from labctl.api.doctor import check_host
 from labctl.base.errors import HOST_LACKS
 from labctl.cli.main import run
 from labctl.host import doctor, vm_needs
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 from tests.rig.errors import raises_code
 
-MISSING = Finding(
+MISSING = RequirementFinding(
     "program-nft", False, "nft is missing", "apt install nftables", ("apt", "install", "nftables")
 )
 

@@ -7,7 +7,7 @@ import pytest
 
 from labctl import Cancellation, Context, Lab
 from labctl.base.errors import OK, USAGE, ActionFailed, Busy, TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.bubble.faults import client
 from labctl.cli.main import run
 from labctl.lab import lock
@@ -113,7 +113,7 @@ def test_the_json_documents(engine, capsys):
         "id": "freeze-1", "kind": "freeze", "nodes": ["node2"], "between": None, "one_way": False,
         "networks": [], "daemon": None, "disk": None, "amount": None, "trouble": None,
     }  # fmt: skip
-    engine.script(["sh"], Result(("sh",), 0, "", ""))
+    engine.script(["sh"], RunResult(("sh",), 0, "", ""))
     listed = document("list")
     assert [one["id"] for one in listed["active"]] == ["freeze-1"]
     assert [one["kind"] for one in listed["kinds"] if one["lacks"]] == ["clock"]

@@ -17,9 +17,9 @@ from labctl.course import progress
 from labctl.host import packages
 from labctl.lab import down, lock, resolved, up
 from labctl.lab.options import LabOptions, UpKeywords, UpOptions
-from labctl.lab.outcome import Outcome
+from labctl.lab.outcome import UpOutcome
 from labctl.lab.plan import Until
-from labctl.lab.request import Request, asked_for
+from labctl.lab.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 
@@ -38,7 +38,7 @@ def requests(monkeypatch):
     def bring_up(request, _):
         asked.append(request)
         lab_paths(request.lab).root.mkdir(parents=True, exist_ok=True)
-        return Outcome(load_lab(request.lab, environment={}), 0.1, {}, (), ())
+        return UpOutcome(load_lab(request.lab, environment={}), 0.1, {}, (), ())
 
     monkeypatch.setattr(up, "bring_up_locked", bring_up)
     return asked
@@ -168,12 +168,12 @@ def test_the_command_and_the_python_api_ask_for_the_same_lab(requests, tmp_path,
 
 def test_zero_nodes_are_refused_as_in_a_class_file():
     with raises_code("lab.invalid_node_count"):
-        asked_for(Request("x", UpOptions.checked(nodes=0)), None, None)
+        asked_for(UpRequest("x", UpOptions.checked(nodes=0)), None, None)
 
 
 def test_options_of_one_call_are_not_stored():
     options = UpOptions.checked(nodes=3, until="nodes", snapshot=False, lock_timeout=5)
-    assert asked_for(Request("x", options), None, None).options.model_dump(exclude={"variables"}) == {
+    assert asked_for(UpRequest("x", options), None, None).options.model_dump(exclude={"variables"}) == {
         "file": None, "scenario": None, "nodes": 3, "family": None, "storage": None, "mode": None,
         "overrides": (),
     }  # fmt: skip

@@ -3,7 +3,7 @@
 import pytest
 
 from labctl import Lab
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from tests.rig.errors import raises_code
 
 
@@ -18,7 +18,7 @@ def crm_mon(*resources, node2='online="true"', quorum="true"):
       <summary><current_dc present="true" name="node1.example.com" with_quorum="{quorum}"/></summary>
       <nodes><node name="node1.example.com" online="true"/><node name="node2.example.com" {node2}/></nodes>
       <resources>{"".join(resources)}</resources></pacemaker-result>"""
-    return Result((), 0, f"xml\n{xml}", "")
+    return RunResult((), 0, f"xml\n{xml}", "")
 
 
 def group(*members, tag="group"):
@@ -64,7 +64,7 @@ def test_a_resource_in_the_expected_state_ends_the_wait(running_lab, status, con
         (crm_mon(resource("app", "node2", failed="true")), {}),
         (crm_mon(resource("app", "node2"), node2=UNCLEAN), {}),
         (crm_mon(group(resource("a", "node1"), resource("b"))), {}),
-        (Result((), 102, "", "Not connected"), {}),
+        (RunResult((), 102, "", "Not connected"), {}),
     ],
 )
 def test_any_other_state_times_out(running_lab, status, conditions):

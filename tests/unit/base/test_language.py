@@ -21,7 +21,7 @@ from labctl.cli.main import how_to_go_on, run
 from labctl.course import progress
 from labctl.course.bilingual import HANGUL
 from labctl.image import build
-from labctl.lab.progress import Progress
+from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots import snapshot as snapshots
 
@@ -198,8 +198,8 @@ def test_storage_is_told_in_korean() -> None:
 
 def test_what_the_lab_says_is_korean_with_its_stage(capsys: pytest.CaptureFixture[str]) -> None:
     select_language()
-    steps = console.Steps("labctl up")
-    going = Progress(steps.say, steps.stage)
+    steps = console.ProgressDisplay("labctl up")
+    going = UpProgress(steps.say, steps.stage)
     with going.during(Text("nodes")):
         going.say(
             Text(

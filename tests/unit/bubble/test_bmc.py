@@ -14,7 +14,7 @@ from dataclasses import dataclass
 import pytest
 
 from labctl.base.errors import ActionFailed, HostLacks
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.wait import wait_until
 from labctl.bubble.bmc import board
 from labctl.bubble.bmc.server import serve
@@ -53,7 +53,7 @@ class Bmcs:
     ports: dict[str, int]
     events: list[str]
 
-    def ask(self, *words: str, node: str = "node1", port: int = 0, login: str = "centos:secret") -> Result:
+    def ask(self, *words: str, node: str = "node1", port: int = 0, login: str = "centos:secret") -> RunResult:
         user, _, password = login.partition(":")
         where = ["-H", "127.0.0.1", "-p", str(port or self.ports[node])]
         return run(
@@ -62,7 +62,7 @@ class Bmcs:
             check=False,
         )
 
-    def fence(self, action: str, node: str = "node1") -> Result:
+    def fence(self, action: str, node: str = "node1") -> RunResult:
         where = ["-a", "127.0.0.1", "--ipport", str(self.ports[node]), "-P"]
         return run(
             ["fence_ipmilan", *where, "-l", "centos", "-p", "secret", "-o", action, "--power-wait", "0"],

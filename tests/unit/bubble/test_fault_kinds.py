@@ -12,7 +12,7 @@ import pytest
 from labctl import faults
 from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.bubble.faults import amount, client, nft
 from labctl.bubble.faults.base import DaemonAccess, LabConnection
@@ -108,9 +108,9 @@ def test_a_node_that_is_off_has_no_faults(connection: LabConnection, engine: Fak
 
 def test_unsupported_faults_name_their_fix(connection: LabConnection, engine: FakeEngine) -> None:
     assert "--mode vm" in refused(connection, Fault("clock", ("node1",)), HOST_LACKS).fix
-    engine.script(["sh"], Result(("tc",), 2, "", "Error: Specified qdisc kind is unknown."))
+    engine.script(["sh"], RunResult(("tc",), 2, "", "Error: Specified qdisc kind is unknown."))
     assert "--mode vm" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
-    engine.script(["sh"], Result(("tc",), 127, "", ""))
+    engine.script(["sh"], RunResult(("tc",), 127, "", ""))
     assert "iproute-tc" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
 
 
@@ -123,7 +123,7 @@ def test_a_network_without_the_node(connection: LabConnection) -> None:
 
 
 def test_a_daemon_that_does_not_run(connection: LabConnection, engine: FakeEngine) -> None:
-    engine.script(["python3"], Result(("python3",), 1, "", ""))
+    engine.script(["python3"], RunResult(("python3",), 1, "", ""))
     refused(connection, Fault("kill-daemon", ("node1",), daemon="corosync"))
 
 

@@ -12,7 +12,7 @@ import pytest
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.nodes.engine import hypervisor
 from tests.rig.errors import raises_code
@@ -38,7 +38,9 @@ print(Path("/proc/mounts").read_text())
 @pytest.mark.skipif("hugetlbfs" not in Path("/proc/filesystems").read_text(), reason="no hugetlbfs")
 def test_libvirtd_sees_no_hugetlbfs_of_the_host(tmp_path: Path) -> None:
     (tmp_path / "conf").mkdir()
-    settings = Settings("x", str(tmp_path), "", [], {}, [], [], [], {}, "none", [], libvirtd=["libvirtd"])
+    settings = BubbleSettings(
+        "x", str(tmp_path), "", [], {}, [], [], [], {}, "none", [], libvirtd=["libvirtd"]
+    )
     settings.save(tmp_path / "settings.json")
     mounts = run([*unshare(*PRIVATE), sys.executable, "-c", BUBBLE, tmp_path / "settings.json"], timeout=60)
     types = {line.split()[2] for line in mounts.stdout.splitlines() if line}

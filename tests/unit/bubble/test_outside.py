@@ -11,7 +11,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.bubble import outside
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.packages import find_program
 
@@ -35,7 +35,7 @@ def test_outbound_dns_uses_the_hosts_resolver(tmp_path: Path) -> None:
     for name in ("conf", "log"):
         (tmp_path / name).mkdir()
     show = ["cat", "/etc/resolv.conf"]
-    settings = Settings("x", str(tmp_path), "", [], {}, show, [], [], {}, "none", [])
+    settings = BubbleSettings("x", str(tmp_path), "", [], {}, show, [], [], {}, "none", [])
     settings.save(tmp_path / "settings.json")
     inside = run([*unshare(*PRIVATE), sys.executable, "-c", FIRST, tmp_path / "settings.json"], timeout=30)
     assert inside.stdout == "nameserver 10.0.2.3\n"
@@ -137,7 +137,7 @@ def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
     (tmp_path / "enforce").write_text(enforce)
     monkeypatch.setattr(outside, "SELINUX_ENFORCE", tmp_path / "enforce")
     (tmp_path / "log").mkdir()
-    settings = Settings("x", str(tmp_path), "", [], {}, outside.command(), [], [], {}, "none", [])
+    settings = BubbleSettings("x", str(tmp_path), "", [], {}, outside.command(), [], [], {}, "none", [])
     settings.save(tmp_path / "settings.json")
     bubble = [*unshare(*PRIVATE), sys.executable, "-c", SECOND, str(tmp_path / "settings.json")]
     host = ["unshare", "--net", "--mount", "--propagation", "private", "--", sys.executable, "-c", HOST]

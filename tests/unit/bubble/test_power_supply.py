@@ -8,11 +8,11 @@ from collections.abc import Sequence
 import pytest
 
 from labctl.base.errors import ActionFailed
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.bubble import power
 from labctl.bubble.power import BmcPower, PowerSupply
-from labctl.bubble.settings import Settings
+from labctl.bubble.settings import BubbleSettings
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import boot_gate
 from labctl.pacemaker.idle import DC_STATE
@@ -47,7 +47,7 @@ def engine() -> FakeEngine:
 
 @pytest.fixture
 def supply(engine: FakeEngine, target: Target) -> PowerSupply:
-    settings = Settings(
+    settings = BubbleSettings(
         lab="power", root="/nowhere", socket="", podman=[], environment={}, outside=[], forwards=[], bmcs=[],
         addresses=ADDRESSES, storage="userspace", subnets=[],
     )  # fmt: skip
@@ -94,7 +94,7 @@ def test_a_node_comes_back_when_the_others_have_started_what_it_ran(
 ) -> None:
     """One that joins earlier interrupts that; its lamp is on meanwhile, so its fencing is over."""
     dc = ["S_TRANSITION_ENGINE"]
-    engine.script(["sh", "-c", DC_STATE], lambda argv, _: Result(argv, 0, f"{dc[0]}\n", ""), node="node2")
+    engine.script(["sh", "-c", DC_STATE], lambda argv, _: RunResult(argv, 0, f"{dc[0]}\n", ""), node="node2")
     supply.power_off("node1")
     supply.power_on("node1")
     assert supply.is_on("node1")
@@ -108,7 +108,7 @@ def test_a_recovery_without_end_keeps_no_node_off(
     supply: PowerSupply, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(boot_gate, "RECOVERY_SECONDS", 0.5)
-    engine.script(["sh", "-c", DC_STATE], lambda argv, _: Result(argv, 0, "S_POLICY_ENGINE\n", ""))
+    engine.script(["sh", "-c", DC_STATE], lambda argv, _: RunResult(argv, 0, "S_POLICY_ENGINE\n", ""))
     supply.power_off("node1")
     supply.power_on("node1")
     wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)

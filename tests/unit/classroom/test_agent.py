@@ -18,17 +18,17 @@ from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_paths
 from labctl.classroom import capacity
 from labctl.classroom.incus import channel, material
-from labctl.classroom.incus.channel import HEADER, Channel, Kind
-from labctl.classroom.incus.connection import Target, run_task
+from labctl.classroom.incus.channel import HEADER, FrameKind, Multiplexer
+from labctl.classroom.incus.connection import AgentEndpoint, run_task
 from labctl.classroom.incus.page import InstancePage
 from labctl.classroom.record import ClassRecord, LabSettings, Store
-from labctl.classroom.tasks import Heal, LabSpec, Remove
+from labctl.classroom.tasks import ClassLabSpec, Heal, Remove
 from labctl.course import progress
 from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
 
 LAB = "ha-0000-01"
-SPEC = LabSpec(settings=LabSettings(), courses=(), language="en")
+SPEC = ClassLabSpec(settings=LabSettings(), courses=(), language="en")
 MONDAY, TUESDAY, FRIDAY = (f"2027-03-0{day}T09:00:00+00:00" for day in (1, 2, 5))
 
 
@@ -48,7 +48,7 @@ def inside(tmp_path):
 def target(inside):
     """`cat` provides the pipes that Incus would."""
     argv = ["sh", "-c", 'cat | "$0" -m labctl.classroom.incus.agent | cat', sys.executable]
-    return Target("instance", argv, {"LABCTL_STATE": str(inside.state_dir)}, LAB, SPEC)
+    return AgentEndpoint("instance", argv, {"LABCTL_STATE": str(inside.state_dir)}, LAB, SPEC)
 
 
 def dumped(**exercises):
@@ -177,10 +177,10 @@ async def connected():
     accepted, ends = asyncio.Queue(), []
     for sock in socket.socketpair():
         reader, writer = await asyncio.open_unix_connection(sock=sock)
-        end = Channel(reader, writer.transport)
+        end = Multiplexer(reader, writer.transport)
 
         async def handle(kind, number, _, end=end):
-            if kind is Kind.SOCKET:
+            if kind is FrameKind.SOCKET:
                 accepted.put_nowait(end.accept(number))
 
         served = asyncio.create_task(end.serve(handle))
@@ -192,22 +192,22 @@ async def connected():
 def test_a_stream_that_is_not_read_holds_up_its_sender_and_no_other_stream():
     async def scenario():
         accepted, (gateway, _, served), (_, _, other_served) = await connected()
-        slow, quick = gateway.open(Kind.SOCKET, b""), gateway.open(Kind.SOCKET, b"")
+        slow, quick = gateway.open(FrameKind.SOCKET, b""), gateway.open(FrameKind.SOCKET, b"")
         flooding, answering = await accepted.get(), await accepted.get()
         chunks = [bytes([number]) * 50_000 for number in range(100)]
 
         async def flood():
             for chunk in chunks:
-                await flooding.send(Kind.BYTES, chunk)
+                await flooding.send(FrameKind.BYTES, chunk)
             flooding.close(4410)
 
         sender = asyncio.create_task(flood())
         await asyncio.sleep(0)
-        await answering.send(Kind.TEXT, b"echo")
-        assert await quick.receive() == (Kind.TEXT, b"echo")
+        await answering.send(FrameKind.TEXT, b"echo")
+        assert await quick.receive() == (FrameKind.TEXT, b"echo")
         assert channel.WINDOW <= gateway.queued < 2 * channel.WINDOW
         assert [(await slow.receive())[1] for _ in chunks] == chunks
-        assert (await slow.receive(), slow.close_code, gateway.queued) == ((Kind.CLOSE, b""), 4410, 0)
+        assert (await slow.receive(), slow.close_code, gateway.queued) == ((FrameKind.CLOSE, b""), 4410, 0)
         gateway.close()
         await asyncio.gather(sender, served, other_served)
         assert answering.close_code == channel.LOST
@@ -218,8 +218,8 @@ def test_a_stream_that_is_not_read_holds_up_its_sender_and_no_other_stream():
 def test_a_sender_that_ignores_the_window_is_disconnected(caplog):
     async def scenario():
         _, (gateway, _, served), (_, writer, other_served) = await connected()
-        stream = gateway.open(Kind.SOCKET, b"")
-        frame = HEADER.pack(Kind.BYTES, 1, 1 << 20) + bytes(1 << 20)
+        stream = gateway.open(FrameKind.SOCKET, b"")
+        frame = HEADER.pack(FrameKind.BYTES, 1, 1 << 20) + bytes(1 << 20)
         with pytest.raises(ConnectionError):  # noqa: PT012
             for _ in range(2 * channel.MAX_QUEUED >> 20):
                 writer.write(frame)
@@ -245,7 +245,7 @@ FRAMES = st.builds(
 def test_any_input_ends_with_closed_streams_and_no_exception(parts):
     async def scenario():
         _, (gateway, _, served), (_, writer, other_served) = await connected()
-        stream = gateway.open(Kind.SOCKET, b"")
+        stream = gateway.open(FrameKind.SOCKET, b"")
         writer.write(b"".join(parts))
         writer.write_eof()
         await asyncio.gather(served, other_served)
@@ -272,7 +272,7 @@ def test_a_running_agent_sees_changed_exercises(tmp_path):
 
 def test_the_first_labs_family_replaces_only_auto():
     def family(asked):
-        return LabSpec.of(
+        return ClassLabSpec.of(
             ClassRecord(name="ha", family="debian", lab=LabSettings(family=asked))
         ).settings.family
 

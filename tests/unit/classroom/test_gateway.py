@@ -16,7 +16,7 @@ from labctl.base.context import Context
 from labctl.classroom import grades, lifecycle, process
 from labctl.classroom.gateway import Gateway
 from labctl.classroom.record import GatewaySettings, LabSettings, Store
-from labctl.classroom.roster import Entry
+from labctl.classroom.roster import RosterEntry
 from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
 
@@ -29,7 +29,7 @@ def context(tmp_path_factory):
     with made.active():
         store = Store(NAME)
         gateway = GatewaySettings(port=free_port())
-        entries = [Entry("=Kim"), Entry("이수민"), Entry("Oh")]
+        entries = [RosterEntry("=Kim"), RosterEntry("이수민"), RosterEntry("Oh")]
         settings = {"gateway": gateway, "lab": LabSettings(nodes=2), "family": "debian"}
         record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update=settings))
         process.start(store, record, made.say)

@@ -14,10 +14,10 @@ from hypothesis import strategies as st
 
 from labctl.classroom import class_file, roster, spreadsheet
 from labctl.classroom.record import ClassRecord
-from labctl.classroom.roster import Entry
+from labctl.classroom.roster import RosterEntry
 from tests.rig.errors import raises_code
 
-KOREAN = [Entry("김민수", "2701"), Entry("김민수", "2702"), Entry("이똠방", "2703")]
+KOREAN = [RosterEntry("김민수", "2701"), RosterEntry("김민수", "2702"), RosterEntry("이똠방", "2703")]
 ROWS = [
     ["2027년 고가용성 과정"],
     [],
@@ -87,15 +87,15 @@ def test_names(read, text, names):
     ],
 )  # fmt: skip
 def test_a_student_number_loses_only_a_zero_fraction(read, saved, number):
-    assert read(f"name;id\nKim;{saved}\n") == [Entry("Kim", number)]
-    assert read(workbook([["name", "id"], ["Kim", saved]])) == [Entry("Kim", number)]
+    assert read(f"name;id\nKim;{saved}\n") == [RosterEntry("Kim", number)]
+    assert read(workbook([["name", "id"], ["Kim", saved]])) == [RosterEntry("Kim", number)]
 
 
 @pytest.mark.parametrize("stored", ["2701", "2701.0"])
 def test_a_stored_number_matches_with_and_without_a_fraction(stored):
-    record, _ = ClassRecord(name="c").with_roster([Entry("Kim", stored)])
+    record, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", stored)])
     assert [one.id for one in record.select(["2701"]) + record.select(["2701.0"])] == ["01", "01"]
-    changed, absent = record.with_roster([Entry("Kim", "2701")])
+    changed, absent = record.with_roster([RosterEntry("Kim", "2701")])
     assert ([(one.id, one.number) for one in changed.students], absent) == ([("01", "2701")], [])
 
 
@@ -110,7 +110,7 @@ def test_a_long_file_is_refused_without_reading_all_rows(read, monkeypatch):
 def test_empty_rows_do_not_count_and_hide_no_student(read):
     rows = [["name", "id"], ["Kim", 1], *[["", " "]] * (spreadsheet.MAX_ROWS + 10)]
     for saved in (spreadsheet.to_csv, workbook):
-        assert read(saved(rows)) == [Entry("Kim", "1")]
+        assert read(saved(rows)) == [RosterEntry("Kim", "1")]
         with raises_code("roster.size"):
             read(saved([*rows, ["Lee", 2]]))
 
@@ -150,13 +150,21 @@ def test_a_class_file_has_paths_relative_to_itself(tmp_path):
     (tmp_path / "r.csv").write_text("name\nKim\n")
     (tmp_path / "c.YML").write_text("roster: r.csv\nname: ha\nlab: {file: lab.yaml, nodes: 3}\n")
     found = class_file.read(tmp_path / "c.YML")
-    assert (found.name, found.entries, list(found.settings)) == ("ha", [Entry("Kim")], ["lab"])
+    assert (found.name, found.entries, list(found.settings)) == ("ha", [RosterEntry("Kim")], ["lab"])
     assert found.settings["lab"].file == tmp_path / "lab.yaml"
 
 
 def test_students_keep_their_id_and_link_when_the_roster_changes():
-    first, _ = ClassRecord(name="c").with_roster([Entry("Kim"), Entry("Kim"), Entry("Lee", "7"), Entry("Oh")])
-    edited = [Entry("Ahn"), Entry("Yi", "7"), Entry("KIM", "1"), Entry("Kim", "2"), Entry("Kim", "3")]
+    first, _ = ClassRecord(name="c").with_roster(
+        [RosterEntry("Kim"), RosterEntry("Kim"), RosterEntry("Lee", "7"), RosterEntry("Oh")]
+    )
+    edited = [
+        RosterEntry("Ahn"),
+        RosterEntry("Yi", "7"),
+        RosterEntry("KIM", "1"),
+        RosterEntry("Kim", "2"),
+        RosterEntry("Kim", "3"),
+    ]
     second, absent = first.with_roster(edited)
     assert [(one.id, one.name, one.number) for one in second.students] == [
         ("01", "KIM", "1"), ("02", "Kim", "2"), ("03", "Yi", "7"), ("04", "Oh", ""), ("05", "Ahn", ""),

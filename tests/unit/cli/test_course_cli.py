@@ -148,7 +148,7 @@ def test_the_launcher_creates_a_lab_of_machines(known, capsys, monkeypatch, tmp_
     launcher.write_text('#!/bin/sh\necho "$@" >"$0.arguments"; exit 69\n')
     launcher.chmod(0o755)
     monkeypatch.setenv("LABCTL_INVOKED_AS", str(launcher))
-    monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.Host(32_000, 24_000, 99_000, 2))
+    monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.HostCapacity(32_000, 24_000, 99_000, 2))
     refuses(capsys, ["exercise", "day3", "--yes"], FAILED, "exercise.lab_not_started")
     assert (tmp_path / "lab.arguments").read_text().startswith("up --lab vm --mode vm ")
 

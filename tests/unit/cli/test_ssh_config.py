@@ -13,7 +13,7 @@ from labctl.api.ssh_access import inventory_groups
 from labctl.base.errors import NOT_PERMITTED, OK, USAGE
 from labctl.base.paths import LabPaths
 from labctl.base.run import run as start
-from labctl.bubble.settings import Forward, Settings
+from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.cli.main import run
 from labctl.host import callers
 from labctl.host.callers import caller
@@ -41,7 +41,7 @@ def lab(paths, running_lab, tmp_path, monkeypatch) -> LabPaths:
     found.conf.mkdir()
     (found.secrets / "id_ed25519").write_text(KEY)
     found.ready.write_text(json.dumps({"forwards": [], "ssh": PORTS}))
-    Settings("spike", "", "", [], {}, [], [], [], {}, "none", [], callers=[0, 1234]).save(
+    BubbleSettings("spike", "", "", [], {}, [], [], [], {}, "none", [], callers=[0, 1234]).save(
         found.conf / "bubble.json"
     )
     monkeypatch.setattr(LabPaths, "lent", tmp_path / "run/labctl/state/spike")
@@ -118,7 +118,7 @@ def test_the_inventory_is_what_ansible_asks_for(capsys: pytest.CaptureFixture[st
 
 
 def test_a_lab_has_the_same_ports_after_every_start_and_others_have_others(tmp_path: Path) -> None:
-    def asked(name: str) -> list[Forward]:
+    def asked(name: str) -> list[BubbleForward]:
         found = load_lab(name, environment={})
         return list(bubble._ssh_listeners(found, LabPaths(name, tmp_path / name)).values())
 
@@ -126,7 +126,7 @@ def test_a_lab_has_the_same_ports_after_every_start_and_others_have_others(tmp_p
     assert first == asked("one")
     assert [each.first for each in first] == list(range(first[0].first, first[0].first + 4))
     assert len({asked(name)[0].first for name in "abcdefgh"}) > 6
-    assert first[1] == Forward(first[1].first, 32767, "192.168.90.120", 22)
+    assert first[1] == BubbleForward(first[1].first, 32767, "192.168.90.120", 22)
 
 
 def test_who_called(tmp_path: Path) -> None:

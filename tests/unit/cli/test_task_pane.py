@@ -14,7 +14,7 @@ from labctl.course import catalog
 from labctl.course.check_types import Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import PointResult
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
@@ -28,9 +28,9 @@ def results(exercise, *failed):
     """As a grading without proofs returns them."""
     found = []
     for check in exercise.checks:
-        blocked = any(one.id in check.requires and one.status is not Status.PASSED for one in found)
-        status = Status.FAILED if check.id in failed else Status.PASSED
-        status = Status.SKIPPED if blocked or isinstance(check, Proof) else status
+        blocked = any(one.id in check.requires and one.status is not CheckStatus.PASSED for one in found)
+        status = CheckStatus.FAILED if check.id in failed else CheckStatus.PASSED
+        status = CheckStatus.SKIPPED if blocked or isinstance(check, Proof) else status
         found.append(
             PointResult(check.id, None, status, "", expected="this", found=("that",), task=check.task)
         )
@@ -64,7 +64,8 @@ def test_a_skipped_check_is_not_a_passed_one():
 def test_a_check_that_fails_on_several_nodes_is_one_problem():
     findings = {"node1": ("off",), "node2": ("off", "late"), "node3": ("node3 is gone",)}
     failed = [
-        PointResult("c", node, Status.FAILED, "", found=found, task=1) for node, found in findings.items()
+        PointResult("c", node, CheckStatus.FAILED, "", found=found, task=1)
+        for node, found in findings.items()
     ]
     [problem] = marks.of_checks(ENV, APACHE, failed).tasks[0].problems
     assert (problem.nodes, problem.found) == (

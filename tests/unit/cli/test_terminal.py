@@ -14,7 +14,7 @@ import pytest
 
 from labctl.base import run as real
 from labctl.base.errors import FAILED, OK, USAGE
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.lab import resolved, transport
 from tests.fakes.engine import FakeEngine
@@ -22,7 +22,7 @@ from tests.rig.errors import refuses
 
 
 class Programs:
-    """Plays labctl.base.run. ssh: whether the machine lets anybody in; shared: a connection is there already."""
+    """Plays run(). ssh: whether the machine lets anybody in; shared: a connection is there already."""
 
     def __init__(self, *, ssh: bool, shared: bool = False) -> None:
         self.asked: list[tuple[str, ...]] = []
@@ -31,10 +31,10 @@ class Programs:
         self._ssh, self._shared = ssh, shared
         self.says, self.ends = "", 7
 
-    def run(self, argv: Sequence[str], **_: object) -> Result:
+    def run(self, argv: Sequence[str], **_: object) -> RunResult:
         self.asked.append(tuple(argv))
         good = self._shared if "check" in argv else self._ssh
-        return Result(tuple(argv), 0 if good else 255, self.says, "")
+        return RunResult(tuple(argv), 0 if good else 255, self.says, "")
 
     def cleanup_on_exit(self, *endings: Sequence[str]) -> nullcontext[real.CleanupHandle]:
         self.endings += endings
@@ -59,7 +59,7 @@ class Input(io.StringIO):
 @pytest.fixture
 def engine(running_lab):
     running_lab.remove("node2")
-    running_lab.script(["sh", "-c"], lambda argv, given: Result(argv, 3, f"out {given}", "err"))
+    running_lab.script(["sh", "-c"], lambda argv, given: RunResult(argv, 3, f"out {given}", "err"))
     return running_lab
 
 
@@ -149,7 +149,7 @@ def test_a_container_that_is_off_is_told_how_to_be_switched_on(
     assert told in said
     assert ("labctl up" in said) is bool(told)
     # node2 is missing in this lab.
-    monkeypatch.setattr(real, "stream", lambda argv, **_: Result(argv, 125, "", ""))
+    monkeypatch.setattr(real, "stream", lambda argv, **_: RunResult(argv, 125, "", ""))
     run(["exec", "--all", "--", "true"])
     said = capsys.readouterr().err
     assert told in said
@@ -179,7 +179,7 @@ def test_the_target_has_a_console_and_logs(
     played = programs(monkeypatch, ssh=False)
     assert run(["console", "target"]) == 7
     assert played.attached[0][-1] == "target"
-    engine.script(["journalctl"], Result((), 0, "its journal", ""), node="target")
+    engine.script(["journalctl"], RunResult((), 0, "its journal", ""), node="target")
     assert run(["logs", "target"]) == OK
     assert "its journal" in capsys.readouterr().out
     refuses(capsys, ["logs", "target", "--follow"], USAGE, "logs.not_for_target")

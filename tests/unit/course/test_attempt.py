@@ -13,7 +13,7 @@ import pytest
 from labctl.base.errors import ActionFailed, BadFile, Busy, TimedOut, UsageError
 from labctl.base.language import load
 from labctl.base.paths import LabPaths
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.base.text import translate as in_language
 from labctl.course import attempt, progress
 from labctl.course import grade as grading
@@ -22,7 +22,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
 from labctl.course.steps import run_step, run_steps
 from labctl.course.variables import of_lab
-from labctl.diagnose.checks.result import Status
+from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
 from labctl.nodes.engine.base import State
@@ -76,14 +76,14 @@ def engine() -> FakeEngine:
     fake = FakeEngine(on=ALL, strict=False)
     for node in ALL:
         probed(fake, node)
-    fake.script(["bash", "-c", "say it"], Result((), 0, "yes\n", ""))
-    fake.script(["systemctl", "is-system-running"], Result((), 0, "running\n", ""))
+    fake.script(["bash", "-c", "say it"], RunResult((), 0, "yes\n", ""))
+    fake.script(["systemctl", "is-system-running"], RunResult((), 0, "running\n", ""))
     return fake
 
 
 def probed(fake: FakeEngine, node: str, **changes: object) -> None:
     document = recorded.document("healthy", node) | changes
-    fake.script(["python3", "-I"], Result((), 0, json.dumps(document), ""), node=node)
+    fake.script(["python3", "-I"], RunResult((), 0, json.dumps(document), ""), node=node)
 
 
 @pytest.fixture
@@ -120,7 +120,7 @@ def statuses(results: list[Any]) -> dict[str, set[str]]:
 
 
 def all_passed(results) -> bool:
-    return all(one.status is Status.PASSED for one in results)
+    return all(one.status is CheckStatus.PASSED for one in results)
 
 
 # -- grading ----------------------------------------------------------------------------------------
@@ -134,9 +134,9 @@ def test_all_right_but_the_proof_was_left_out(here: ExerciseEnv, engine: FakeEng
 
 
 def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) -> None:
-    def reboot(words: tuple[str, ...], _: str | None) -> Result:
+    def reboot(words: tuple[str, ...], _: str | None) -> RunResult:
         probed(engine, "node2", uptime=0.0)
-        return Result(words, 0, "", "")
+        return RunResult(words, 0, "", "")
 
     engine.script(["systemctl", "reboot"], reboot)
     results = grading.grade(here, made())
@@ -144,13 +144,13 @@ def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) 
 
 
 def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine: FakeEngine) -> None:
-    def reboot(words: tuple[str, ...], _: str | None) -> Result:
+    def reboot(words: tuple[str, ...], _: str | None) -> RunResult:
         probed(engine, "node2", uptime=0.0, hostname="lost")
-        return Result(words, 0, "", "")
+        return RunResult(words, 0, "", "")
 
     engine.script(["systemctl", "reboot"], reboot)
     [proof] = [one for one in grading.grade(here, made()) if one.id == "reboot"]
-    assert proof.status is Status.FAILED
+    assert proof.status is CheckStatus.FAILED
     assert "after a reboot of node2" in proof.message
     assert "is lost, not node2.example.com" in proof.message
 
@@ -167,7 +167,7 @@ def test_what_builds_upon_a_failure_is_not_tried(here: ExerciseEnv, engine: Fake
 def test_a_proof_by_a_command_is_put_back(here: ExerciseEnv, engine: FakeEngine, works: bool) -> None:
     proof = check("again", "again", run="shake it", undo="calm it", on=["node1", "node2"], checks=["name"])
     if not works:
-        engine.script(["bash", "-c", PROBLEM + "shake it"], Result((), 1, "", "no way"), node="node2")
+        engine.script(["bash", "-c", PROBLEM + "shake it"], RunResult((), 1, "", "no way"), node="node2")
     results = grading.grade(here, made(checks=[check("name", "hostname"), proof]))
     assert all_passed(results) is works
     assert works or "`shake it` failed on node2: no way" in results[-1].message
@@ -180,7 +180,7 @@ def test_a_proof_that_ends_badly_is_told_in_its_own_words(
 ) -> None:
     found = {"en": "It does not bear shaking", "ko": "흔들리지 않습니다"}
     proof = check("again", "again", run="shake it", found=found, on=["node2"], checks=["name"])
-    engine.script(["bash", "-c", PROBLEM + "shake it"], Result((), 1, "", wrote), node="node2")
+    engine.script(["bash", "-c", PROBLEM + "shake it"], RunResult((), 1, "", wrote), node="node2")
     results = grading.grade(here, made(checks=[check("name", "hostname"), proof]))
     assert "node2: It does not bear shaking" in results[-1].message
     assert ("(no way)" in results[-1].message) is bool(wrote)
@@ -193,10 +193,10 @@ def test_a_proof_that_is_cut_off_says_so(
     clock, gone = time.monotonic, 0.0
     monkeypatch.setattr(time, "monotonic", lambda: clock() + gone)
 
-    def shake(*_: object) -> Result:
+    def shake(*_: object) -> RunResult:
         nonlocal gone
         gone += 61.0
-        return Result((), 124, "", "")
+        return RunResult((), 124, "", "")
 
     proof = check("again", "again", run="shake it", on=["node2"], checks=["name"])
     engine.script(["bash", "-c", PROBLEM + "shake it"], shake, node="node2")
@@ -250,15 +250,15 @@ def test_a_node_that_boots_is_waited_for(
     told = {"rc": 0, "out": jobs, "err": ""}
     looks = 0
 
-    def probe(words: tuple[str, ...], _: str | None) -> Result:
+    def probe(words: tuple[str, ...], _: str | None) -> RunResult:
         nonlocal looks
         looks += 1
         first = {"hostname": "lost", "uptime": 3.0, "commands": commands | {"jobs": told}}
         document = recorded.document("healthy", "node3") | (first if looks == 1 else {})
-        return Result(words, 0, json.dumps(document), "")
+        return RunResult(words, 0, json.dumps(document), "")
 
-    def answer(words: tuple[str, ...], _: str | None) -> Result:
-        return Result(words, 0, "yes" if looks > 1 else "no", "")
+    def answer(words: tuple[str, ...], _: str | None) -> RunResult:
+        return RunResult(words, 0, "yes" if looks > 1 else "no", "")
 
     engine.script(["python3", "-I"], probe, node="node3")
     engine.script(["bash", "-c", run], answer, node="node1")
@@ -280,7 +280,7 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
     late = {"rc": None, "out": "", "err": "no answer within 5 s"}
     looks = 0
 
-    def probe(words: tuple[str, ...], _: str | None) -> Result:
+    def probe(words: tuple[str, ...], _: str | None) -> RunResult:
         nonlocal looks
         looks += 1
         changes = (
@@ -288,7 +288,7 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
             if looks > 1 and recovers
             else {"hostname": "", "commands": document["commands"] | {"cib": late}}
         )
-        return Result(words, 0, json.dumps(document | changes), "")
+        return RunResult(words, 0, json.dumps(document | changes), "")
 
     engine.script(["python3", "-I"], probe, node="node3")
     results = grading.grade(here, made(), proofs=False)
@@ -304,7 +304,7 @@ def test_a_check_that_an_overloaded_host_does_not_answer_is_repeated(here, engin
         calls.append(words)
         if len(calls) <= late:
             raise TimedOut("podman did not answer.", code="podman.timeout")
-        return Result(words, 0, "yes\n", "")
+        return RunResult(words, 0, "yes\n", "")
 
     engine.script(["bash", "-c", "say it"], answer, node="node1")
     assert statuses(grading.grade(here, made(), proofs=False))["said"] == {status}
@@ -320,7 +320,7 @@ def test_a_late_answer_at_the_end_of_a_long_wait_is_no_verdict(here, engine):
     late = wrong(cib={"rc": None, "out": "", "err": "no answer within 5 s"})
     documents = iter([*[booting] * (1 + grading.SLOW_RETRIES), late, right])
     engine.script(
-        ["python3", "-I"], lambda words, _: Result(words, 0, json.dumps(next(documents)), ""), node="node3"
+        ["python3", "-I"], lambda words, _: RunResult(words, 0, json.dumps(next(documents)), ""), node="node3"
     )
     assert statuses(grading.grade(here, made(), proofs=False))["name"] == {"passed"}
 
@@ -333,10 +333,10 @@ def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEn
     told = json.dumps(document | {"commands": document["commands"] | {"cib": late}})
     looks = 0
 
-    def probe(words: tuple[str, ...], _: str | None) -> Result:
+    def probe(words: tuple[str, ...], _: str | None) -> RunResult:
         nonlocal looks
         looks += 1
-        return Result(words, 0, told, "")
+        return RunResult(words, 0, told, "")
 
     engine.script(["python3", "-I"], probe, node="node3")
     spoilt = check("said", "command", run="say it", equals="no", on=["node1"], final=final)
@@ -350,7 +350,7 @@ def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEn
 
 def test_steps_run_on_their_nodes_and_stop_at_a_failure(here: ExerciseEnv, engine: FakeEngine) -> None:
     assert [done.node for done in run_step(here, made(), made().solution[0])] == list(ALL)
-    engine.script(["bash", "-e"], Result((), 3, "", "broken"), node="node2")
+    engine.script(["bash", "-e"], RunResult((), 3, "", "broken"), node="node2")
     with raises_code("exercise.step_failed") as caught:
         run_steps(here, made(), made().solution)
     assert caught.value.message.values == {"node": "node2", "rc": 3}
@@ -362,7 +362,7 @@ def test_a_step_that_is_so_already_is_left_out(here: ExerciseEnv, engine: FakeEn
     [done] = run_step(here, made(), made(solution=[step]).solution[0])
     assert done.skipped
     assert commands(engine, "solve it") == []
-    engine.script(["bash", "-c", "is it so"], Result((), 1, "", ""))
+    engine.script(["bash", "-c", "is it so"], RunResult((), 1, "", ""))
     run_steps(here, made(), made(solution=[step]).solution)
     assert len(commands(engine, "solve it")) == 1
 
@@ -387,7 +387,7 @@ def test_a_step_that_settles_waits_for_the_cluster_after_its_command(
 @pytest.mark.parametrize("at", ["command", "wait"])
 def test_a_step_that_does_not_settle_has_failed(here: ExerciseEnv, engine: FakeEngine, at: str) -> None:
     steps = made(prepare=[{"on": ["node1"], "run": "change it", "settle": True}]).prepare
-    broken = Result((), 124, "", "it is still busy")
+    broken = RunResult((), 124, "", "it is still busy")
     beginning = ["bash", "-e"] if at == "command" else ["bash", "-c"]
     engine.script(beginning, broken)
     with pytest.raises(ActionFailed, match=r"failed on node1 \(exit code 124\)") as caught:
@@ -529,7 +529,7 @@ def test_after_finish_the_next_one_needs_no_restore(
 def test_a_preparation_that_fails_leaves_no_exercise_under_way(
     here: ExerciseEnv, engine: FakeEngine, paths: LabPaths
 ) -> None:
-    engine.script(["bash", "-e"], Result((), 1, "", "broken"))
+    engine.script(["bash", "-e"], RunResult((), 1, "", "broken"))
     with pytest.raises(ActionFailed) as caught:
         attempt.start(here, paths, made())
     assert progress.load(paths).active == ""
@@ -571,7 +571,7 @@ def commands_on(engine: FakeEngine, node: str, *wanted: str) -> list[str]:
 def test_a_start_ends_by_waiting_for_pcsd(
     here: ExerciseEnv, engine: FakeEngine, paths: LabPaths, keep: bool
 ) -> None:
-    engine.script(["bash", "-e"], Result((), 0, "", ""))
+    engine.script(["bash", "-e"], RunResult((), 0, "", ""))
     attempt.start(here, paths, made(prepare=[{"on": ["node1"], "run": "./prepare"}], keep=keep))
     assert commands_on(engine, "node1", "./prepare", pcs.AWAIT) == ["./prepare", pcs.AWAIT]
     assert commands_on(engine, "node4", pcs.AWAIT) == [pcs.AWAIT]

@@ -12,7 +12,7 @@ from pydantic import TypeAdapter
 
 from labctl.base.errors import ActionFailed
 from labctl.base.language import load
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.text import translate
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv, with_lab
@@ -21,19 +21,19 @@ from labctl.course.fingerprint import differences, fingerprint
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import away, not_ready, unsettled
 from labctl.course.variables import of_lab as variables_of
-from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.diagnose.probe import NOT_ON
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit
-from labctl.pacemaker.status import Fencing
+from labctl.pacemaker.status import FenceEvent
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
 from tests.fakes.engine import FakeEngine
 from tests.fakes.recorded import Edit, edited, view
 
-LAB: Lab = load_lab("spike", environment={})
+LAB: LabSpec = load_lab("spike", environment={})
 ALL = ("node1", "node2", "node3", "node4")
 UNITS = {"chrony": "chrony.service", "corosync": "corosync.service", "firewalld": "firewalld.service"}
 CHECK: TypeAdapter[Any] = TypeAdapter(Check)
@@ -50,7 +50,7 @@ def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> Exe
 
 
 def failing(results: Sequence[CheckResult]) -> list[str]:
-    return [one.message for one in results if one.status is Status.FAILED]
+    return [one.message for one in results if one.status is CheckStatus.FAILED]
 
 
 # -- from facts -------------------------------------------------------------------------------------
@@ -364,7 +364,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
     ],
 )
 def test_a_node_that_was_fenced_a_moment_ago_is_waited_for(action: str, age: float, reason: str) -> None:
-    event = Fencing("node2.example.com", action, "success", at=time.time() - age)
+    event = FenceEvent("node2.example.com", action, "success", at=time.time() - age)
     table = edited(lambda own: replace(own, cluster=replace(own.cluster, fencings=(event,))))
     away = {**table, "node2": ProbeFailure("node2", "off", NOT_ON)}
     assert unsettled(observed(away), []) == reason
@@ -431,8 +431,8 @@ def env(engine: FakeEngine) -> ExerciseEnv:
     return ExerciseEnv(LAB, FakeHost(engine), variables_of(LAB, {"unit": UNITS}), UNITS)
 
 
-def answer(out: str = "", rc: int = 0, err: str = "") -> Result:
-    return Result((), rc, out, err)
+def answer(out: str = "", rc: int = 0, err: str = "") -> RunResult:
+    return RunResult((), rc, out, err)
 
 
 @pytest.mark.parametrize(
@@ -465,7 +465,7 @@ def test_a_commands_output_is_compared(
 ) -> None:
     engine.script(["bash"], answer(out, rc))
     [result] = ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words))
-    assert (result.status is Status.PASSED) is (told == "")
+    assert (result.status is CheckStatus.PASSED) is (told == "")
     assert told in result.message
 
 
@@ -527,7 +527,7 @@ def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good
     engine.script(["python3"], answer(said + "\n"), node="node4")
     one = check("port", source="node4", port=2224, open=wanted, on=["node1"])
     [result] = ask(env(engine), observed(), one)
-    assert (result.status is Status.PASSED) is good
+    assert (result.status is CheckStatus.PASSED) is good
 
 
 @pytest.mark.parametrize(
@@ -548,7 +548,7 @@ def test_the_cib_is_asked_by_xpath(
     engine.script(["cibadmin"], answer(xml, rc))
     [result] = ask(env(engine), observed(), check("cib", xpath="//a", **words))
     assert told in result.message
-    assert (result.status is Status.PASSED) is (told == "")
+    assert (result.status is CheckStatus.PASSED) is (told == "")
 
 
 def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
@@ -596,9 +596,9 @@ def test_a_fingerprint_takes_pcsd_for_started_while_it_starts() -> None:
 
 
 def test_a_failed_cib_check_names_the_actual_value() -> None:
-    def cibadmin(words: tuple[str, ...], _: str | None) -> Result:
+    def cibadmin(words: tuple[str, ...], _: str | None) -> RunResult:
         exact = "@value" in words[-1]
-        return Result(
+        return RunResult(
             words, 105 if exact else 0, "" if exact else "<nvpair name='ip' value='192.0.2.7'/>", ""
         )
 

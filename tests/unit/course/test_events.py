@@ -8,7 +8,7 @@ import pytest
 from pydantic import ValidationError
 
 from labctl.api.result import Check
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.course.environment import ExerciseEnv
 from labctl.course.query_checks import ask
 from labctl.nodes.engine.base import State
@@ -32,10 +32,10 @@ def line(at, program, message, node="node1"):
 
 def graded(lines=LINES, facts=None, **keys):
     engine = FakeEngine(on=ALL)
-    engine.script(["cibadmin"], Result((), 0, CIB, ""))
+    engine.script(["cibadmin"], RunResult((), 0, CIB, ""))
     for node in ALL:
         own = sorted(one for one in lines if one.split()[1].startswith(node))
-        engine.script(["bash"], Result((), 0, "\n".join(own), ""), node=node)
+        engine.script(["bash"], RunResult((), 0, "\n".join(own), ""), node=node)
     [result] = ask(ExerciseEnv(LAB, FakeHost(engine), {}, {}), observed(facts), check("events", **keys))
     return result
 

@@ -8,7 +8,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from labctl.base.errors import ActionFailed
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
@@ -61,7 +61,7 @@ def answer(where: dict[str, str], *, steps: tuple[str, ...] = (), scores: str = 
 @pytest.fixture
 def engine() -> FakeEngine:
     made = FakeEngine(on=ALL, strict=False)
-    made.script(["cibadmin"], Result((), 0, CIB, ""))
+    made.script(["cibadmin"], RunResult((), 0, CIB, ""))
     return made
 
 
@@ -109,7 +109,7 @@ def test_groups_clones_and_promoted_instances_are_read() -> None:
 def test_a_place_is_judged(
     engine: FakeEngine, words: dict[str, object], then: dict[str, str], said: str
 ) -> None:
-    engine.script(["crm_simulate"], Result((), 0, answer(then), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer(then), ""))
     found = asked(engine, **words)
     assert bool(found) is bool(said)
     assert said in "".join(found[:1])
@@ -118,11 +118,11 @@ def test_a_place_is_judged(
 def test_a_failed_start_does_not_hide_the_node_where_a_constraint_is_wrong(engine):
     def scheduler(words, stdin):
         barred = "fail-count-web" in stdin or "web_last_failure_0" in stdin
-        return Result(words, 0, answer({"web": "node2" if barred else "node1", "vip": "node2"}), "")
+        return RunResult(words, 0, answer({"web": "node2" if barred else "node1", "vip": "node2"}), "")
 
     failed = "<lrm_resource id='web'><lrm_rsc_op id='web_last_failure_0' operation='start'/></lrm_resource>"
     cib = CIB.replace("</node_state>", f"<lrm><lrm_resources>{failed}</lrm_resources></lrm></node_state>")
-    engine.script(["cibadmin"], Result((), 0, cib, ""))
+    engine.script(["cibadmin"], RunResult((), 0, cib, ""))
     engine.script(["crm_simulate"], scheduler)
     assert asked(engine, where={"web": "vip"}) == []
     assert asked(engine, where={"web": "vip"}, moved="web")
@@ -133,7 +133,7 @@ def test_scores_and_preferences_are_judged(engine: FakeEngine) -> None:
         f"<node_weight id='web' node='{node}' score='{score}'/>"
         for node, score in zip(NODES, ("100", "1010", "0", "-INFINITY"), strict=True)
     )
-    engine.script(["crm_simulate"], Result((), 0, answer({"web": "node2"}, scores=scores), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"web": "node2"}, scores=scores), ""))
     assert asked(engine, scores={"web": {"node1": 100, "node4": "-INFINITY"}}, prefers={"web": "node2"}) == []
     assert "web on node1 is 100, not 10" in asked(engine, scores={"web": {"node1": 10}})[0]
     assert "does not prefer node1" in asked(engine, prefers={"web": "node1"})[0]
@@ -141,7 +141,7 @@ def test_scores_and_preferences_are_judged(engine: FakeEngine) -> None:
 
 def test_steps_are_judged_in_their_order(engine: FakeEngine) -> None:
     steps = ("web stop", "fence start", "vip stop", "vip start")
-    engine.script(["crm_simulate"], Result((), 0, answer({}, steps=steps), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({}, steps=steps), ""))
     assert asked(engine, failed="vip", steps=["web stop", "vip stop"]) == []
     assert asked(engine, failed="vip", steps=["vip stop", "web stop"])
     simulated = [call.arguments[0] for call in engine.calls if "crm_simulate" in str(call.arguments)]
@@ -150,20 +150,20 @@ def test_steps_are_judged_in_their_order(engine: FakeEngine) -> None:
 
 def test_a_resource_without_a_recurring_monitor_is_not_watched(engine: FakeEngine) -> None:
     started = answer({"web": "node1"}, steps=("web monitor", "web start", "web monitor"))
-    engine.script(["crm_simulate"], Result((), 0, started, ""))
+    engine.script(["crm_simulate"], RunResult((), 0, started, ""))
     assert "has no monitor operation" in asked(engine, watched="apache")[0], "there is only the probe"
     watched = started.replace("op='monitor'/></transition>", "op='monitor' interval='10000'/></transition>")
-    engine.script(["crm_simulate"], Result((), 0, watched, ""))
+    engine.script(["crm_simulate"], RunResult((), 0, watched, ""))
     assert asked(engine, watched="apache") == []
 
 
 def test_a_disabled_resource_is_not_said_to_lack_a_monitor(engine: FakeEngine) -> None:
-    engine.script(["crm_simulate"], Result((), 0, answer({"web": ""}, steps=("web monitor",)), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"web": ""}, steps=("web monitor",)), ""))
     assert "apache would run nowhere" in asked(engine, watched="apache")[0]
 
 
 def test_a_resource_is_tried_on_each_node_that_may_run_it(engine: FakeEngine) -> None:
-    def simulated(_: tuple[str, ...], given: str | None) -> Result:
+    def simulated(_: tuple[str, ...], given: str | None) -> RunResult:
         barred = {
             one.get("node")
             for one in ET.fromstring(given or "").iter("rsc_location")
@@ -171,7 +171,7 @@ def test_a_resource_is_tried_on_each_node_that_may_run_it(engine: FakeEngine) ->
         }
         [at] = [name.partition(".")[0] for name in NODES if name not in barred]
         vip = "" if at == "node4" else at
-        return Result((), 0, answer({"vip": vip, "web": "node1" if at == "node3" else vip}), "")
+        return RunResult((), 0, answer({"vip": vip, "web": "node1" if at == "node3" else vip}), "")
 
     engine.script(["crm_simulate"], simulated)
     first, *_ = asked(engine, moved="vip", where={"web": "vip"})
@@ -182,7 +182,7 @@ def test_a_constraint_for_an_unknown_node_is_named(engine: FakeEngine) -> None:
     dead = list(ineffective_constraints(ET.fromstring(CIB)))
     assert [("dead" in one, "node2" in one) for one in dead] == [(True, True), (False, False)]
     assert "nodeX" in dead[1]
-    engine.script(["crm_simulate"], Result((), 0, answer({"web": "node1"}), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"web": "node1"}), ""))
     assert asked(engine, where={"web": "node2"})[1:] == dead
 
 
@@ -225,10 +225,10 @@ def test_a_systemd_unit_may_have_its_full_name() -> None:
 def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]:
     """The service is seen at these nodes, one after the other. then: where it would be at the end."""
     seen = iter([f"{name}.example.com" if name else "" for name in path])
-    engine.script(["crm_resource"], lambda *_: Result((), 0, next(seen), ""))
-    engine.script(["crm_simulate"], Result((), 0, answer({"vip": then}), ""))
+    engine.script(["crm_resource"], lambda *_: RunResult((), 0, next(seen), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"vip": then}), ""))
     failure = "<failure op_key='web_start_0' node='node3.example.com' exitreason='port taken'/>"
-    engine.script(["crm_mon"], Result((), 0, f"<x><summary/><failures>{failure}</failures></x>", ""))
+    engine.script(["crm_mon"], RunResult((), 0, f"<x><summary/><failures>{failure}</failures></x>", ""))
     env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
     judged = iter([[], ["the page does not answer"], []])
     return list(move_through_nodes(env, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))
@@ -272,7 +272,7 @@ def test_a_resource_dies_where_it_runs_and_not_where_it_was() -> None:
 
 def test_an_incomplete_simulation_does_not_prove_that_nothing_runs(engine: FakeEngine) -> None:
     engine.script(
-        ["crm_simulate"], Result((), 0, "<pacemaker-result><modifications/></pacemaker-result>", "")
+        ["crm_simulate"], RunResult((), 0, "<pacemaker-result><modifications/></pacemaker-result>", "")
     )
     assert asked(engine, where={"web": "nowhere"})
 
@@ -280,7 +280,7 @@ def test_an_incomplete_simulation_does_not_prove_that_nothing_runs(engine: FakeE
 def test_the_interval_of_a_monitor_is_judged(engine: FakeEngine) -> None:
     started = answer({"web": "node1"}, steps=("web start", "web monitor"))
     engine.script(
-        ["crm_simulate"], Result((), 0, started.replace("'monitor'", "'monitor' interval='25000'"), "")
+        ["crm_simulate"], RunResult((), 0, started.replace("'monitor'", "'monitor' interval='25000'"), "")
     )
     assert asked(engine, every={"apache": 25}) == []
     assert "25" in asked(engine, every={"apache": 10})[0]
@@ -291,16 +291,16 @@ def test_the_interval_of_a_monitor_is_judged(engine: FakeEngine) -> None:
     [(("vip stop", "vip start"), True), (("vip stop",), False), (("vip start",), False)],
 )
 def test_a_restart_is_a_stop_and_a_start(engine: FakeEngine, steps: tuple[str, ...], restarts: bool) -> None:
-    engine.script(["crm_simulate"], Result((), 0, answer({"vip": "node1"}, steps=steps), ""))
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"vip": "node1"}, steps=steps), ""))
     assert bool(asked(engine, restarts="vip")) is not restarts
     assert asked(engine, restarts="web"), "it has no monitor that could fail"
 
 
 def test_each_choice_of_lost_nodes_is_simulated(engine: FakeEngine) -> None:
-    engine.script(["sh"], lambda words, _: Result(words, 0, " ".join(words), ""))
+    engine.script(["sh"], lambda words, _: RunResult(words, 0, " ".join(words), ""))
     engine.script(
         ["crm_simulate"],
-        lambda words, cib: Result(words, 0, answer({"web": "" if "node3" in cib else "node3"}), ""),
+        lambda words, cib: RunResult(words, 0, answer({"web": "" if "node3" in cib else "node3"}), ""),
     )
     found = asked(engine, down=["node1", "node2", "node3"], down_count=2, where={"web": "somewhere"})
     assert [one.partition(":")[0] for one in found[:2]] == ["without node1, node3", "without node2, node3"]

@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit
-from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
-from labctl.pacemaker.status import FailedAction, Resource
+from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, LocationScore
+from labctl.pacemaker.status import ActionFailure, Resource
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, Table, edited, part, view
 
@@ -21,7 +21,7 @@ NO_WAY = "this host has no default route"
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike", environment={})
 
 
@@ -129,18 +129,18 @@ def bmcs_say(answer: str) -> Edit:
     return lambda own: replace(own, power=dict.fromkeys(own.power, answer))
 
 
-def test_a_healthy_lab_passes_every_check(lab: Lab) -> None:
+def test_a_healthy_lab_passes_every_check(lab: LabSpec) -> None:
     results = validate(lab, recorded.facts("healthy"), no_outside=NO_WAY)
     assert failing(results) == set()
     # The shared disks have a file of their own: test_checks_storage.py.
-    skipped = {result.id for result in results if result.status is Status.SKIPPED}
+    skipped = {result.id for result in results if result.status is CheckStatus.SKIPPED}
     assert {check for check in skipped if not check.startswith("storage.")} == {"network.outside"}
     assert all(result.message for result in results)
 
 
 N3 = "node3.example.com"
 NODES = ("node1", "node2", "node3", "node4")
-BAN = Location("cli-ban-vip-on-node3.example.com", "vip", N3, -1_000_000)
+BAN = LocationScore("cli-ban-vip-on-node3.example.com", "vip", N3, -1_000_000)
 SERVES = added(primitive("web", N3, agent="ocf:heartbeat:apache"))
 BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("node.units", "node2", lambda own: replace(own, failed_units=("httpd.service",)), ("node2",)),
@@ -188,7 +188,7 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("nodes.online", None, member(N3, standby=True), ()),
     ("nodes.online", None, view(nodes=()), ()),
     ("nodes.online", None, view(maintenance=True), ()),
-    ("resources.failed", None, view(failures=(FailedAction("web", "start", N3, "error", ""),)), ()),
+    ("resources.failed", None, view(failures=(ActionFailure("web", "start", N3, "error", ""),)), ()),
     ("resources.failed", None, resource("fence-node1", blocked=True), ()),
     ("resources.running", None, added(primitive("vip")), ()),
     ("resources.running", None, added(primitive("vip", N3, managed=False)), ()),
@@ -217,21 +217,21 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
 
 @pytest.mark.parametrize(("check", "node", "edit", "nodes"), BROKEN)
 def test_each_check_is_seen_failing(
-    lab: Lab, check: str, node: str | None, edit: Edit, nodes: tuple[str, ...]
+    lab: LabSpec, check: str, node: str | None, edit: Edit, nodes: tuple[str, ...]
 ) -> None:
     results = validate(lab, edited(edit, *nodes), no_outside=NO_WAY)
     assert (check, node) in failing(results)
     assert all(result.hint.startswith("labctl ") for result in results if result.failed)
 
 
-def test_no_check_is_left_out_of_the_failing_ones(lab: Lab) -> None:
+def test_no_check_is_left_out_of_the_failing_ones(lab: LabSpec) -> None:
     ids = {result.id for result in validate(lab, recorded.facts("healthy"))}
     ids = {check for check in ids if not check.startswith("storage.")}
     # These two have tests of their own below.
     assert ids - {check for check, *_ in BROKEN} == {"node.running", "network.outside"}
 
 
-def test_nodes_in_standby_run_no_fence_devices_and_still_fence(lab: Lab) -> None:
+def test_nodes_in_standby_run_no_fence_devices_and_still_fence(lab: LabSpec) -> None:
     def rest(own: NodeFacts) -> NodeFacts:
         assert own.cluster is not None
         nodes = tuple(replace(node, standby=True) for node in own.cluster.nodes)
@@ -245,14 +245,14 @@ def test_nodes_in_standby_run_no_fence_devices_and_still_fence(lab: Lab) -> None
 
 
 @pytest.mark.parametrize(("name", "repaired"), [("fence-node1", True), ("web", False)])
-def test_up_cleans_up_after_fence_devices_alone(lab: Lab, name: str, repaired: bool) -> None:
-    facts = edited(view(failures=(FailedAction(name, "monitor", N3, "error", ""),)))
+def test_up_cleans_up_after_fence_devices_alone(lab: LabSpec, name: str, repaired: bool) -> None:
+    facts = edited(view(failures=(ActionFailure(name, "monitor", N3, "error", ""),)))
     [found] = [one for one in validate(lab, facts, no_outside=NO_WAY) if one.id == "resources.failed"]
     assert found.failed
     assert (found.fix is not None) is repaired
 
 
-def test_a_value_of_the_labs_file_is_no_fault_of_the_cluster(lab: Lab) -> None:
+def test_a_value_of_the_labs_file_is_no_fault_of_the_cluster(lab: LabSpec) -> None:
     own = {"stonith-timeout": "1day"}
     asked = lab.model_copy(update={"cluster": lab.cluster.model_copy(update={"properties": own})})
     facts = edited(part("configuration", properties=own))
@@ -260,7 +260,7 @@ def test_a_value_of_the_labs_file_is_no_fault_of_the_cluster(lab: Lab) -> None:
     assert ("cluster.properties", None) not in failing(validate(asked, facts, no_outside=NO_WAY))
 
 
-def test_what_ran_on_a_lost_node_does_not_count_as_running(lab: Lab) -> None:
+def test_what_ran_on_a_lost_node_does_not_count_as_running(lab: LabSpec) -> None:
     """Pacemaker calls it started there until the node is fenced (crm_mon: "Started node3 (UNCLEAN)")."""
 
     def lose(own: NodeFacts) -> NodeFacts:
@@ -272,18 +272,18 @@ def test_what_ran_on_a_lost_node_does_not_count_as_running(lab: Lab) -> None:
     assert wrong.hint == "labctl up --lab spike"
 
 
-def test_what_maintenance_leaves_alone_is_told_once(lab: Lab) -> None:
+def test_what_maintenance_leaves_alone_is_told_once(lab: LabSpec) -> None:
     def rest(own: NodeFacts) -> NodeFacts:
         return member(N3, maintenance=True)(added(primitive("vip", N3, managed=False))(own))
 
     assert failing(validate(lab, edited(rest), no_outside=NO_WAY)) == {("nodes.online", None)}
 
 
-def test_a_fence_device_that_may_run_nowhere_fences_nobody(lab: Lab) -> None:
+def test_a_fence_device_that_may_run_nowhere_fences_nobody(lab: LabSpec) -> None:
     """It is stopped as one whose other nodes are all in standby, which still works."""
     hosts = [f"{name}.example.com" for name in NODES]
     bans = tuple(
-        Location(f"cli-ban-fence-node1-on-{host}", "fence-node1", host, -1_000_000) for host in hosts[1:]
+        LocationScore(f"cli-ban-fence-node1-on-{host}", "fence-node1", host, -1_000_000) for host in hosts[1:]
     )
 
     def ban(own: NodeFacts) -> NodeFacts:
@@ -298,7 +298,7 @@ def test_a_fence_device_that_may_run_nowhere_fences_nobody(lab: Lab) -> None:
 @pytest.mark.parametrize(
     ("failed", "command"), [(False, f"pcs node unstandby {N3}"), (True, "pcs resource cleanup")]
 )
-def test_standby_ends_as_it_began(lab: Lab, failed: bool, command: str) -> None:
+def test_standby_ends_as_it_began(lab: LabSpec, failed: bool, command: str) -> None:
     """pcs takes away what it has set; a failure with on-fail=standby does so until it is cleaned up."""
     table = edited(member(N3, standby=True, failed_there=failed))
     [wrong] = [result for result in validate(lab, table, no_outside=NO_WAY) if result.failed]
@@ -306,13 +306,13 @@ def test_standby_ends_as_it_began(lab: Lab, failed: bool, command: str) -> None:
 
 
 @pytest.mark.parametrize("role", ["Starting", "Promoting", "Migrating"])
-def test_what_is_on_its_way_is_not_stopped(lab: Lab, role: str) -> None:
+def test_what_is_on_its_way_is_not_stopped(lab: LabSpec, role: str) -> None:
     """A database may start for minutes. Pacemaker then has this in the role's place (fence-device-broken)."""
     table = edited(added(primitive("db", N3, role=role)))
     assert failing(validate(lab, table, no_outside=NO_WAY)) == set()
 
 
-def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: Lab) -> None:
+def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: LabSpec) -> None:
     """`up` runs the fix: a database that failed here would run a second time, next to that on node3."""
 
     def fixes(*units: str) -> list[tuple[str, ...]]:
@@ -325,7 +325,7 @@ def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: Lab) -> None:
     assert fixes("mariadb.service", "cron.service") == [("systemctl", "restart", "cron.service")]
 
 
-def test_a_tolerated_unit_is_no_failure_unless_the_cluster_starts_it(lab: Lab) -> None:
+def test_a_tolerated_unit_is_no_failure_unless_the_cluster_starts_it(lab: LabSpec) -> None:
     def fixes(*units: str) -> list[tuple[str, ...]]:
         served = added(primitive("db", N3, agent="systemd:db"))
         table = edited(served)
@@ -338,11 +338,11 @@ def test_a_tolerated_unit_is_no_failure_unless_the_cluster_starts_it(lab: Lab) -
     assert fixes("odd.service", "db.service") == [("systemctl", "reset-failed", "db.service")]
 
 
-def test_a_cluster_that_names_no_node_yet_keeps_no_device_away(lab: Lab) -> None:
+def test_a_cluster_that_names_no_node_yet_keeps_no_device_away(lab: LabSpec) -> None:
     assert ("fencing.running", None) not in failing(validate(lab, edited(view(nodes=())), no_outside=NO_WAY))
 
 
-def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: Lab) -> None:
+def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: LabSpec) -> None:
     """`pcs stonith cleanup`, which `up` would run, starts none of them."""
 
     def opt_in(own: NodeFacts) -> NodeFacts:
@@ -356,7 +356,7 @@ def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: Lab)
     assert wrong.hint.endswith("symmetric-cluster=true")
 
 
-def test_a_resource_whose_ticket_another_site_has_is_well(lab: Lab) -> None:
+def test_a_resource_whose_ticket_another_site_has_is_well(lab: LabSpec) -> None:
     """And one that waits for another resource is not brought up by `up`: its hint shows why."""
     told = ClusterPolicy(tickets={"svc": ("T",)})
     assert failing(validate(lab, edited(added(primitive("svc"), told=told)), no_outside=NO_WAY)) == set()
@@ -366,7 +366,7 @@ def test_a_resource_whose_ticket_another_site_has_is_well(lab: Lab) -> None:
     assert (wrong.id, wrong.hint) == ("resources.running", "labctl why svc --lab spike")
 
 
-def test_a_stopped_quorum_device_is_no_wrong_number_of_votes(lab: Lab) -> None:
+def test_a_stopped_quorum_device_is_no_wrong_number_of_votes(lab: LabSpec) -> None:
     """`up` would tell corosync to expect fewer votes, and leave the daemon stopped."""
     assert failing(validate(lab, edited(with_device("active")), no_outside=NO_WAY)) == set()
     [wrong] = [
@@ -377,7 +377,7 @@ def test_a_stopped_quorum_device_is_no_wrong_number_of_votes(lab: Lab) -> None:
     assert wrong.fix.argv == ("systemctl", "enable", "--now", "corosync-qdevice")
 
 
-def test_the_daemon_of_a_quorum_device_that_is_gone_is_not_started_again(lab: Lab) -> None:
+def test_the_daemon_of_a_quorum_device_that_is_gone_is_not_started_again(lab: LabSpec) -> None:
     """`pcs quorum device remove` can leave it failed, and without a device it does not start."""
 
     def commands(device: bool) -> list[tuple[str, ...]]:
@@ -392,7 +392,7 @@ def test_the_daemon_of_a_quorum_device_that_is_gone_is_not_started_again(lab: La
     assert ("systemctl", "restart", "corosync-qdevice.service") in commands(device=True)
 
 
-def test_up_waits_for_a_cluster_at_work(lab: Lab) -> None:
+def test_up_waits_for_a_cluster_at_work(lab: LabSpec) -> None:
     table = edited(added(primitive("db", role="Stopped")))
     assert failing(validate(lab, table, no_outside=NO_WAY)) == {("resources.running", None)}
 
@@ -407,7 +407,7 @@ def test_up_waits_for_a_cluster_at_work(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("check", ["names.resolve", "disk.room", "pcs.hosts"])
-def test_a_fault_of_one_node_is_told_of_that_node_alone(lab: Lab, check: str) -> None:
+def test_a_fault_of_one_node_is_told_of_that_node_alone(lab: LabSpec, check: str) -> None:
     table = edited(lambda own: replace(own, names={}, disk_free=0, pcs_hosts=()), "node2")
     found = failing(validate(lab, table))
     assert {node for name, node in found if name == check} == {"node2"}
@@ -433,29 +433,29 @@ REAL: dict[str, set[tuple[str, str | None]]] = {
 
 
 @pytest.mark.parametrize("name", [name for name in recorded.NAMES if name != "healthy"])
-def test_a_lab_that_was_really_broken_fails(lab: Lab, name: str) -> None:
+def test_a_lab_that_was_really_broken_fails(lab: LabSpec, name: str) -> None:
     results = validate(lab, recorded.facts(name), no_outside=NO_WAY)
     assert REAL[name] <= failing(results)
     well = {"disk.room", "time.agree", "fencing.enabled", "quorum"}
     assert not {check for check, _ in failing(results)} & well
 
 
-def test_a_node_that_is_off_fails_once_and_skips_the_rest(lab: Lab) -> None:
+def test_a_node_that_is_off_fails_once_and_skips_the_rest(lab: LabSpec) -> None:
     results = validate(lab, recorded.facts("node4-off"), no_outside=NO_WAY)
     of_node = {result.id: result.status for result in results if result.node == "node4"}
-    assert of_node.pop("node.running") is Status.FAILED
-    assert of_node.pop("fencing.devices") is Status.PASSED
-    assert of_node.pop("bmc.answers") is Status.PASSED  # it says that the power is off
-    assert set(of_node.values()) == {Status.SKIPPED}
+    assert of_node.pop("node.running") is CheckStatus.FAILED
+    assert of_node.pop("fencing.devices") is CheckStatus.PASSED
+    assert of_node.pop("bmc.answers") is CheckStatus.PASSED  # it says that the power is off
+    assert set(of_node.values()) == {CheckStatus.SKIPPED}
 
 
-def test_with_all_nodes_off_everything_is_judged(lab: Lab) -> None:
+def test_with_all_nodes_off_everything_is_judged(lab: LabSpec) -> None:
     table: Table = {node.name: ProbeFailure(node.name, "off", "it is switched off") for node in lab.nodes}
     found = {check for check, _ in failing(validate(lab, table))}
     assert found == {"node.running", "quorum", "dc", "nodes.online", "fencing.enabled"}
 
 
-def test_a_lab_of_nodes_only_skips_the_cluster_with_the_reason(lab: Lab) -> None:
+def test_a_lab_of_nodes_only_skips_the_cluster_with_the_reason(lab: LabSpec) -> None:
     def without_cluster(own: NodeFacts) -> NodeFacts:
         units = {name: unit for name, unit in own.units.items() if name in {"ssh", "chrony"}}
         return replace(own, corosync=None, cluster=None, fencing=None, pcs_hosts=None, units=units)
@@ -470,31 +470,31 @@ def test_a_lab_of_nodes_only_skips_the_cluster_with_the_reason(lab: Lab) -> None
     assert "--until nodes" in reasons.pop()
 
 
-def test_chrony_that_has_just_started_is_not_judged_yet(lab: Lab) -> None:
+def test_chrony_that_has_just_started_is_not_judged_yet(lab: LabSpec) -> None:
     young = with_unit(Unit("chrony", "active", "enabled", age=3.0))
     table = edited(lambda own: young(replace(own, sources=())), "node1")
     (result,) = [r for r in validate(lab, table) if (r.id, r.node) == ("time.source", "node1")]
-    assert result.status is Status.SKIPPED
+    assert result.status is CheckStatus.SKIPPED
     assert "3 s" in result.message
 
 
 @pytest.mark.parametrize(
     ("gateway", "answered", "status"),
     [
-        ("192.168.122.1", True, Status.PASSED),
-        ("192.168.122.1", False, Status.FAILED),
-        ("192.168.122.1", None, Status.SKIPPED),
-        ("", False, Status.FAILED),
+        ("192.168.122.1", True, CheckStatus.PASSED),
+        ("192.168.122.1", False, CheckStatus.FAILED),
+        ("192.168.122.1", None, CheckStatus.SKIPPED),
+        ("", False, CheckStatus.FAILED),
     ],
 )
-def test_the_way_outside(lab: Lab, gateway: str, answered: bool | None, status: Status) -> None:
+def test_the_way_outside(lab: LabSpec, gateway: str, answered: bool | None, status: CheckStatus) -> None:
     table = edited(lambda own: replace(own, gateway=gateway, outside=answered))
     results = validate(lab, table, no_outside="")
     assert {result.status for result in results if result.id == "network.outside"} == {status}
 
 
-def test_a_lab_without_fencing_skips_its_checks(lab: Lab) -> None:
+def test_a_lab_without_fencing_skips_its_checks(lab: LabSpec) -> None:
     without = lab.model_copy(update={"fencing": lab.fencing.model_copy(update={"enabled": False})})
     results = validate(without, edited(cib(enabled=False, devices=(), topology={})))
     ids = {"fencing.enabled", "fencing.devices", "fencing.running", "bmc.answers"}
-    assert {result.status for result in results if result.id in ids} == {Status.SKIPPED}
+    assert {result.status for result in results if result.id in ids} == {CheckStatus.SKIPPED}

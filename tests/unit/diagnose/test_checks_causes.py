@@ -14,8 +14,8 @@ from labctl.diagnose.checks.lab_checks import validate
 from labctl.lab.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import ProbeFailure, Unit
-from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location
-from labctl.pacemaker.status import FailCount, FailedAction
+from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, LocationScore
+from labctl.pacemaker.status import ActionFailure, FailCount
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, view
 from tests.unit.diagnose.test_checks import (
@@ -67,7 +67,9 @@ def test_a_second_cause_is_not_hidden_under_the_first():
 
 @pytest.mark.parametrize(("banned", "is_root"), [(HOSTS[:3], False), (HOSTS, True)])
 def test_a_stopped_resource_follows_from_a_lost_node_only_if_it_could_run_there(banned, is_root):
-    bans = ClusterPolicy(locations=tuple(Location(f"no-{host}", "vip", host, -1_000_000) for host in banned))
+    bans = ClusterPolicy(
+        locations=tuple(LocationScore(f"no-{host}", "vip", host, -1_000_000) for host in banned)
+    )
     table = recorded.facts("node4-off")
     for name in ("node1", "node2", "node3"):
         table[name] = added(primitive("vip"), told=bans)(table[name])
@@ -79,7 +81,7 @@ def test_a_failed_resource_explains_those_that_depend_on_it():
         primitive("db"),
         primitive("web"),
         told=ClusterPolicy(orders=(Dependency("o", "web", "db", 1_000_000),)),
-        failures=tuple(FailedAction("db", "start", host, "error", "") for host in HOSTS),
+        failures=tuple(ActionFailure("db", "start", host, "error", "") for host in HOSTS),
         counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
     )
     assert roots(edited(edit)).keys() == {("resources.failed", None)}
@@ -111,7 +113,7 @@ def test_a_node_that_a_fault_keeps_off_is_one_cause_although_its_bmc_is_switched
 
 def test_a_bmc_that_is_gone_explains_its_fence_device():
     def gone(own):
-        own = view(failures=(FailedAction("fence-node1", "start", N3, "error", ""),))(own)
+        own = view(failures=(ActionFailure("fence-node1", "start", N3, "error", ""),))(own)
         own = resource("fence-node1", role="Stopped", nodes=())(own)
         return bmcs_say("no answer: timeout")(own) if "node1" in own.power else own
 

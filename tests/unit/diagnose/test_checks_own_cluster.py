@@ -18,17 +18,17 @@ from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.files import KNOWN_HOSTS, PCS_USERS, pcs_token_files
-from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import Unit, parse_node
 from labctl.pacemaker.cib.policy import FenceDevice, parse_cib
 from labctl.pacemaker.membership import RemoteConnection
-from labctl.pacemaker.status import ClusterNode, FailedAction
+from labctl.pacemaker.status import ActionFailure, ClusterNode
 from tests.fakes import recorded
 from tests.fakes.recorded import view
 from tests.unit.diagnose.test_checks import added, cib, corosync, failing, primitive, resource, with_unit
 
 LAB = load_lab("default", environment={})
-ON = {node.name: Machine(node.name, State.ON) for node in LAB.nodes}
+ON = {node.name: ObservedMachine(node.name, State.ON) for node in LAB.nodes}
 NAMES = {"node1": "Alice", "node2": "node1", "node3": "DB3.prod", "node4": "node4"}
 
 
@@ -75,7 +75,7 @@ def test_status_and_why_know_each_machine_by_its_name_in_the_cluster():
     assert [name for name in NAMES if "app" in of_node(LAB, table, LAB.node(name), (), ()).runs_on] == [
         "node2"
     ]
-    lost = status_document(LAB, {**ON, "node2": Machine("node2", State.OFF)}, table)["cluster"]
+    lost = status_document(LAB, {**ON, "node2": ObservedMachine("node2", State.OFF)}, table)["cluster"]
     assert (lost["offline"], lost["resources"][-1]["nodes"]) == (["node1"], [])
 
 
@@ -141,7 +141,7 @@ def with_remote(*, online):
     def edit(own):
         node = ClusterNode("node4", online, False, False, False, False, id="node4", remote=True)
         connection = primitive("node4", *(["Alice"] if online else []), agent="ocf:pacemaker:remote")
-        failures = () if online else (FailedAction("node4", "monitor", "Alice", "error", ""),)
+        failures = () if online else (ActionFailure("node4", "monitor", "Alice", "error", ""),)
         own = added(connection, nodes=(*own.cluster.nodes, node), failures=failures)(own)
         return replace(own, connections=(RemoteConnection("node4", "192.168.90.140"),))
 

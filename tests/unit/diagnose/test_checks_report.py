@@ -17,20 +17,20 @@ from labctl.diagnose.checks.report import write_junit
 from labctl.diagnose.checks.result import failed, passed, skipped
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
-from labctl.nodes.engine.base import Machine, State
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure, parse_node
 from tests.fakes import recorded
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike", environment={})
 
 
-def machines(*states: State) -> dict[str, Machine]:
+def machines(*states: State) -> dict[str, ObservedMachine]:
     rows = {f"node{number}": state for number, state in enumerate(states, start=1)}
-    return {name: Machine(name, state) for name, state in rows.items() if state is not State.MISSING}
+    return {name: ObservedMachine(name, state) for name, state in rows.items() if state is not State.MISSING}
 
 
 ON = (State.ON,) * 4
@@ -40,7 +40,7 @@ def as_status(document):
     return Status(**document, problems=[], faults=[])
 
 
-def test_json_counts_and_keeps_every_check(lab: Lab) -> None:
+def test_json_counts_and_keeps_every_check(lab: LabSpec) -> None:
     results = validate(lab, recorded.facts("node4-off"), no_outside="it is a test")
     document = json.loads(json.dumps(CheckReport.of(results).document()))
     assert list(document) == ["passed", "failed", "skipped", "checks"]
@@ -53,7 +53,7 @@ def test_json_counts_and_keeps_every_check(lab: Lab) -> None:
     assert {"quorum": None}.items() <= {check["id"]: check["node"] for check in document["checks"]}.items()
 
 
-def test_junit_has_a_case_for_every_check(lab: Lab, tmp_path: Path) -> None:
+def test_junit_has_a_case_for_every_check(lab: LabSpec, tmp_path: Path) -> None:
     results = validate(lab, recorded.facts("fence-device-broken"), no_outside="it is a test")
     path = tmp_path / "validate.xml"
     write_junit(results, path, "labctl.validate")
@@ -78,7 +78,7 @@ def test_junit_is_xml_whatever_a_program_said(tmp_path: Path) -> None:
     assert {case.classname for case in suite} == {"agent.x"}
 
 
-def test_status_of_a_healthy_lab_holds_to_the_contract(lab: Lab) -> None:
+def test_status_of_a_healthy_lab_holds_to_the_contract(lab: LabSpec) -> None:
     document = as_status(status_document(lab, machines(*ON), recorded.facts("healthy"))).document()
     assert {"lab", "mode", "family", "state", "nodes", "cluster", "storage"} <= set(document)
     assert (document["lab"], document["mode"], document["state"]) == ("spike", "container", "up")
@@ -108,7 +108,7 @@ def test_status_of_a_healthy_lab_holds_to_the_contract(lab: Lab) -> None:
     assert {"driver", "disks"} <= set(document["storage"])
 
 
-def test_status_keeps_what_the_storage_layer_says(lab: Lab) -> None:
+def test_status_keeps_what_the_storage_layer_says(lab: LabSpec) -> None:
     document = status_document(lab, {}, {}, {"driver": "lio", "disks": ["sdb"], "why": "configfs is there"})
     assert document["storage"] == {"driver": "lio", "disks": ["sdb"], "why": "configfs is there"}
 
@@ -131,13 +131,13 @@ def without(state: State) -> Facts:
         ((*ON[:3], State.FROZEN), recorded.facts("healthy"), "degraded"),
     ],
 )
-def test_the_state_in_one_word(lab: Lab, states: tuple[State, ...], facts: Facts, expected: str) -> None:
+def test_the_state_in_one_word(lab: LabSpec, states: tuple[State, ...], facts: Facts, expected: str) -> None:
     document = status_document(lab, machines(*states), facts)
     assert document["state"] == expected
     assert [node["state"] for node in document["nodes"]] == [state.value for state in states]
 
 
-def test_a_lab_whose_pacemaker_is_mute_on_one_node_is_not_up(lab: Lab) -> None:
+def test_a_lab_whose_pacemaker_is_mute_on_one_node_is_not_up(lab: LabSpec) -> None:
     table = recorded.facts("healthy")
     own = table["node2"]
     assert isinstance(own, NodeFacts)
@@ -145,7 +145,7 @@ def test_a_lab_whose_pacemaker_is_mute_on_one_node_is_not_up(lab: Lab) -> None:
     assert status_document(lab, machines(*ON), table)["state"] == "degraded"
 
 
-def test_running_nodes_without_a_cluster_are_called_nodes(lab: Lab) -> None:
+def test_running_nodes_without_a_cluster_are_called_nodes(lab: LabSpec) -> None:
     table = {}
     for node, told in recorded.raw("healthy").items():
         document = told["document"]
@@ -160,7 +160,7 @@ def test_running_nodes_without_a_cluster_are_called_nodes(lab: Lab) -> None:
     assert (document["cluster"]["configured"], document["cluster"]["found"]) == (False, None)
 
 
-def test_planned_addresses_are_told_from_those_that_are_set(lab: Lab) -> None:
+def test_planned_addresses_are_told_from_those_that_are_set(lab: LabSpec) -> None:
     table = recorded.facts("node4-off")
     own = table["node2"]
     assert isinstance(own, NodeFacts)
@@ -179,7 +179,7 @@ def test_planned_addresses_are_told_from_those_that_are_set(lab: Lab) -> None:
     assert rows[3][3].count("(") == 3
 
 
-def test_what_ran_on_a_machine_that_is_off_does_not_run(lab: Lab) -> None:
+def test_what_ran_on_a_machine_that_is_off_does_not_run(lab: LabSpec) -> None:
     """Until the others notice, or without fencing, the cluster says that it does."""
     states = machines(State.OFF, State.ON, State.ON, State.ON)
     cluster = status_document(lab, states, recorded.facts("healthy"))["cluster"]
@@ -188,7 +188,7 @@ def test_what_ran_on_a_machine_that_is_off_does_not_run(lab: Lab) -> None:
     assert (lost["id"], lost["role"], lost["nodes"]) == ("fence-node2", "Stopped", [])
 
 
-def test_status_says_what_pcs_status_says(lab: Lab) -> None:
+def test_status_says_what_pcs_status_says(lab: LabSpec) -> None:
     def edit(own: NodeFacts) -> NodeFacts:
         assert own.cluster is not None
         nodes, resources = own.cluster.nodes, own.cluster.resources
@@ -207,7 +207,7 @@ def test_status_says_what_pcs_status_says(lab: Lab) -> None:
     assert rows[1][2] == "Started"
 
 
-def test_a_cluster_is_named_as_the_nodes_name_it(lab: Lab) -> None:
+def test_a_cluster_is_named_as_the_nodes_name_it(lab: LabSpec) -> None:
     table = recorded.facts("healthy")
     for name, own in table.items():
         assert isinstance(own, NodeFacts)
@@ -218,7 +218,7 @@ def test_a_cluster_is_named_as_the_nodes_name_it(lab: Lab) -> None:
     assert "cluster mine" in headline(as_status(document))
 
 
-def test_a_cluster_that_does_not_run_is_not_named(lab: Lab) -> None:
+def test_a_cluster_that_does_not_run_is_not_named(lab: LabSpec) -> None:
     document = status_document(lab, machines(*ON), without(State.ON))
     assert "ha_cluster_lab" not in headline(as_status(document))
     assert "no node is responding" in headline(as_status(document))

@@ -11,7 +11,7 @@ from labctl.diagnose.checks.placement import anywhere, first, on_node, why_stopp
 from labctl.diagnose.checks.resource_state import find, stopped, unpromoted
 from labctl.diagnose.checks.resources import moved, units_of
 from labctl.nodes.facts import NodeFacts
-from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, Location, parse_configuration
+from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, LocationScore, parse_configuration
 from labctl.pacemaker.status import ClusterView, authoritative_node, parse_crm_mon
 
 FOLDER = Path(__file__).parents[1] / "recorded"
@@ -138,7 +138,7 @@ def test_constraints_between_resources(view) -> None:
             assert found - {"standby"} == ({code} if code else set())
     after = ClusterPolicy(orders=(Dependency("o", "d1", "web", 1_000_000),))
     assert [reason.code for reason in anywhere(view, after, resource)] == ["after"]
-    fixed = ClusterPolicy(locations=(Location("mine", "g", N1, -1_000_000),))
+    fixed = ClusterPolicy(locations=(LocationScore("mine", "g", N1, -1_000_000),))
     [reason] = on_node(view, fixed, resource, N1)
     assert (reason.code, reason.argv[-1]) == ("constraint", "mine")
 
@@ -199,7 +199,7 @@ def test_what_the_cluster_s_properties_keep_away(view) -> None:
 
     def codes(health: str = "green", host: str = N1, **properties: str) -> list[str]:
         nodes = tuple(replace(node, health=health) for node in view.nodes)
-        allowed = (Location("a", "g", N1, 0),)
+        allowed = (LocationScore("a", "g", N1, 0),)
         told = ClusterPolicy({name.replace("_", "-"): value for name, value in properties.items()}, allowed)
         return [one.code for one in on_node(replace(view, nodes=nodes), told, resource, host)]
 

@@ -9,10 +9,10 @@ import pytest
 
 from labctl.diagnose.checks.disks import OF_LAB, OF_NODE
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.diagnose.checks.result import CheckResult, Status
+from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
-from labctl.labfile.sections import Chap
+from labctl.labfile.model import LabSpec
+from labctl.labfile.sections import ChapSpec
 from labctl.nodes.facts import DataTestFacts, DiskFacts, Facts, NodeFacts, StorageFacts, TargetFacts
 from tests.fakes import recorded
 
@@ -21,7 +21,7 @@ NAMES = ("sdb", "sdc", "sdd")
 
 
 @pytest.fixture
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike")
 
 
@@ -31,7 +31,7 @@ def facts() -> dict[str, NodeFacts]:
     return {name: replace(own, disks=disks) for name, own in healthy.items() if isinstance(own, NodeFacts)}
 
 
-def storage(lab: Lab) -> StorageFacts:
+def storage(lab: LabSpec) -> StorageFacts:
     return StorageFacts(
         "userspace",
         "asked for",
@@ -44,29 +44,31 @@ def storage(lab: Lab) -> StorageFacts:
     )
 
 
-def judge(lab: Lab, seen: Facts, about: StorageFacts | None, stage: str = "all") -> dict[str, CheckResult]:
+def judge(
+    lab: LabSpec, seen: Facts, about: StorageFacts | None, stage: str = "all"
+) -> dict[str, CheckResult]:
     """Results of the shared disks, by id, or by id and node."""
     results = validate(lab, seen, storage=about, stage=stage)  # type: ignore[arg-type]
     found = [result for result in results if result.id.startswith("storage.")]
     return {result.id + (f" {result.node}" if result.node else ""): result for result in found}
 
 
-def test_a_healthy_lab_passes_all(lab: Lab) -> None:
+def test_a_healthy_lab_passes_all(lab: LabSpec) -> None:
     results = judge(lab, facts(), storage(lab))
     assert {key.partition(" ")[0] for key in results} == {*OF_LAB, *OF_NODE}
-    assert {result.status for result in results.values()} == {Status.PASSED}
+    assert {result.status for result in results.values()} == {CheckStatus.PASSED}
 
 
 @pytest.mark.parametrize("stage", ["nodes", "cluster"])
-def test_a_lab_that_was_brought_up_without_them_is_skipped_with_the_reason(lab: Lab, stage: str) -> None:
+def test_a_lab_that_was_brought_up_without_them_is_skipped_with_the_reason(lab: LabSpec, stage: str) -> None:
     results = judge(lab, facts(), storage(lab), stage)
-    assert {result.status for result in results.values()} == {Status.SKIPPED}
+    assert {result.status for result in results.values()} == {CheckStatus.SKIPPED}
     assert all(f"--until {stage}" in result.message for result in results.values())
 
 
-def test_a_lab_without_a_driver_is_skipped_with_the_reason(lab: Lab) -> None:
+def test_a_lab_without_a_driver_is_skipped_with_the_reason(lab: LabSpec) -> None:
     results = judge(lab, facts(), StorageFacts("none", "no /dev/fuse"))
-    assert {result.status for result in results.values()} == {Status.SKIPPED}
+    assert {result.status for result in results.values()} == {CheckStatus.SKIPPED}
     assert all("no /dev/fuse" in result.message for result in results.values())
 
 
@@ -99,14 +101,14 @@ NODE1 = "iqn.2023-02.com.example:node1.init"
         ("storage.data", of_trial(read="Pattern verification failed"), "Pattern verification failed"),
     ],
 )
-def test_each_fault_of_the_target_is_seen(lab: Lab, check: str, edit: Edit, word: str) -> None:
+def test_each_fault_of_the_target_is_seen(lab: LabSpec, check: str, edit: Edit, word: str) -> None:
     result = judge(lab, facts(), edit(storage(lab)))[check]
     assert result.failed
     assert word in result.message
     assert result.hint.startswith("labctl ")
 
 
-def test_a_name_too_many_on_the_list_is_seen(lab: Lab) -> None:
+def test_a_name_too_many_on_the_list_is_seen(lab: LabSpec) -> None:
     about = storage(lab)
     more = (*about.target.acls, "iqn.2023-02.com.example:spy")
     result = judge(lab, facts(), of_target(acls=more)(about))["storage.access"]
@@ -114,8 +116,8 @@ def test_a_name_too_many_on_the_list_is_seen(lab: Lab) -> None:
     assert "iqn.2023-02.com.example:spy" in result.message
 
 
-def test_missing_chap_is_seen(lab: Lab) -> None:
-    with_chap = lab.storage.model_copy(update={"chap": Chap(userid="username", password="password")})  # noqa: S106
+def test_missing_chap_is_seen(lab: LabSpec) -> None:
+    with_chap = lab.storage.model_copy(update={"chap": ChapSpec(userid="username", password="password")})  # noqa: S106
     result = judge(lab.model_copy(update={"storage": with_chap}), facts(), storage(lab))["storage.access"]
     assert result.failed
     assert "CHAP authentication is disabled" in result.message
@@ -129,7 +131,7 @@ def test_missing_chap_is_seen(lab: Lab) -> None:
         (DiskFacts("sdb", GIB2, "wwn-0xsdb", "no answer within 5 s"), "cannot be read: no answer"),
     ],
 )
-def test_each_fault_of_a_nodes_disk_is_seen(lab: Lab, seen: DiskFacts | None, word: str) -> None:
+def test_each_fault_of_a_nodes_disk_is_seen(lab: LabSpec, seen: DiskFacts | None, word: str) -> None:
     table = facts()
     others = {name: disk for name, disk in table["node3"].disks.items() if name != "sdb"}
     table["node3"] = replace(table["node3"], disks={**others, **({"sdb": seen} if seen else {})})
@@ -140,7 +142,7 @@ def test_each_fault_of_a_nodes_disk_is_seen(lab: Lab, seen: DiskFacts | None, wo
 
 
 @pytest.mark.parametrize("wwn", ["", "wwn-0xanother"])
-def test_another_disk_under_the_same_name_is_seen(lab: Lab, wwn: str) -> None:
+def test_another_disk_under_the_same_name_is_seen(lab: LabSpec, wwn: str) -> None:
     table = facts()
     table["node2"] = replace(
         table["node2"], disks={**table["node2"].disks, "sdc": DiskFacts("sdc", GIB2, wwn)}
@@ -159,10 +161,10 @@ def swapped(table: dict[str, NodeFacts], node: str, **sizes: int) -> dict[str, N
     return {**table, node: replace(table[node], disks=disks)}
 
 
-def test_a_machines_kernel_may_name_the_same_disks_otherwise(lab: Lab) -> None:
+def test_a_machines_kernel_may_name_the_same_disks_otherwise(lab: LabSpec) -> None:
     with_machines = lab.with_mode("vm")
     result = judge(with_machines, swapped(facts(), "node3"), storage(with_machines))["storage.same"]
-    assert result.status is Status.PASSED
+    assert result.status is CheckStatus.PASSED
     assert "wwn-0xsdd on node3" in result.message
     assert "/dev/disk/by-id" in result.message
     assert judge(lab, swapped(facts(), "node3"), storage(lab))["storage.same"].failed, (
@@ -173,7 +175,7 @@ def test_a_machines_kernel_may_name_the_same_disks_otherwise(lab: Lab) -> None:
     assert judge(mixed, swapped(facts(), "node2"), storage(mixed))["storage.same"].failed
 
 
-def test_a_machine_with_a_disk_of_another_lab_is_seen(lab: Lab) -> None:
+def test_a_machine_with_a_disk_of_another_lab_is_seen(lab: LabSpec) -> None:
     lab, table = lab.with_mode("vm"), facts()
     table["node2"] = replace(
         table["node2"], disks={**table["node2"].disks, "sdc": DiskFacts("sdc", GIB2, "wwn-0xanother")}
@@ -181,7 +183,7 @@ def test_a_machine_with_a_disk_of_another_lab_is_seen(lab: Lab) -> None:
     assert judge(lab, table, storage(lab))["storage.same"].failed
 
 
-def test_a_machines_disks_may_change_names_but_not_sizes(lab: Lab) -> None:
+def test_a_machines_disks_may_change_names_but_not_sizes(lab: LabSpec) -> None:
     lab = lab.with_mode("vm")
     first, *rest = lab.storage.disks
     larger = lab.storage.model_copy(update={"disks": (first.model_copy(update={"size": 4096}), *rest)})
@@ -191,9 +193,9 @@ def test_a_machines_disks_may_change_names_but_not_sizes(lab: Lab) -> None:
     assert found["storage.disks node1"].failed, "sdb is too small there"
 
 
-def test_what_cannot_be_judged_is_skipped_and_says_so(lab: Lab) -> None:
+def test_what_cannot_be_judged_is_skipped_and_says_so(lab: LabSpec) -> None:
     table: dict[str, NodeFacts] = {}
     results = judge(lab, table, of_target(trouble="it is off")(storage(lab)))
-    assert results["storage.disks node1"].status is Status.SKIPPED
-    assert results["storage.access"].status is Status.SKIPPED
-    assert results["storage.same"].status is Status.SKIPPED
+    assert results["storage.disks node1"].status is CheckStatus.SKIPPED
+    assert results["storage.access"].status is CheckStatus.SKIPPED
+    assert results["storage.same"].status is CheckStatus.SKIPPED

@@ -9,11 +9,11 @@ import pytest
 from labctl.api.why import require_answers
 from labctl.api.why_result import account_fields
 from labctl.base.errors import TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.diagnose.why.answer import not_examined
-from labctl.diagnose.why.cluster import Cluster
+from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import BATCH_BYTES, Inquiry
-from labctl.diagnose.why.links import Links
+from labctl.diagnose.why.links import DependencyGraph
 from labctl.diagnose.why.resource import Story, of_live
 from labctl.diagnose.why.search import MOST_PARTS, Goal, Search
 from labctl.diagnose.why.suspect import without
@@ -21,7 +21,7 @@ from labctl.diagnose.why.suspects import Suspects
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.scheduler.placement import Placement, after
-from labctl.pacemaker.status import ClusterNode, ClusterView, Fencing, Resource
+from labctl.pacemaker.status import ClusterNode, ClusterView, FenceEvent, Resource
 from tests.rig.cib_states import (
     NEVER,
     cib,
@@ -60,7 +60,7 @@ def view_of(root, **running):
 
 def cluster_of(*parts, **running):
     root = cib(*parts)
-    return Cluster(root, view_of(root, **running))
+    return ExplainedCluster(root, view_of(root, **running))
 
 
 class Unreachable:
@@ -117,7 +117,7 @@ class Mute:
 
     def run(self, argv, *, stdin, **_):
         self.inputs.append(stdin)
-        return Result(tuple(argv), 0, "", "")
+        return RunResult(tuple(argv), 0, "", "")
 
 
 def test_copies_that_the_scheduler_fails_on_are_not_an_unknown_cause():
@@ -137,7 +137,7 @@ def test_a_command_gets_only_as_many_copies_as_fit_in_a_node():
 
 def story(root, view, name):
     """For a scheduler that starts the resource on n2."""
-    cluster = Cluster(root, view, Placement({name: {"n2": [(name, False)]}}))
+    cluster = ExplainedCluster(root, view, Placement({name: {"n2": [(name, False)]}}))
     return Story(Inquiry(cluster, {}), name, is_live=True).account()
 
 
@@ -152,7 +152,7 @@ def test_nobody_knows_what_runs_on_a_lost_node():
     root = cib(primitive("vip"))
     view = view_of(root, vip="n1")
     nodes = (replace(view.nodes[0], online=False, unclean=True), view.nodes[1])
-    failed = Fencing("n1", "reboot", "failed", reason="No such device")
+    failed = FenceEvent("n1", "reboot", "failed", reason="No such device")
     account = story(root, replace(view, nodes=nodes, fencings=(failed,)), "vip")
     assert account.runs == ()
     assert any("No such device" in one.text for one in account.lines)
@@ -176,7 +176,7 @@ def test_nobody_knows_what_runs_on_a_lost_node():
     ],
 )
 def test_who_needs_whom(constraint, expected):
-    links = Links(cluster_of(*map(primitive, "abcd"), constraint))
+    links = DependencyGraph(cluster_of(*map(primitive, "abcd"), constraint))
     steps = [step for name in "abcd" for step in links.primaries(name) if step.link.is_needed]
     assert sorted(f"{step.dependent}<{step.primary}" for step in steps) == expected.split()
 
@@ -288,7 +288,7 @@ def test_stopping_a_surplus_instance_leaves_the_other():
 
 
 def test_a_configured_resource_that_the_status_omits_is_known():
-    cluster = Cluster(
+    cluster = ExplainedCluster(
         cib(primitive("a"), clone("c", group("g", primitive("b")))), view_of(cib(primitive("a")))
     )
     assert (cluster.names("b"), cluster.members("c"), cluster.runs("c")) == (("b", "g", "c"), ["b"], False)

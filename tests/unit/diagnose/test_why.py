@@ -14,7 +14,7 @@ from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.timeline import concerning, last_fencing, sentence
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import Event, NodeFacts, ProbeFailure
 from labctl.pacemaker.log_events import history
 from labctl.pacemaker.scheduler.scores import parse_scores
@@ -27,7 +27,7 @@ N1, N2, N3 = NAMES.values()
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike", environment={})
 
 

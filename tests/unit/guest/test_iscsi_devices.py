@@ -41,7 +41,7 @@ def test_scsi_id_of_less() -> None:
 
 
 def test_links_are_those_of_udev() -> None:
-    lun = inventory.Lun(1, 2**31, "beaf11", TGT)
+    lun = inventory.DiscoveredLun(1, 2**31, "beaf11", TGT)
     assert device_nodes.link_names(lun, BLOCKS, "192.168.100.100:3260") == [
         f"by-path/ip-192.168.100.100:3260-iscsi-{BLOCKS}-lun-1",
         "by-id/scsi-360000000000000000e00000000010001",
@@ -50,7 +50,7 @@ def test_links_are_those_of_udev() -> None:
 
 
 def test_links_of_a_disk_without_identity() -> None:
-    assert device_nodes.link_names(inventory.Lun(3, 512, "", b""), BLOCKS, "10.0.0.1:3260") == [
+    assert device_nodes.link_names(inventory.DiscoveredLun(3, 512, "", b""), BLOCKS, "10.0.0.1:3260") == [
         f"by-path/ip-10.0.0.1:3260-iscsi-{BLOCKS}-lun-3"
     ]
 

@@ -88,7 +88,7 @@ def test_discovery_that_is_not_let_in(cli: Cli) -> None:
 
 def test_chap_and_disks() -> None:
     with FakeTarget(chap={"user": "right"}, sizes={1: 2**21, 200: 2**22}) as peer:
-        with protocol.Connection(
+        with protocol.IscsiConnection(
             "127.0.0.1", peer.port, initiator=NODE1, target=BLOCKS, chap=("user", "right"), timeout=5
         ) as connection:
             assert connection.tpgt == 7
@@ -98,7 +98,7 @@ def test_chap_and_disks() -> None:
             ]
         for chap in (("user", "wrong"), ("other", "right"), None):
             with pytest.raises(protocol.IscsiError) as refused:
-                protocol.Connection(
+                protocol.IscsiConnection(
                     "127.0.0.1", peer.port, initiator=NODE1, target=BLOCKS, chap=chap, timeout=5
                 )
             assert (refused.value.code, refused.value.final) == (24, True)
@@ -110,7 +110,7 @@ def test_chap_and_disks() -> None:
 )
 def test_a_target_s_refusal(status: tuple[int, int], code: int, final: bool) -> None:
     with FakeTarget(refuse=status) as peer, pytest.raises(protocol.IscsiError) as refused:
-        protocol.Connection("127.0.0.1", peer.port, initiator=NODE1, target=BLOCKS, timeout=5)
+        protocol.IscsiConnection("127.0.0.1", peer.port, initiator=NODE1, target=BLOCKS, timeout=5)
     assert (refused.value.code, refused.value.final) == (code, final)
 
 
@@ -118,7 +118,7 @@ def test_targets_come_in_pieces() -> None:
     portals = {f"iqn.{number}": ["[fe80::1]:3260,1"] for number in range(50)}
     with (
         FakeTarget(targets=portals) as peer,
-        protocol.Connection("127.0.0.1", peer.port, initiator=NODE1, timeout=5) as connection,
+        protocol.IscsiConnection("127.0.0.1", peer.port, initiator=NODE1, timeout=5) as connection,
     ):
         found = targets(connection)
     assert [name for name, _ in found] == list(portals)

@@ -16,11 +16,11 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.diagnose.probe import gather, request, script_source, why_no_outside
 from labctl.guest.scripts import probe as script
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import FORMAT, NodeFacts, ProbeFailure
 from tests.fakes import recorded
@@ -30,7 +30,7 @@ NODES = ("node1", "node2", "node3", "node4")
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike", environment={})
 
 
@@ -134,7 +134,7 @@ def test_a_host_without_a_default_route_has_no_outside(tmp_path: Path) -> None:
     assert why_no_outside(tmp_path / "none") == "this host has no default route"
 
 
-def test_each_bmc_is_asked_once_and_not_by_its_own_node(lab: Lab) -> None:
+def test_each_bmc_is_asked_once_and_not_by_its_own_node(lab: LabSpec) -> None:
     for off in ("", "node1", "node4"):
         on = [node for node in lab.nodes if node.name != off]
         asked = {node.name: [bmc["node"] for bmc in request(lab, node, on)["bmcs"]] for node in on}
@@ -147,11 +147,11 @@ def answers(name: str = "healthy") -> FakeEngine:
     engine = FakeEngine(on=NODES)
     for node in NODES:
         output = json.dumps(recorded.document(name, node))
-        engine.script(("python3", "-I", "-S", "-c"), Result(("python3",), 0, output, ""), node=node)
+        engine.script(("python3", "-I", "-S", "-c"), RunResult(("python3",), 0, output, ""), node=node)
     return engine
 
 
-def test_gather_asks_each_node_once(lab: Lab) -> None:
+def test_gather_asks_each_node_once(lab: LabSpec) -> None:
     engine = answers()
     found = gather(engine, lab, timeout=8)
     assert list(found) == list(NODES)
@@ -161,13 +161,13 @@ def test_gather_asks_each_node_once(lab: Lab) -> None:
     assert engine.called("observe") == [("observe", "")]
 
 
-def test_gather_of_some_nodes_asks_no_other(lab: Lab) -> None:
+def test_gather_of_some_nodes_asks_no_other(lab: LabSpec) -> None:
     engine = answers()
     assert list(gather(engine, lab, ["node3"], timeout=8)) == ["node3"]
     assert engine.called("run") == [("run", "node3")]
 
 
-def test_a_clock_is_narrowed_down_between_two_readings(lab: Lab) -> None:
+def test_a_clock_is_narrowed_down_between_two_readings(lab: LabSpec) -> None:
     # The recorded probe began and ended in the past, so the node's clock seems that far behind.
     facts = gather(answers(), lab, ["node1"], timeout=8)["node1"]
     assert isinstance(facts, NodeFacts)
@@ -176,7 +176,7 @@ def test_a_clock_is_narrowed_down_between_two_readings(lab: Lab) -> None:
     assert abs(least - (answer["ended"] - time.time())) < 600
 
 
-def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: Lab) -> None:
+def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: LabSpec) -> None:
     engine = answers()
     engine.power_off("node2")
     engine.freeze("node3")
@@ -191,14 +191,14 @@ def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: Lab) -> None:
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
-        (Result(("python3",), 127, "", "python3: not found"), "exit code 127): python3: not found"),
-        (Result(("python3",), 124, "", ""), "within 8 s"),
-        (Result(("python3",), 0, "not JSON", ""), "invalid state data"),
-        (Result(("python3",), 0, "[]", ""), "invalid state data"),
-        (Result(("python3",), 0, '{"format": 99, "started": 0, "ended": 0}', ""), "format is 99"),
+        (RunResult(("python3",), 127, "", "python3: not found"), "exit code 127): python3: not found"),
+        (RunResult(("python3",), 124, "", ""), "within 8 s"),
+        (RunResult(("python3",), 0, "not JSON", ""), "invalid state data"),
+        (RunResult(("python3",), 0, "[]", ""), "invalid state data"),
+        (RunResult(("python3",), 0, '{"format": 99, "started": 0, "ended": 0}', ""), "format is 99"),
     ],
 )
-def test_an_odd_answer_is_a_failure_of_that_node_alone(lab: Lab, answer: Result, reason: str) -> None:
+def test_an_odd_answer_is_a_failure_of_that_node_alone(lab: LabSpec, answer: RunResult, reason: str) -> None:
     engine = answers()
     engine.script(("python3",), answer, node="node2")
     found = gather(engine, lab, timeout=8)
@@ -208,7 +208,7 @@ def test_an_odd_answer_is_a_failure_of_that_node_alone(lab: Lab, answer: Result,
     assert reason in failure.reason
 
 
-def test_errors_of_the_engine_are_failures_too(lab: Lab) -> None:
+def test_errors_of_the_engine_are_failures_too(lab: LabSpec) -> None:
     engine = answers()
     engine.failures["run"] = TimedOut("podman did not answer.", details="$ python3\nread timed out")
     found = gather(engine, lab, timeout=8)
@@ -225,7 +225,7 @@ def requests_of(engine: FakeEngine) -> list[dict]:
     return [json.loads(call.arguments[0][-1]) for call in engine.calls if call.method == "run"]
 
 
-def test_explaining_resources_contacts_no_disk_bmc_or_other_node(lab: Lab) -> None:
+def test_explaining_resources_contacts_no_disk_bmc_or_other_node(lab: LabSpec) -> None:
     engine = answers()
     gather(engine, lab, ["node1"], timeout=8, since=60, resources_only=True)
     [asked] = requests_of(engine)

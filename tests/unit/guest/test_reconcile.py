@@ -38,7 +38,7 @@ def config(tmp_path: Path) -> dict[str, Any]:
     return made
 
 
-def wanted(config: dict[str, Any]) -> configuration.Wanted:
+def wanted(config: dict[str, Any]) -> configuration.WantedConfiguration:
     return configuration.wanted(config)
 
 

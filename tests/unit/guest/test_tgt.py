@@ -28,7 +28,7 @@ def test_the_recorded_state_is_understood() -> None:
     assert (blocks.tid, blocks.iqn) == (1, BLOCKS)
     [session] = blocks.sessions
     assert session.initiator == "iqn.2023-02.com.example:node2.init"
-    assert session.connections == (tgtadm.Connection(0, "192.168.100.110"),)
+    assert session.connections == (tgtadm.TgtdConnection(0, "192.168.100.110"),)
     assert [(lun.lun, lun.path, lun.online, lun.readonly) for lun in blocks.luns] == [
         (1, "/var/lib/iscsi_disks/sdb.img", True, False),
         (2, "/var/lib/iscsi_disks/sdc.img", True, False),

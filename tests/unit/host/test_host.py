@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from labctl.base.errors import HostLacks
 from labctl.host import doctor, limits, needs, packages
-from labctl.host.needs import GIB, MIB, Cgroups, Finding
+from labctl.host.needs import GIB, MIB, Cgroups, RequirementFinding
 
 
 @pytest.mark.parametrize(
@@ -255,9 +255,9 @@ def test_a_trial_tells_why_it_failed(tmp_path: Path) -> None:
 
 def test_fix_runs_each_command_once_and_reports_failure() -> None:
     said: list[str] = []
-    broken = Finding("a", False, "a", repair=("sh", "-c", "echo repaired"))
-    fine = Finding("b", True, "b", repair=("false",))
-    doctor.fix([broken, broken, fine, Finding("c", False, "c")], said.append)
+    broken = RequirementFinding("a", False, "a", repair=("sh", "-c", "echo repaired"))
+    fine = RequirementFinding("b", True, "b", repair=("false",))
+    doctor.fix([broken, broken, fine, RequirementFinding("c", False, "c")], said.append)
     assert said == ["$ sh -c 'echo repaired'", "repaired"]
     with pytest.raises(HostLacks):
-        doctor.fix([Finding("d", None, "d", repair=("false",))], said.append)
+        doctor.fix([RequirementFinding("d", None, "d", repair=("false",))], said.append)

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from labctl.base.errors import HostLacks
 from labctl.host import capacity
-from labctl.host.capacity import Fit, Guest, Host, fit, read_host, target_guest
+from labctl.host.capacity import Fit, Guest, HostCapacity, fit, read_host, target_guest
 
 DISK = Path("/var/lib/labctl")
 
@@ -20,11 +20,13 @@ def course(nodes: int = 4, *, memory: int = 4096, cpus: int = 2) -> list[Guest]:
     return [*(Guest(f"node{n}", memory, cpus) for n in range(1, nodes + 1)), target_guest()]
 
 
-def host(available: int, *, memory: int = 16 * 1024, disk: int = 100 * 1024, processors: int = 8) -> Host:
-    return Host(memory, available, disk, processors)
+def host(
+    available: int, *, memory: int = 16 * 1024, disk: int = 100 * 1024, processors: int = 8
+) -> HostCapacity:
+    return HostCapacity(memory, available, disk, processors)
 
 
-def fitted(guests: list[Guest], there: Host, kind: str = "kvm") -> Fit:
+def fitted(guests: list[Guest], there: HostCapacity, kind: str = "kvm") -> Fit:
     return fit(guests, there, kind, disk=DISK)
 
 

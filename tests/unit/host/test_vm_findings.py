@@ -10,7 +10,7 @@ import pytest
 
 from labctl.base.errors import HostLacks
 from labctl.host import acceleration, capacity, packages, vm_needs
-from labctl.host.needs import Finding
+from labctl.host.needs import RequirementFinding
 from tests.rig.errors import raises_code
 
 ROWS = {need.programs[0]: need for need in packages.table() if need.group == "vm"}
@@ -31,7 +31,7 @@ def lacks(monkeypatch: pytest.MonkeyPatch, *needs: packages.Need, binds: bool = 
     monkeypatch.setattr(vm_needs, "agent_binding", load)
 
 
-def noted(tmp_path: Path, guests: list[capacity.Guest] | None = None) -> dict[str, Finding]:
+def noted(tmp_path: Path, guests: list[capacity.Guest] | None = None) -> dict[str, RequirementFinding]:
     wanted = [capacity.Guest("node1", 768, 1)] if guests is None else guests
     found = vm_needs.findings(tmp_path, wanted, cache=tmp_path / "cache", device=tmp_path / "kvm")
     return {finding.id: finding for finding in found}

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.base.errors import ActionFailed, BadFile
-from labctl.image.custom import Wanted, custom_image, remove_unused
+from labctl.image.custom import CustomImageSpec, custom_image, remove_unused
 from tests.rig.errors import raises_code
 
 BASE = SimpleNamespace(id="base", family="debian", tag="localhost/labctl/node:debian")
@@ -40,7 +40,7 @@ def store(tmp_path):
 
 
 def test_packages_are_installed_once(store) -> None:
-    wanted = Wanted(packages=("curl", "haproxy"))
+    wanted = CustomImageSpec(packages=("curl", "haproxy"))
     assert custom_image(wanted, BASE, store, print, make=False) == ""
     assert custom_image(wanted, BASE, store, print) == custom_image(wanted, BASE, store, print) == "id1"
     assert "install_packages curl haproxy" in store.built[0]
@@ -51,7 +51,7 @@ def test_a_changed_folder_is_another_image(store, tmp_path) -> None:
     folder = tmp_path / "image"
     folder.mkdir()
     (folder / "Containerfile").write_text("FROM localhost/labctl/node:debian\n")
-    wanted = Wanted(build=str(folder / "Containerfile"), context=str(folder), packages=("curl",))
+    wanted = CustomImageSpec(build=str(folder / "Containerfile"), context=str(folder), packages=("curl",))
     first = custom_image(wanted, BASE, store, print)
     assert "FROM id1" in store.built[1], "packages go on top"
     (folder / "agent").write_text("x")
@@ -68,19 +68,20 @@ def test_another_programs_image_has_no_effect(store, tmp_path) -> None:
         "mine:1": {"Id": "m", "Labels": {"labctl.family": "debian"}},
     }
     found = [
-        custom_image(Wanted(image=name), BASE, store, print) for name in ("nginx", "mine:1", "nowhere/x:1")
+        custom_image(CustomImageSpec(image=name), BASE, store, print)
+        for name in ("nginx", "mine:1", "nowhere/x:1")
     ]
     assert found == ["", "m", ""]
 
 
 def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None:
     with pytest.raises(BadFile) as caught:
-        custom_image(Wanted(packages=("curl",)), BASE, Store(tmp_path, "centos"), print)
+        custom_image(CustomImageSpec(packages=("curl",)), BASE, Store(tmp_path, "centos"), print)
     assert BASE.tag in caught.value.fix
     store = Store(tmp_path)
     store.ok = False
     with raises_code("image.build_failed", ActionFailed, naming="no such package"):
-        custom_image(Wanted(packages=("crul",)), BASE, store, print)
+        custom_image(CustomImageSpec(packages=("crul",)), BASE, store, print)
 
 
 def test_what_no_lab_needs_is_removed_with_its_steps(store, tmp_path) -> None:

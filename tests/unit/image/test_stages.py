@@ -41,7 +41,7 @@ def test_each_phase_is_one_line_and_the_log_has_all(tmp_path, capsys, monkeypatc
     assert log.read_text().splitlines() == lines
     final = {step: (step.done, step.total) for step in said if isinstance(step, Measured)}
     assert list(final.values()) == [(500, 500)] * phases
-    with console.Steps("build") as steps:
+    with console.ProgressDisplay("build") as steps:
         for text in said:
             steps.say(text)
     first, *others = capsys.readouterr().err.splitlines()

@@ -20,7 +20,7 @@ import pytest
 
 from labctl.api import handle, images
 from labctl.base.errors import ActionFailed, CommandFailed
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.text import Measured
 from labctl.base.wait import wait_until
 from labctl.cli import main
@@ -416,7 +416,7 @@ class Machine:
         whole = archive({f"{n:04}.tar": archive(member) for n, member in enumerate(members, 1)})
         self.disk("vdb", FILES_SERIAL, whole + bytes(4096))
 
-    def boot(self) -> Result:
+    def boot(self) -> RunResult:
         self.console.write_text("")
         names = {"ROOT": self.root, "SERIALS": self.sys, "DEVICES": self.dev, "CONSOLE": self.console}
         env = {f"LABCTL_{name}": str(path) for name, path in names.items()}

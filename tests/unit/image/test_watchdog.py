@@ -11,7 +11,7 @@ from labctl.base.errors import FAILED
 from labctl.base.wait import wait_until
 from labctl.host import processes
 from labctl.image import watchdog
-from labctl.image.watchdog import IDLE_BYTES, BuildStalled, Usage, usage
+from labctl.image.watchdog import IDLE_BYTES, BuildStalled, ProcessUsage, usage
 from tests.rig.errors import raises_code
 
 WORK = """
@@ -29,7 +29,7 @@ def short_limit(monkeypatch):
 
 def test_a_stalled_step_is_killed_with_its_children_and_the_error_has_its_last_line(monkeypatch):
     lines = []
-    monkeypatch.setattr(watchdog, "usage", lambda pid: usage(pid) if lines else Usage(in_io=True))
+    monkeypatch.setattr(watchdog, "usage", lambda pid: usage(pid) if lines else ProcessUsage(in_io=True))
     with raises_code("image.build_stalled", BuildStalled) as caught:
         watchdog.stream(["sh", "-c", "sleep 600 & echo $!; wait"], timeout=120, on_line=lines.append, env={})
     assert (caught.value.details, caught.value.exit_code) == (lines[0], FAILED)
@@ -49,12 +49,14 @@ def test_a_step_whose_output_is_not_shown_is_watched_too(monkeypatch):
     ("sample", "stalls"),
     [
         pytest.param(
-            lambda number, _: Usage(transferred=number * IDLE_BYTES // 2), False, id="slow download"
+            lambda number, _: ProcessUsage(transferred=number * IDLE_BYTES // 2), False, id="slow download"
         ),
-        pytest.param(lambda number, _: Usage(cpu_seconds=number), False, id="computing"),
-        pytest.param(lambda *_: Usage(in_io=True), False, id="slow disk"),
-        pytest.param(lambda _, dog: dog.line("output") or Usage(), False, id="printing"),
-        pytest.param(lambda number, _: Usage(number * 100, number * 1e-4), True, id="waking up on a timer"),
+        pytest.param(lambda number, _: ProcessUsage(cpu_seconds=number), False, id="computing"),
+        pytest.param(lambda *_: ProcessUsage(in_io=True), False, id="slow disk"),
+        pytest.param(lambda _, dog: dog.line("output") or ProcessUsage(), False, id="printing"),
+        pytest.param(
+            lambda number, _: ProcessUsage(number * 100, number * 1e-4), True, id="waking up on a timer"
+        ),
     ],
 )
 def test_any_real_progress_keeps_a_step_running(monkeypatch, sample, stalls):

@@ -8,14 +8,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.bubble.listeners import fitting
-from labctl.bubble.settings import Forward
+from labctl.bubble.settings import BubbleForward
 from labctl.lab import amend
 from labctl.lab.changes import Component, compare, differences
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Do, Until
-from labctl.lab.request import Request, asked_for
+from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -40,7 +40,7 @@ def change(tmp_path: Path, paths):
         before = ResolvedLab(options=options, described=described, lab=lab)
         file.write_text(new)
         return asked_for(
-            Request("x"), before, hypervisor_of(paths), (said if said is not None else []).append
+            UpRequest("x"), before, hypervisor_of(paths), (said if said is not None else []).append
         )
 
     return change
@@ -128,7 +128,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     before, now = change(BASE, nodes=2).lab, change(ALL, nodes=2)
     engine = FakeEngine(on=["node1", "node2"], strict=False)
     seen = "xml\n<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
-    engine.script(["sh"], Result((), 0, f"boot running\n{seen}", ""), node="node2")
+    engine.script(["sh"], RunResult((), 0, f"boot running\n{seen}", ""), node="node2")
     made = secrets.load_or_make(paths.secrets, "x")
     conf = corosync_conf(before, cluster_uuid=made.cluster_uuid, logfile="/log").encode()
     for node in ("node1", "node2"):
@@ -173,9 +173,12 @@ def test_listeners_follow_the_forwards() -> None:
     kept, gone = bound(), bound()
     port, late = kept.getsockname()[1], gone.getsockname()
     with Path("/proc/self/ns/net").open() as host:
-        wanted = [Forward(late[1] + 1, 65535, "10.0.0.1", 80), Forward(port, port, "10.0.0.1", 22)]
+        wanted = [
+            BubbleForward(late[1] + 1, 65535, "10.0.0.1", 80),
+            BubbleForward(port, port, "10.0.0.1", 22),
+        ]
         if late[1] < port:
-            wanted[0] = Forward(1024, late[1] - 1, "10.0.0.1", 80)
+            wanted[0] = BubbleForward(1024, late[1] - 1, "10.0.0.1", 80)
         new, same = fitting(wanted, [gone, kept], host.fileno())
     assert same is kept
     assert new.getsockname()[1] != late[1]

@@ -13,17 +13,17 @@ from labctl.cli.status_text import cluster_lines, headline, node_table
 from labctl.diagnose.checks.arbitration import qnetd
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.probe import request
-from labctl.lab.observe import Observed
-from labctl.lab.plan import Action, ClusterSetup, Do, Until, plan
+from labctl.lab.observe import ObservedLab
+from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.lab.status import status_document
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import base_files
 from labctl.nodes.cluster.state import Member
-from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, Unit
 from tests.fakes import recorded
 from tests.fakes.recorded import Table
@@ -32,13 +32,13 @@ from tests.rig.errors import raises_code
 EMPTY = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 
 
-def lab_of(scenario: str | None, nodes: int | None = None) -> Lab:
+def lab_of(scenario: str | None, nodes: int | None = None) -> LabSpec:
     return load_lab("x", scenario=scenario, nodes=nodes, environment={}).model_copy(
         update={"family": "debian"}
     )
 
 
-def shape(lab: Lab) -> dict[str, list[str]]:
+def shape(lab: LabSpec) -> dict[str, list[str]]:
     return {each.cluster.name: [node.name for node in each.nodes] for each in lab.clusters}
 
 
@@ -132,7 +132,7 @@ def test_mistakes(tmp_path: Path, services: str, code: str, key: str) -> None:
 # -- the plan --------------------------------------------------------------------------------------
 
 
-def seen(lab: Lab, **changed: Member) -> Observed:
+def seen(lab: LabSpec, **changed: Member) -> ObservedLab:
     """A lab that is as it should be, but for some machines."""
     members = {}
     for each in lab.clusters:
@@ -140,11 +140,13 @@ def seen(lab: Lab, **changed: Member) -> Observed:
         well = Member(conf=conf, booted=True, corosync=True, pacemaker=True, pcsd=True)
         members |= {node.name: well for node in each.nodes}
     members |= {node.name: Member(booted=True, pcsd=True, qnetd=node.role == "qnetd") for node in lab.others}
-    machines = {node.name: Machine(node.name, State.ON, spec_hash=node.spec_hash(lab)) for node in lab.nodes}
-    return Observed(image="i", bubble=True, machines=machines, members={**members, **changed})
+    machines = {
+        node.name: ObservedMachine(node.name, State.ON, spec_hash=node.spec_hash(lab)) for node in lab.nodes
+    }
+    return ObservedLab(image="i", bubble=True, machines=machines, members={**members, **changed})
 
 
-def does(actions: list[Action]) -> list[tuple[Do, str, ClusterSetup]]:
+def does(actions: list[PlanAction]) -> list[tuple[Do, str, ClusterSetup]]:
     return [(action.do, action.node, action.setup) for action in actions]
 
 
@@ -196,7 +198,7 @@ def with_host(**answers: str) -> Table:
     return table
 
 
-def formed(lab: Lab) -> Table:
+def formed(lab: LabSpec) -> Table:
     """The healthy lab of four nodes, with each node's corosync in the cluster that the lab file gives it."""
     table = recorded.facts("healthy")
     for cluster in lab.clusters:
@@ -210,7 +212,7 @@ def formed(lab: Lab) -> Table:
 
 def test_the_clusters_that_are_there_count_and_not_those_of_the_file() -> None:
     plain, dr = lab_of(None), lab_of("dr")
-    machines = {node.name: Machine(node.name, State.ON) for node in plain.nodes}
+    machines = {node.name: ObservedMachine(node.name, State.ON) for node in plain.nodes}
     assert "clusters" not in status_document(dr, machines, formed(plain))
     split = status_document(plain, machines, formed(dr))
     assert [node["cluster_name"] for node in split["nodes"]] == ["ha_cluster_lab"] * 2 + ["DRsite"] * 2
@@ -240,7 +242,7 @@ def test_nobody_asks_a_machine_outside_of_the_cluster_for_it() -> None:
 
 def test_status_has_more_keys_only_where_there_is_more() -> None:
     plain, dr = lab_of(None), lab_of("dr")
-    machines = {node.name: Machine(node.name, State.ON) for node in plain.nodes}
+    machines = {node.name: ObservedMachine(node.name, State.ON) for node in plain.nodes}
     one, two = (status_document(lab, machines, formed(lab)) for lab in (plain, dr))
     assert set(two) - set(one) == {"clusters"}
     assert set(two["nodes"][0]) - set(one["nodes"][0]) == {"role", "cluster_name"}
@@ -252,7 +254,7 @@ def test_status_tells_a_person_of_each_cluster() -> None:
     documents = {}
     for scenario in (None, "qdevice", "dr"):
         lab = lab_of(scenario)
-        machines = {node.name: Machine(node.name, State.ON) for node in lab.nodes}
+        machines = {node.name: ObservedMachine(node.name, State.ON) for node in lab.nodes}
         documents[scenario] = status_document(lab, machines, formed(lab))
     assert "fencing enabled" in headline(as_status(documents[None]))
     assert cluster_lines(as_status(documents[None])) == []

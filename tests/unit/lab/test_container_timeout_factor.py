@@ -7,7 +7,7 @@ import pytest
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
 from labctl.lab.engine import engine_of
-from labctl.lab.request import Request, asked_for
+from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
@@ -19,17 +19,17 @@ def paths(tmp_path) -> LabPaths:
 
 def test_a_lab_keeps_the_timeout_factor_that_it_was_created_with(paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "10")
-    stored = asked_for(Request("slow"), None, hypervisor_of(paths)).model_dump_json()
+    stored = asked_for(UpRequest("slow"), None, hypervisor_of(paths)).model_dump_json()
     monkeypatch.delenv("LABCTL_TIMEOUT_FACTOR")
     first = ResolvedLab.model_validate_json(stored)
-    for known in (first, asked_for(Request("slow"), first, hypervisor_of(paths))):
+    for known in (first, asked_for(UpRequest("slow"), first, hypervisor_of(paths))):
         assert known.timeout_factor == engine_of(paths, known).timeout_factor == 10
         assert known.lab.cluster.token_ms == 10_000
 
 
 def test_without_it_the_record_has_no_further_key(paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "")
-    known = asked_for(Request("slow"), None, hypervisor_of(paths))
+    known = asked_for(UpRequest("slow"), None, hypervisor_of(paths))
     assert (known.timeout_factor, known.lab) == (1, known.described)
     assert "container_pace" not in known.model_dump()
 
@@ -38,4 +38,4 @@ def test_without_it_the_record_has_no_further_key(paths, monkeypatch) -> None:
 def test_a_bad_value_is_refused(given, paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", given)
     with pytest.raises(UsageError, match="LABCTL_TIMEOUT_FACTOR"):
-        asked_for(Request("slow"), None, hypervisor_of(paths))
+        asked_for(UpRequest("slow"), None, hypervisor_of(paths))

@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.lab import examine
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
@@ -32,7 +32,9 @@ def test_the_probe_does_not_wait_for_the_hosts_dns(monkeypatch, host_problem, st
         def probe(argv, _, node=node):
             probed.set()
             outside = json.loads(argv[-1])["outside"] or None
-            return Result(argv, 0, json.dumps(recorded.document("healthy", node) | {"outside": outside}), "")
+            return RunResult(
+                argv, 0, json.dumps(recorded.document("healthy", node) | {"outside": outside}), ""
+            )
 
         engine.script(("python3",), probe, node=node)
     monkeypatch.setattr(examine, "why_no_outside", slow_dns)

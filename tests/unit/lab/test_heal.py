@@ -10,20 +10,20 @@ from labctl.diagnose.checks.lab_checks import validate
 from labctl.lab.heal import repairs
 from labctl.lab.plan import Do
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.cib import fence_devices, first_cib
 from labctl.nodes.cluster.files import hosts_with
 from labctl.nodes.cluster.state import member_of
 from labctl.nodes.facts import NodeFacts, Unit
-from labctl.pacemaker.cib.policy import ClusterPolicy, Location, parse_cib
+from labctl.pacemaker.cib.policy import ClusterPolicy, LocationScore, parse_cib
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, edited, part, view
 
-BAN = Location("cli-ban-vip-on-node3.example.com", "vip", "node3.example.com", -1_000_000)
+BAN = LocationScore("cli-ban-vip-on-node3.example.com", "vip", "node3.example.com", -1_000_000)
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike", environment={})
 
 
@@ -44,12 +44,12 @@ def lab() -> Lab:
         (lambda own: replace(own, configuration=ClusterPolicy(locations=(BAN,))), set()),
     ],
 )
-def test_what_is_repaired(lab: Lab, edit: Edit, expected: set[tuple[Do, str]]) -> None:
+def test_what_is_repaired(lab: LabSpec, edit: Edit, expected: set[tuple[Do, str]]) -> None:
     wrong = [result for result in validate(lab, edited(edit)) if result.failed]
     assert {(action.do, action.node) for action in repairs(wrong)} == expected
 
 
-def test_the_fence_devices_alone_are_those_of_the_first_cib(lab: Lab) -> None:
+def test_the_fence_devices_alone_are_those_of_the_first_cib(lab: LabSpec) -> None:
     whole, alone = parse_cib(first_cib(lab, "<cib/>")), parse_cib(fence_devices(lab))
     assert whole is not None
     assert alone is not None
@@ -57,7 +57,7 @@ def test_the_fence_devices_alone_are_those_of_the_first_cib(lab: Lab) -> None:
     assert len(alone.devices) == len(lab.nodes)
 
 
-def test_names_are_restored_and_those_of_others_stay(lab: Lab) -> None:
+def test_names_are_restored_and_those_of_others_stay(lab: LabSpec) -> None:
     present = "127.0.0.1 localhost\n10.9.9.9 node1.example.com alice\n192.168.90.200 web.example.com\n"
     lines = hosts_with(lab, present).content.decode().splitlines()
     assert {"192.168.90.200 web.example.com", "10.9.9.9 alice"} <= set(lines)

@@ -14,8 +14,8 @@ from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
 from labctl.lab import machines, resolve
 from labctl.lab.options import UpOptions
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request, asked_for
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.cib import LOAD_THRESHOLD, cluster_properties
 from labctl.nodes.engine.domain import Hardware
@@ -30,7 +30,9 @@ SIZES = {"node1": (1024, 1), "node2": (1024, 1)}
 
 
 def a_host(monkeypatch: pytest.MonkeyPatch, available: int) -> None:
-    monkeypatch.setattr(capacity, "read_host", lambda _: capacity.Host(16 * 1024, available, 100 * 1024, 4))
+    monkeypatch.setattr(
+        capacity, "read_host", lambda _: capacity.HostCapacity(16 * 1024, available, 100 * 1024, 4)
+    )
 
 
 @pytest.mark.parametrize("kvm", [True, False])
@@ -118,9 +120,9 @@ def test_kvm_gets_the_higher_of_the_measured_and_the_given_timeout_factor(
     monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", str(given))
     a_host(monkeypatch, 15 * 1024)
-    request, hypervisor = Request(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
+    request, hypervisor = UpRequest(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
     asked = asked_for(request, None, hypervisor)
-    lab, _ = resolve.resolve(asked, request, hypervisor, None, Progress(lambda _: None))
+    lab, _ = resolve.resolve(asked, request, hypervisor, None, UpProgress(lambda _: None))
     assert factors == [given]
     assert (lab.timeout_factor, lab.lab.cluster.token_ms) == (expected, expected * 1000)
 
@@ -129,11 +131,11 @@ def test_vms_created_for_kvm_do_not_start_without_it(
     paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def start(kind: str) -> None:
-        request, hypervisor = Request(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
+        request, hypervisor = UpRequest(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
         lab = asked_for(request, None, hypervisor).model_copy(
             update={"machines": replace(HARDWARE, kind=kind)}
         )
-        resolve.resolve(lab, request, hypervisor, None, Progress(lambda _: None))
+        resolve.resolve(lab, request, hypervisor, None, UpProgress(lambda _: None))
 
     monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
     monkeypatch.setattr(acceleration, "unusable", lambda: "")

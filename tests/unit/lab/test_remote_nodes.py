@@ -7,17 +7,17 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.diagnose.checks.roster import Entry, Roster
+from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.lab.plan import Do
 from labctl.lab.remotes import Remote, plan
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import remote, secrets
 from labctl.nodes.cluster.files import other_files
-from labctl.nodes.cluster.remote import Daemon
+from labctl.nodes.cluster.remote import RemoteDaemonState
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.membership import parse_connections
-from labctl.pacemaker.status import ClusterView, FailedAction
+from labctl.pacemaker.status import ActionFailure, ClusterView
 
 TWO_SITES = """\
 services:
@@ -31,7 +31,7 @@ services:
 
 
 @pytest.fixture(scope="module")
-def lab(tmp_path_factory) -> Lab:
+def lab(tmp_path_factory) -> LabSpec:
     file = tmp_path_factory.mktemp("remote") / "lab.yaml"
     file.write_text(TWO_SITES)
     return load_lab("x", file=file, environment={}).model_copy(update={"family": "debian"})
@@ -78,8 +78,8 @@ def test_an_opt_in_cluster_allows_the_connection_and_the_device(lab):
     assert {each.get("rsc") for each in allowed} == {"far.example.com", "fence-far"}
 
 
-WORKING = Daemon("key", installed=True, enabled=True, running=True, connected=True)
-FAILED = FailedAction("edge", "start", "a1", "error", "")
+WORKING = RemoteDaemonState("key", installed=True, enabled=True, running=True, connected=True)
+FAILED = ActionFailure("edge", "start", "a1", "error", "")
 
 
 @pytest.mark.parametrize(
@@ -89,12 +89,12 @@ FAILED = FailedAction("edge", "start", "a1", "error", "")
         (None, True, (), []),
         (replace(WORKING, key="another"), True, (), [Do.START_REMOTE]),
         (replace(WORKING, enabled=False), True, (), [Do.START_REMOTE]),
-        (Daemon(installed=True), False, (), [Do.START_REMOTE, Do.ADD_REMOTE]),
+        (RemoteDaemonState(installed=True), False, (), [Do.START_REMOTE, Do.ADD_REMOTE]),
         (replace(WORKING, connected=False), True, (FAILED,), [Do.RECONNECT]),
     ],
 )
 def test_the_plan_for_a_remote_node(lab, daemon, is_configured, failures, expected):
     view = ClusterView(dc="a1", quorate=True, stonith=True, maintenance=False, failures=failures)
-    entries = (Entry("edge", "far", "remote"),) if is_configured else ()
+    entries = (ClusterMember("edge", "far", "remote"),) if is_configured else ()
     roster = Roster(lab.clusters[0], "mine", entries, found=True, reference="a1", view=view)
     assert [each.do for each in plan(Remote(lab.node("far"), roster, "a1", "key", daemon))] == expected

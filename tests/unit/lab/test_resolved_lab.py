@@ -17,7 +17,7 @@ from labctl.lab import lock, machines, migrate_v1, resolved
 from labctl.lab.changes import differences
 from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
-from labctl.lab.request import Request, asked_for, mode_of
+from labctl.lab.request import UpRequest, asked_for, mode_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
 from labctl.labfile.load import load_lab
@@ -93,9 +93,10 @@ def test_a_lab_needs_its_file_for_up_alone(
         assert run(["status", "--lab", "x", "--json"]) == 0
         assert [node["name"] for node in json.loads(capsys.readouterr().out)["nodes"]] == ["node1", "node2"]
         with pytest.raises(BadFile):
-            asked_for(Request("x"), lab, hypervisor_of(paths))
+            asked_for(UpRequest("x"), lab, hypervisor_of(paths))
         assert (
-            asked_for(Request("x", reread=False, until=Until.NODES), lab, hypervisor_of(paths)).lab == lab.lab
+            asked_for(UpRequest("x", reread=False, until=Until.NODES), lab, hypervisor_of(paths)).lab
+            == lab.lab
         )
 
 
@@ -111,7 +112,7 @@ def test_what_has_changed_in_the_file_is_told_by_key(paths: LabPaths, tmp_path: 
         assert old in text
         text = text.replace(old, new, 1)
     file.write_text(text)
-    now = asked_for(Request("x"), before, hypervisor_of(paths))
+    now = asked_for(UpRequest("x"), before, hypervisor_of(paths))
     assert differences(before.described, now.options.describe("x")) == {
         "storage.disks.sdb.size": ("2048MiB", "3072MiB"),
         "nodes.node3.hostname": ("node3.example.com", "node3.example.org"),
@@ -141,7 +142,7 @@ def test_earlier_options_hold_until_another_file_brings_its_own_nodes() -> None:
 
 def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
     before = virtual()
-    now = asked_for(Request("x"), before, hypervisor_of(paths))
+    now = asked_for(UpRequest("x"), before, hypervisor_of(paths))
     assert now.lab == before.lab
     assert {node.memory_mib for node in now.lab.nodes} == {1280}
     assert mode_of(now.lab) == "vm"
@@ -150,15 +151,15 @@ def test_machines_keep_their_sizes_and_mode(paths: LabPaths) -> None:
 @pytest.mark.parametrize(
     ("request_", "option"),
     [
-        (Request("x", UpOptions(family="centos")), "family debian"),
-        (Request("x", UpOptions(mode="container")), "mode vm"),
-        (Request("x", UpOptions(nodes=3)), "nodes 2"),
-        (Request("x", UpOptions(storage="lio")), "storage userspace"),
-        (Request("x", UpOptions(vm_image=Path("/images/b"))), "vm-image /images/a"),
-        (Request("x", UpOptions(libvirt_uri="qemu+unix:///system")), "libvirt-uri qemu:///system"),
+        (UpRequest("x", UpOptions(family="centos")), "family debian"),
+        (UpRequest("x", UpOptions(mode="container")), "mode vm"),
+        (UpRequest("x", UpOptions(nodes=3)), "nodes 2"),
+        (UpRequest("x", UpOptions(storage="lio")), "storage userspace"),
+        (UpRequest("x", UpOptions(vm_image=Path("/images/b"))), "vm-image /images/a"),
+        (UpRequest("x", UpOptions(libvirt_uri="qemu+unix:///system")), "libvirt-uri qemu:///system"),
     ],
 )
-def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Request, option: str) -> None:
+def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: UpRequest, option: str) -> None:
     hardware = Hardware(**{**vars(HARDWARE), "source": "/images/a"})
     with raises_code("up.recreate_required", UsageError) as caught:
         asked_for(request_, virtual(machines=hardware), HostHypervisor(paths, "qemu:///system"))
@@ -167,23 +168,23 @@ def test_what_only_a_new_lab_can_have_is_refused(paths: LabPaths, request_: Requ
 
 def test_what_it_has_already_is_not_refused(paths: LabPaths) -> None:
     options = UpOptions(family="debian", mode="vm", nodes=2, storage="auto")
-    asked_for(Request("x", options), virtual(), hypervisor_of(paths))
+    asked_for(UpRequest("x", options), virtual(), hypervisor_of(paths))
     with raises_code("up.recreate_required", UsageError):
-        asked_for(Request("x", UpOptions(vm_image=Path("/b"))), virtual(), hypervisor_of(paths))
+        asked_for(UpRequest("x", UpOptions(vm_image=Path("/b"))), virtual(), hypervisor_of(paths))
     with raises_code("up.recreate_required", UsageError):
-        asked_for(Request("x", UpOptions(libvirt_uri="qemu:///system")), virtual(), hypervisor_of(paths))
+        asked_for(UpRequest("x", UpOptions(libvirt_uri="qemu:///system")), virtual(), hypervisor_of(paths))
 
 
 @pytest.mark.parametrize("option", ["vm_image", "libvirt_uri"])
 def test_what_is_for_machines_is_refused_for_containers(paths: LabPaths, option: str) -> None:
     value = Path("/images/a") if option == "vm_image" else "qemu:///system"
     with raises_code("lab.no_vms", UsageError) as caught:
-        asked_for(Request("x", UpOptions(**{option: value})), None, hypervisor_of(paths))
+        asked_for(UpRequest("x", UpOptions(**{option: value})), None, hypervisor_of(paths))
     assert f"--mode vm --{option.replace('_', '-')}" in caught.value.fix
 
 
 def test_another_libvirt_is_for_labs_of_machines_alone(paths: LabPaths) -> None:
-    request = Request("x", UpOptions(scenario="mixed", libvirt_uri="qemu:///system"))
+    request = UpRequest("x", UpOptions(scenario="mixed", libvirt_uri="qemu:///system"))
     with raises_code("up.libvirt_uri_with_containers", UsageError):
         asked_for(request, None, hypervisor_of(paths))
 

@@ -24,13 +24,13 @@ from labctl.bubble.guard import guard
 from labctl.lab import lock, resolved
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Until
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.domain import Hardware
 from tests.rig.errors import raises_code
 
@@ -58,7 +58,7 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
 
 
 @pytest.fixture
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab(NAME).model_copy(update={"family": "debian"})
 
 
@@ -82,7 +82,7 @@ def state_of(paths: LabPaths) -> dict[str, bytes]:
 # -- taking ---------------------------------------------------------------------------------
 
 
-def test_a_snapshot_excludes_logs_and_runtime_state(lab: Lab, paths: LabPaths) -> None:
+def test_a_snapshot_excludes_logs_and_runtime_state(lab: LabSpec, paths: LabPaths) -> None:
     made = take(paths)
     assert made.names == ("disks", "lab.json", "storage")
     assert snapshot.load(paths, "one") == made
@@ -93,7 +93,7 @@ def test_a_snapshot_excludes_logs_and_runtime_state(lab: Lab, paths: LabPaths) -
     assert list(made.nodes) == [node.name for node in lab.nodes]
 
 
-def test_names(lab: Lab, paths: LabPaths) -> None:
+def test_names(lab: LabSpec, paths: LabPaths) -> None:
     for bad in ("", ".x", "-x", "A", "a/b", "x" * 64, "a b"):
         with raises_code("snapshot.invalid_name", UsageError):
             take(paths, bad)
@@ -106,7 +106,7 @@ def test_names(lab: Lab, paths: LabPaths) -> None:
 
 
 def test_a_full_disk_is_seen_before_anything_is_copied(
-    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    lab: LabSpec, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(copying, "can_clone", lambda _: False)
     monkeypatch.setattr(os, "statvfs", lambda _: SimpleNamespace(f_bavail=1, f_frsize=4096))
@@ -117,7 +117,9 @@ def test_a_full_disk_is_seen_before_anything_is_copied(
     assert list(paths.snapshots.iterdir()) == []
 
 
-def test_a_disk_that_fills_up_meanwhile(lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_disk_that_fills_up_meanwhile(
+    lab: LabSpec, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+) -> None:
     before = state_of(paths)
 
     def full(*_: Any) -> None:
@@ -130,7 +132,7 @@ def test_a_disk_that_fills_up_meanwhile(lab: Lab, paths: LabPaths, monkeypatch: 
     assert state_of(paths) == before
 
 
-def test_incomplete_snapshots_are_hidden_and_removed(lab: Lab, paths: LabPaths) -> None:
+def test_incomplete_snapshots_are_hidden_and_removed(lab: LabSpec, paths: LabPaths) -> None:
     (paths.snapshots / ".two.partial" / TREE).mkdir(parents=True)
     (paths.snapshots / ".three.deleted").mkdir()
     assert snapshot.names(paths) == []
@@ -138,13 +140,13 @@ def test_incomplete_snapshots_are_hidden_and_removed(lab: Lab, paths: LabPaths) 
     assert [path.name for path in paths.snapshots.iterdir()] == ["one"]
 
 
-def test_two_at_once(lab: Lab, paths: LabPaths) -> None:
+def test_two_at_once(lab: LabSpec, paths: LabPaths) -> None:
     with lock.held(NAME, "labctl up"), pytest.raises(Busy, match="labctl up"):
         take(paths)
 
 
 def test_the_initial_snapshot_is_taken_once_and_never_fails_up(
-    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    lab: LabSpec, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     known = resolved.known(paths)
     made = capture.snapshot_initial_state(paths, known, say=quiet)
@@ -163,7 +165,7 @@ def test_the_initial_snapshot_is_taken_once_and_never_fails_up(
     assert "disk space" in said[0]
 
 
-def test_delete(lab: Lab, paths: LabPaths) -> None:
+def test_delete(lab: LabSpec, paths: LabPaths) -> None:
     take(paths, "one")
     take(paths, "two")
     with pytest.raises(UsageError, match="did you mean two"):
@@ -201,7 +203,7 @@ def edit(paths: LabPaths, **changes: object) -> Snapshot:
 
 
 @pytest.mark.usefixtures("stored")
-def test_a_valid_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
+def test_a_valid_snapshot_is_accepted(lab: LabSpec, paths: LabPaths) -> None:
     made = take(paths)
     assert restore.verify(paths, made).image == IMAGE
     hashes = {node.name: node.spec_hash(lab) for node in lab.nodes}
@@ -224,7 +226,7 @@ def test_a_valid_snapshot_is_accepted(lab: Lab, paths: LabPaths) -> None:
     ids=["nodes", "description", "format", "family", "lab", "image", "tree", "key"],
 )
 def test_what_is_refused(
-    lab: Lab, paths: LabPaths, changes: dict[str, Any], error: type[LabError], code: str
+    lab: LabSpec, paths: LabPaths, changes: dict[str, Any], error: type[LabError], code: str
 ) -> None:
     take(paths)
     before = state_of(paths)
@@ -236,7 +238,7 @@ def test_what_is_refused(
 
 @pytest.mark.usefixtures("stored")
 @pytest.mark.parametrize("part", ["storage/diff/motd", "lab.json", "disks"])
-def test_a_tree_with_a_part_missing_is_refused(lab: Lab, paths: LabPaths, part: str) -> None:
+def test_a_tree_with_a_part_missing_is_refused(lab: LabSpec, paths: LabPaths, part: str) -> None:
     made = take(paths)
     lost = snapshot.folder(paths, "one") / TREE / part
     copying.remove_tree(lost) if lost.is_dir() else lost.unlink()
@@ -245,14 +247,14 @@ def test_a_tree_with_a_part_missing_is_refused(lab: Lab, paths: LabPaths, part: 
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", '{"format": 1}', "\0"])
-def test_a_damaged_meta_file(lab: Lab, paths: LabPaths, text: str) -> None:
+def test_a_damaged_meta_file(lab: LabSpec, paths: LabPaths, text: str) -> None:
     take(paths)
     (snapshot.folder(paths, "one") / META).write_text(text)
     with raises_code("snapshot.damaged", BadFile):
         snapshot.load(paths, "one")
 
 
-def test_an_unknown_name(lab: Lab, paths: LabPaths) -> None:
+def test_an_unknown_name(lab: LabSpec, paths: LabPaths) -> None:
     take(paths, "before-day2")
     with pytest.raises(UsageError, match="did you mean before-day2"):
         snapshot.load(paths, "before-day")
@@ -291,7 +293,7 @@ def killed_at(step: int, changes: Sequence[tuple[Any, str]], what: Callable[[], 
 
 
 @pytest.mark.parametrize("step", range(1, 13))
-def test_a_swap_that_is_killed_anywhere_is_finished(lab: Lab, paths: LabPaths, step: int) -> None:
+def test_a_swap_that_is_killed_anywhere_is_finished(lab: LabSpec, paths: LabPaths, step: int) -> None:
     """The kill comes before the step-th change of the folder; the next call goes on from there."""
     take(paths)
     wanted = state_of(paths)
@@ -313,7 +315,7 @@ def test_a_swap_that_is_killed_anywhere_is_finished(lab: Lab, paths: LabPaths, s
 
 
 @pytest.fixture
-def spoilt(lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
+def spoilt(lab: LabSpec, paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
     """What snapshot "one" holds; the lab holds something else by now, and there is no room for both."""
     take(paths)
     wanted = state_of(paths)
@@ -337,7 +339,7 @@ def test_without_room_for_both_a_restore_is_refused(
     before = state_of(paths)
     assert before != spoilt
     with raises_code("snapshot.no_space", HostLacks) as refused:
-        restore.restore(paths, "one", Progress(say=quiet))
+        restore.restore(paths, "one", UpProgress(say=quiet))
     assert "snapshot delete" in refused.value.fix
     assert "files on the nodes" in refused.value.fix
     assert state_of(paths) == before
@@ -349,7 +351,7 @@ def test_discard_first_restores_without_space_for_both(
 ) -> None:
     room(monkeypatch, copying.MARGIN)
     said: list[str] = []
-    restore.restore(paths, "one", Progress(say=said.append), discard_first=True)
+    restore.restore(paths, "one", UpProgress(say=said.append), discard_first=True)
     assert state_of(paths) == spoilt
     assert any("deleting it first" in line for line in said)
     assert (paths.logs / "podman.log").exists()
@@ -363,7 +365,7 @@ def test_discard_first_keeps_the_lab_if_space_would_still_be_short(
     """Another's file fills the disk: even without the old content there would be no room."""
     room(monkeypatch, 0)
     with raises_code("snapshot.no_space", HostLacks):
-        restore.restore(paths, "one", Progress(say=quiet), discard_first=True)
+        restore.restore(paths, "one", UpProgress(say=quiet), discard_first=True)
     assert state_of(paths) != spoilt
     assert (paths.storage / "diff" / "filler").exists()
 
@@ -450,14 +452,14 @@ def test_an_exercises_start_is_of_the_lab_as_it_is_described_now(
     now = before.model_copy(update={"lab": before.lab.model_copy(update={"storage": fewer})})
     for for_start, wanted in ((True, now), (False, before)):
         resolved.save(paths, now)
-        restore.restore(paths, "one", Progress(say=quiet), for_start=for_start)
+        restore.restore(paths, "one", UpProgress(say=quiet), for_start=for_start)
         assert resolved.load(paths) == wanted
     edit(paths, nodes={node.name: node.spec_hash(before.lab) for node in before.lab.nodes})
     first = before.lab.nodes[0].model_copy(update={"hostname": "node1.example.org"})
     other = before.lab.model_copy(update={"nodes": (first, *before.lab.nodes[1:])})
     resolved.save(paths, before.model_copy(update={"lab": other}))
     with raises_code("snapshot.definition_changed", UsageError):
-        restore.restore(paths, "one", Progress(say=quiet), for_start=True)
+        restore.restore(paths, "one", UpProgress(say=quiet), for_start=True)
 
 
 @pytest.mark.usefixtures("stored")
@@ -467,7 +469,7 @@ def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(paths, monkeypat
     take(paths)
     monkeypatch.setattr(restore, "bring_up_locked", lambda request, *_, **__: asked.append(request))
     monkeypatch.setattr(restore, "bubble", SimpleNamespace(find=lambda _: object() if ran else None))
-    restore.restore(paths, "one", Progress(say=quiet))
+    restore.restore(paths, "one", UpProgress(say=quiet))
     assert [request.replaces for request in asked] == [ran]
 
 
@@ -475,11 +477,11 @@ def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(paths, monkeypat
 
 
 @pytest.fixture
-def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[Request]:
+def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[UpRequest]:
     """What `up` is asked for, once the lab's folder is empty."""
-    asked: list[Request] = []
+    asked: list[UpRequest] = []
 
-    def up(request: Request, _: Progress) -> None:
+    def up(request: UpRequest, _: UpProgress) -> None:
         assert swap.content(paths) == ["lab.json", "secrets"]
         assert (paths.secrets / "key").read_text() == "a secret"
         asked.append(request)
@@ -490,8 +492,8 @@ def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[Request]
     return asked
 
 
-def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew: list[Request]) -> None:
-    assert starts.go_to(paths, "nodes", Progress(say=quiet))
+def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew: list[UpRequest]) -> None:
+    assert starts.go_to(paths, "nodes", UpProgress(say=quiet))
     assert [(request.until, request.options) for request in made_anew] == [(Until.NODES, None)]
     assert swap.last(paths)[0] == ""
     assert (paths.logs / "podman.log").exists()
@@ -500,7 +502,7 @@ def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew
 @root_only
 @pytest.mark.parametrize("fill", ["data", "entries"])
 def test_a_start_recreates_the_lab_on_a_full_disk(
-    paths: LabPaths, made_anew: list[Request], fill: str
+    paths: LabPaths, made_anew: list[UpRequest], fill: str
 ) -> None:
     """The lab lies on a small file system that a learner has filled; its snapshot is damaged."""
     moved = paths.root.with_name("moved")
@@ -522,21 +524,21 @@ def test_a_start_recreates_the_lab_on_a_full_disk(
         with pytest.raises(OSError, match="No space left"):
             (paths.root / "more").write_text("x" * 4096)
         (paths.root / "more").unlink(missing_ok=True)
-        assert starts.go_to(paths, "nodes", Progress(say=quiet))
+        assert starts.go_to(paths, "nodes", UpProgress(say=quiet))
         assert len(made_anew) == 1
     finally:
         run(["umount", paths.root], timeout=10)
 
 
 def test_machines_whose_base_disk_is_missing_are_not_cleared_away(
-    paths: LabPaths, made_anew: list[Request]
+    paths: LabPaths, made_anew: list[UpRequest]
 ) -> None:
     disk = Path("/none/disk.img")
     hardware = Hardware(disk, disk, disk, "", "kvm")
     resolved.save(paths, resolved.known(paths).model_copy(update={"machines": hardware}))
     before = state_of(paths)
     with pytest.raises(HostLacks, match="base disk"):
-        starts.go_to(paths, "nodes", Progress(say=quiet))
+        starts.go_to(paths, "nodes", UpProgress(say=quiet))
     assert state_of(paths) == before, "nothing is lost for nothing"
     assert made_anew == []
 
@@ -561,11 +563,11 @@ def test_a_full_disk_during_recreation_is_reported(paths: LabPaths, monkeypatch:
 
     monkeypatch.setattr(starts, "bring_up_locked", full)
     with raises_code("snapshot.disk_full", HostLacks) as told:
-        starts.go_to(paths, "nodes", Progress(say=quiet))
+        starts.go_to(paths, "nodes", UpProgress(say=quiet))
     assert "snapshot delete" in told.value.fix
 
 
-def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: Lab, paths: LabPaths) -> None:
+def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: LabSpec, paths: LabPaths) -> None:
     assert swap.last(paths) == ("", 0.0)
     take(paths)
     for name in ("one", ""):  # "": made anew

@@ -10,14 +10,14 @@ import pytest
 import tenacity
 
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.base.wait import pauses
-from labctl.lab.apply import Context
+from labctl.lab.apply import UpContext
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.state import Member, parse
-from labctl.nodes.engine.base import Machine, State
+from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import TargetFacts
 from labctl.pacemaker.idle import IDLE
 from tests.fakes import recorded
@@ -31,8 +31,8 @@ class Off(FakeEngine):
         super().__init__()
         self._ended = ended
 
-    def observe(self) -> Mapping[str, Machine]:
-        return {name: Machine(name, State.OFF, ended=code) for name, code in self._ended.items()}
+    def observe(self) -> Mapping[str, ObservedMachine]:
+        return {name: ObservedMachine(name, State.OFF, ended=code) for name, code in self._ended.items()}
 
 
 @pytest.mark.parametrize(
@@ -84,7 +84,7 @@ def test_what_an_earlier_boot_said_or_one_that_goes_on_stops_nothing(text: str) 
 
 
 class Dead(FakeNode):
-    def run(self, argv: Sequence[str], **_: Any) -> Result:
+    def run(self, argv: Sequence[str], **_: Any) -> RunResult:
         raise ActionFailed(f"{self.name} does not answer")
 
 
@@ -133,9 +133,9 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
 def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     engine, said = FakeEngine(on=["node1", "node2"]), []
-    engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot running\n", ""), node="node1")
-    engine.script(["sh"], lambda argv, _: Result(tuple(argv), 0, "boot starting\n", ""), node="node2")
-    engine.script(["journalctl"], lambda argv, _: Result(tuple(argv), 0, "", ""))
+    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "boot running\n", ""), node="node1")
+    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "boot starting\n", ""), node="node2")
+    engine.script(["journalctl"], lambda argv, _: RunResult(tuple(argv), 0, "", ""))
     lab = load_lab("x", environment={})
     here = SimpleNamespace(
         engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 0.0, say=said.append
@@ -158,9 +158,11 @@ class Silent(FakeEngine):
         return f"{name}: Kernel panic"
 
 
-def context(trouble: str) -> Context:
+def context(trouble: str) -> UpContext:
     driver: Any = SimpleNamespace(show=lambda *_: TargetFacts(trouble=trouble))
-    return cast("Context", SimpleNamespace(engine=Silent(), lab=load_lab("x", environment={}), driver=driver))
+    return cast(
+        "UpContext", SimpleNamespace(engine=Silent(), lab=load_lab("x", environment={}), driver=driver)
+    )
 
 
 def test_a_target_that_does_not_boot_shows_its_console() -> None:
@@ -204,11 +206,11 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
     conf = "".join(
         f"conf {line}\n" for line in corosync_conf(members, cluster_uuid="", logfile="").splitlines()
     )
-    engine.script(["sh"], Result((), 0, f"{conf}xml\n{xml}", ""))
+    engine.script(["sh"], RunResult((), 0, f"{conf}xml\n{xml}", ""))
     for name in unconfigured:
-        engine.script(["sh"], Result((), 0, "", ""), node=name)
-    engine.script(["sh", "-c", IDLE], Result((), int(not idle), "", ""))
-    engine.script(["journalctl"], Result((), 0, "", ""))
+        engine.script(["sh"], RunResult((), 0, "", ""), node=name)
+    engine.script(["sh", "-c", IDLE], RunResult((), int(not idle), "", ""))
+    engine.script(["journalctl"], RunResult((), 0, "", ""))
     return SimpleNamespace(
         engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 0.0, say=print, fencing=True
     )

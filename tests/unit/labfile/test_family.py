@@ -15,7 +15,7 @@ from labctl.image.vm import image_id
 from labctl.labfile.family import PATH_VARIABLE, auto_families, families, load_family, sources
 from labctl.labfile.image_contents import Contents, promised, question
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from tests.rig.errors import raises_code
 
 
@@ -131,7 +131,7 @@ def test_a_lab_file_needs_a_known_family_but_a_stored_lab_does_not(define, tmp_p
     override.write_text("x-lab: {family: Mine}")
     stored = load_lab("a", overrides=[override]).model_dump_json()
     monkeypatch.delenv(PATH_VARIABLE)
-    assert Lab.model_validate_json(stored).family == "mine"
+    assert LabSpec.model_validate_json(stored).family == "mine"
     with pytest.raises(BadFile, match="debian13"):
         load_lab("a", overrides=[override])
 

@@ -1,4 +1,4 @@
-"""Whatever a file holds, reading it gives a Lab or BadFile, and nothing else."""
+"""Whatever a file holds, reading it gives a LabSpec or BadFile, and nothing else."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from labctl.base.errors import BadFile
 from labctl.base.packaged import data_file
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 
 TEXT = data_file("compose.yaml").read_text(encoding="utf-8")
 DEFAULT: dict[str, Any] = yaml.safe_load(TEXT)
@@ -60,7 +60,7 @@ def lab_or_bad_file(content: bytes, *, as_override: bool = False) -> None:
             assert refusal.details
             assert refusal.fix
             return
-        assert isinstance(lab, Lab)
+        assert isinstance(lab, LabSpec)
         assert lab.hosts_table().startswith("127.0.0.1 localhost\n")
         assert all(node.spec_hash(lab) for node in lab.nodes)
 

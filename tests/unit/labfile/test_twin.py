@@ -13,11 +13,11 @@ from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.lab.options import UpOptions
-from labctl.lab.request import Request, asked_for
+from labctl.lab.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import output, passwords
 from labctl.labfile.twin.convert import convert
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.nodes.cluster import own_cib, stubs
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker import cibfile
@@ -32,11 +32,11 @@ CONF = (EXAMPLE / "corosync.conf").read_text()
 
 
 def twin_of(text, **options):
-    return convert(ET.fromstring(text), Report(), **options)
+    return convert(ET.fromstring(text), TwinReport(), **options)
 
 
 def example(**options):
-    return convert(cibfile.read(EXAMPLE / "cib.xml").root, Report(), **{"corosync_conf": CONF, **options})
+    return convert(cibfile.read(EXAMPLE / "cib.xml").root, TwinReport(), **{"corosync_conf": CONF, **options})
 
 
 def lab_of(twin, folder, **options):
@@ -321,9 +321,11 @@ def test_a_twin_is_not_loaded_into_another_kind_of_lab(tmp_path, change):
     twin = example()
     lab_of(twin, tmp_path)
     (tmp_path / "other.yaml").write_text(twin.lab_file.replace(*change))
-    before = asked_for(Request("twin", UpOptions(file=tmp_path / "other.yaml")), None, None)
+    before = asked_for(UpRequest("twin", UpOptions(file=tmp_path / "other.yaml")), None, None)
     with raises_code("up.recreate_required"):
-        asked_for(Request("twin", UpOptions(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri=""))
+        asked_for(
+            UpRequest("twin", UpOptions(file=tmp_path / "compose.yaml")), before, SimpleNamespace(uri="")
+        )
 
 
 ME = (os.geteuid(), os.getegid())

@@ -10,7 +10,7 @@ import pytest
 
 from labctl.base.errors import BadFile
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab, resized
+from labctl.labfile.model import LabSpec, resized
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -27,7 +27,7 @@ EMPTY = (
 
 
 @pytest.fixture(scope="module")
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("files")
 
 
@@ -36,7 +36,7 @@ def keys(tmp_path_factory: pytest.TempPathFactory) -> secrets.Secrets:
     return secrets.load_or_make(tmp_path_factory.mktemp("keys"), "files")
 
 
-def test_corosync_conf_opens_every_brace_at_the_end_of_its_line(lab: Lab) -> None:
+def test_corosync_conf_opens_every_brace_at_the_end_of_its_line(lab: LabSpec) -> None:
     text = corosync_conf(lab, cluster_uuid="0" * 32, logfile="/var/log/x")
     for line in text.splitlines():
         assert "{" not in line or line.endswith(" {"), line
@@ -48,7 +48,7 @@ def test_corosync_conf_opens_every_brace_at_the_end_of_its_line(lab: Lab) -> Non
 
 
 @pytest.mark.parametrize(("token", "ping"), [(None, 200), (1000, 200), (30_000, 2000)])
-def test_corosync_does_less_where_the_token_is_long(lab: Lab, token: int | None, ping: int) -> None:
+def test_corosync_does_less_where_the_token_is_long(lab: LabSpec, token: int | None, ping: int) -> None:
     """Emulated machines have a long token, and spend an eighth of their time on pings every 200 ms."""
     slow = lab.model_copy(update={"cluster": lab.cluster.model_copy(update={"token_ms": token})})
     text = corosync_conf(slow, cluster_uuid="0" * 32, logfile="/var/log/x")
@@ -61,7 +61,7 @@ def test_corosync_does_less_where_the_token_is_long(lab: Lab, token: int | None,
     [(2, 100, 200), (2, 399, 200), (2, 400, None), (2, None, None), (3, 100, None)],
 )
 def test_no_timer_is_shorter_than_libknet_allows(
-    lab: Lab, nodes: int, token: int, timeout: int | None
+    lab: LabSpec, nodes: int, token: int, timeout: int | None
 ) -> None:
     """corosync 3.1.8 and later ends where half the token, its time-out for a link, is below 200 ms."""
     cluster = lab.cluster.model_copy(update={"token_ms": token})
@@ -73,7 +73,7 @@ def test_no_timer_is_shorter_than_libknet_allows(
 
 
 @pytest.mark.parametrize(("token", "fewer"), [(100, True), (125, True), (126, False), (None, False)])
-def test_the_shortest_tokens_are_sent_again_less_often(lab: Lab, token: int | None, fewer: bool) -> None:
+def test_the_shortest_tokens_are_sent_again_less_often(lab: LabSpec, token: int | None, fewer: bool) -> None:
     cluster = lab.cluster.model_copy(update={"token_ms": token})
     text = corosync_conf(
         resized(lab, 2).model_copy(update={"cluster": cluster}), cluster_uuid="0" * 32, logfile="/var/log/x"
@@ -99,7 +99,7 @@ def test_a_large_cluster_rests_its_token_early_and_probes_no_fence_device(lab, n
     assert len(unprobed) == (nodes if tuned else 0)
 
 
-def test_containers_wait_for_machines(lab: Lab) -> None:
+def test_containers_wait_for_machines(lab: LabSpec) -> None:
     """In a mixed lab there is no quorum, and so no fencing, before the slow ones were there once."""
     alike = corosync_conf(lab, cluster_uuid="0" * 32, logfile="/var/log/x")
     assert "wait_for_all" not in alike
@@ -108,7 +108,7 @@ def test_containers_wait_for_machines(lab: Lab) -> None:
     assert "wait_for_all: 1" in corosync_conf(mixed, cluster_uuid="0" * 32, logfile="/var/log/x")
 
 
-def test_two_links_and_two_nodes(lab: Lab) -> None:
+def test_two_links_and_two_nodes(lab: LabSpec) -> None:
     cluster = lab.cluster.model_copy(update={"links": ("internal", "storage"), "token_ms": 5000})
     small = resized(lab, 2).model_copy(update={"cluster": cluster})
     text = corosync_conf(small, cluster_uuid="0" * 32, logfile="/var/log/x")
@@ -118,8 +118,8 @@ def test_two_links_and_two_nodes(lab: Lab) -> None:
     assert text.count("linknumber") == 2
 
 
-def test_the_hosts_load_slows_down_no_recovery_of_containers(lab: Lab) -> None:
-    def threshold(of: Lab) -> str | None:
+def test_the_hosts_load_slows_down_no_recovery_of_containers(lab: LabSpec) -> None:
+    def threshold(of: LabSpec) -> str | None:
         found = ET.fromstring(first_cib(of, EMPTY)).find(".//nvpair[@name='load-threshold']")
         return None if found is None else found.get("value")
 
@@ -130,7 +130,7 @@ def test_the_hosts_load_slows_down_no_recovery_of_containers(lab: Lab) -> None:
     assert threshold(lab.model_copy(update={"cluster": own})) == "80%"
 
 
-def test_the_first_cib_fences_every_node_from_elsewhere(lab: Lab) -> None:
+def test_the_first_cib_fences_every_node_from_elsewhere(lab: LabSpec) -> None:
     cib = ET.fromstring(first_cib(lab, EMPTY))
     assert cib.get("crm_feature_set") == "3.16.1"
     assert cib.get("validate-with") == "pacemaker-3.9"
@@ -152,7 +152,7 @@ def test_the_first_cib_fences_every_node_from_elsewhere(lab: Lab) -> None:
 
 @pytest.mark.parametrize(("said", "interval"), [(None, "60s"), ("10min", "10min")])
 def test_fence_devices_are_looked_at_as_often_as_the_lab_says(
-    lab: Lab, said: str | None, interval: str
+    lab: LabSpec, said: str | None, interval: str
 ) -> None:
     fencing = lab.fencing.model_copy(update={"monitor": said})
     cib = ET.fromstring(first_cib(lab.model_copy(update={"fencing": fencing}), EMPTY))
@@ -160,7 +160,7 @@ def test_fence_devices_are_looked_at_as_often_as_the_lab_says(
     assert [look.get("interval") for look in looks] == [interval] * len(lab.nodes)
 
 
-def test_without_fencing_the_cib_says_so(lab: Lab) -> None:
+def test_without_fencing_the_cib_says_so(lab: LabSpec) -> None:
     plain = lab.model_copy(update={"fencing": lab.fencing.model_copy(update={"enabled": False})})
     cib = ET.fromstring(first_cib(plain, EMPTY))
     assert not cib.findall(".//primitive")
@@ -172,7 +172,7 @@ def by_path(files: list[File]) -> dict[str, File]:
     return {file.path: file for file in files}
 
 
-def test_keys_are_readable_by_their_daemons_alone(lab: Lab, keys: secrets.Secrets) -> None:
+def test_keys_are_readable_by_their_daemons_alone(lab: LabSpec, keys: secrets.Secrets) -> None:
     files = by_path(cluster_files(lab, keys, empty_cib=EMPTY, corosync_log="/l", first=True))
     assert (files["/etc/corosync/authkey"].mode, files["/etc/corosync/authkey"].uid) == (0o400, 0)
     assert (files["/etc/pacemaker/authkey"].mode, files["/etc/pacemaker/authkey"].uid) == (0o400, 189)
@@ -183,7 +183,7 @@ def test_keys_are_readable_by_their_daemons_alone(lab: Lab, keys: secrets.Secret
     assert set(known["known_hosts"]) == {node.hostname for node in lab.nodes}
 
 
-def test_a_node_that_joins_brings_no_cib_and_the_living_conf(lab: Lab, keys: secrets.Secrets) -> None:
+def test_a_node_that_joins_brings_no_cib_and_the_living_conf(lab: LabSpec, keys: secrets.Secrets) -> None:
     living = {"/etc/corosync/corosync.conf": b"living\n", "/etc/corosync/authkey": b"theirs"}
     files = by_path(cluster_files(lab, keys, empty_cib=EMPTY, corosync_log="/l", first=False, living=living))
     assert files["/etc/corosync/authkey"].content == b"theirs"
@@ -191,12 +191,12 @@ def test_a_node_that_joins_brings_no_cib_and_the_living_conf(lab: Lab, keys: sec
     assert files["/etc/corosync/corosync.conf"].content == b"living\n"
 
 
-def test_time_is_served_by_one_node_and_followed_by_the_others(lab: Lab) -> None:
+def test_time_is_served_by_one_node_and_followed_by_the_others(lab: LabSpec) -> None:
     assert "local stratum 8" in chrony_conf(lab, lab.node("node4"))
     assert "server node4.example.com" in chrony_conf(lab, lab.node("node1"))
 
 
-def test_base_files_name_the_node(lab: Lab, keys: secrets.Secrets) -> None:
+def test_base_files_name_the_node(lab: LabSpec, keys: secrets.Secrets) -> None:
     files = by_path(base_files(lab, lab.node("node2"), keys, {"chrony_conf": "/etc/chrony.conf"}))
     assert files["/etc/hostname"].content == b"node2.example.com\n"
     assert b"node2.init" in files["/etc/iscsi/initiatorname.iscsi"].content

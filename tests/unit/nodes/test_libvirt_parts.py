@@ -24,7 +24,7 @@ TARGET = Appliance("target", "target.example.com", ("/bin/serve", "a b"), "stora
 HARDWARE = domain.Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initrd"), "quiet", "tcg", 8.0)
 
 
-def document(machine: domain.Machine, kind: str = "tcg") -> ET.Element:
+def document(machine: domain.DomainSpec, kind: str = "tcg") -> ET.Element:
     hardware = domain.Hardware(HARDWARE.disk, HARDWARE.kernel, HARDWARE.initramfs, "quiet", kind)
     return domain.document(machine, hardware)
 
@@ -49,7 +49,7 @@ def test_a_nodes_machine_has_its_legs_in_order_and_knows_what_made_it() -> None:
 
 
 def test_machines_whose_long_names_end_alike_have_interfaces_of_their_own() -> None:
-    nic = domain.Nic("br-default", "eth0")
+    nic = domain.DomainNic("br-default", "eth0")
     assert domain.port_name("node1", nic) == "node1-eth0"
     names = {domain.port_name(name, nic) for name in ("frontend-node-1", "backend-node-1", "backend-node-2")}
     assert len(names) == 3

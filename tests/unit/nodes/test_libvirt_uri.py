@@ -37,14 +37,14 @@ from labctl.nodes.engine.hypervisor_host import HostHypervisor
 from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.libvirt import LibvirtEngine
-from labctl.nodes.engine.libvirt_host import Account, account_of
+from labctl.nodes.engine.libvirt_host import QemuAccount, account_of
 from labctl.nodes.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
 from labctl.nodes.engine.ssh import FOLDER
 from tests.rig.errors import raises_code
 
 LAB = load_lab("x").with_mode("vm")
 HARDWARE = domain.Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initrd"), "quiet", "tcg", 8.0)
-HOST = Account(64055, 994, ("apparmor", "dac"))
+HOST = QemuAccount(64055, 994, ("apparmor", "dac"))
 PLACES = LabPaths("x", Path("/labs/x"))
 FAR = "qemu+ssh://somebody@far:2222/system"
 THERE = FOLDER / "labctl-x-8b40ff05"
@@ -138,7 +138,7 @@ def test_a_session_is_named_by_its_socket_or_refused(monkeypatch: pytest.MonkeyP
 
 
 def test_whom_a_libvirtd_runs_qemu_as(tmp_path: Path) -> None:
-    assert account_of(CAPABILITIES, tmp_path) == Account(64055, 994, ("apparmor", "dac"))
+    assert account_of(CAPABILITIES, tmp_path) == QemuAccount(64055, 994, ("apparmor", "dac"))
     # A session's has no such driver: its machines are those of who runs it.
     mine = account_of("<capabilities><host/></capabilities>", tmp_path)
     assert (mine.uid, mine.gid, mine.models) == (os.getuid(), tmp_path.stat().st_gid, ())
@@ -194,9 +194,9 @@ def test_an_old_qemu_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_folder_that_its_account_cannot_enter_is_named(tmp_path: Path) -> None:
     closed = tmp_path / "closed"
     closed.mkdir(mode=0o700)
-    libvirt_host.require_reachable(closed, Account(0, 0, ()))
+    libvirt_host.require_reachable(closed, QemuAccount(0, 0, ()))
     with raises_code("libvirt.path_inaccessible", HostLacks):
-        libvirt_host.require_reachable(closed, Account(64055, 64055, ()))
+        libvirt_host.require_reachable(closed, QemuAccount(64055, 64055, ()))
 
 
 def machine(at: HostHypervisor | None = None) -> tuple[ET.Element, str]:
@@ -394,7 +394,7 @@ def test_only_disks_are_handed_over_and_folders_stay_roots(paths: LabPaths) -> N
 
 
 class Runner:
-    """labctl.host.acceleration.Runner: a libvirtd whose QEMU may not use KVM."""
+    """labctl.host.acceleration.TrialVmRunner: a libvirtd whose QEMU may not use KVM."""
 
     version, unusable = "1", ""
 
@@ -435,7 +435,7 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
     monkeypatch.setattr(trial_domain, "binding", lambda: api)
     monkeypatch.setattr(os, "chown", lambda *_: None)
     there = SimpleNamespace(createXML=lambda *_: SimpleNamespace(isActive=gone, destroy=gone))
-    trial = trial_domain.LibvirtRunner(there, Account(os.getuid(), os.getgid(), ()), trial_domain.here)
+    trial = trial_domain.LibvirtRunner(there, QemuAccount(os.getuid(), os.getgid(), ()), trial_domain.here)
     image = VmImage("f00", "debian", folder / "disk.img", folder / "vmlinuz", folder / "initramfs")
     assert trial.attempt("kvm", image, 5.0) == Trial(None, "the test VM exited unexpectedly")
     assert [each.stat().st_mode & 0o777 for each in (folder, *folder.parents[:2])] == [0o755] * 3
@@ -454,7 +454,7 @@ def test_libvirts_own_log_of_a_machine_goes_with_the_lab(
 
 
 class Connected:
-    """labctl.nodes.engine.ssh.SshConnection: a connection that stands or does not, and what was asked of it."""
+    """SshConnection: a connection that stands or does not, and what was asked of it."""
 
     def __init__(self, *, alive: bool) -> None:
         self.alive = alive

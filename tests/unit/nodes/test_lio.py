@@ -14,7 +14,7 @@ import pytest
 
 from labctl.base import run
 from labctl.base.errors import ActionFailed
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.guest.scripts import lio_target
 from labctl.lab.options import LabOptions, settled
 from labctl.nodes.engine.base import Engine
@@ -23,8 +23,8 @@ from labctl.nodes.storage.lio import Lio
 from labctl.nodes.storage.lio_access import AccessPlan, DiskAccess
 from labctl.nodes.storage.lio_daemon import LioKeeper, session_of
 from labctl.nodes.storage.lio_host import MODULES, Claim, HostFacts
-from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, Lun
-from labctl.nodes.storage.lio_session import Account, Initiator, changed, iface_name
+from labctl.nodes.storage.lio_kernel import BlockDevice, IscsiSession, SessionLun
+from labctl.nodes.storage.lio_session import ChapCredentials, Initiator, changed, iface_name
 from labctl.nodes.storage.userspace import Userspace
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
@@ -313,7 +313,7 @@ class Daemon(Initiator):
     answers: bool = True
     seen: Path = Path()
 
-    def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> Result:
+    def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> RunResult:
         states = [
             path.read_text().strip() for path in self.sys.glob("devices/platform/*/session*/target*/*/state")
         ]
@@ -324,7 +324,7 @@ class Daemon(Initiator):
             entry.unlink()
         for info in (self.sys / "kernel").rglob("info"):
             info.write_text("No active iSCSI Session for Initiator Endpoint: x\n")
-        return Result((), 0, "", "")
+        return RunResult((), 0, "", "")
 
     def log_out(self, session: IscsiSession) -> None:
         self.iscsiadm("-m", "session", "-r", str(session.sid), "-u")
@@ -390,7 +390,7 @@ def test_other_nodes_sessions_are_left_alone(tmp_path: Path) -> None:
 
 
 def test_a_plan_comes_back_and_only_root_reads_its_passwords(tmp_path: Path) -> None:
-    made = plan(tmp_path).model_copy(update={"chap": Account("u", "secret", "m", "other")})
+    made = plan(tmp_path).model_copy(update={"chap": ChapCredentials("u", "secret", "m", "other")})
     made.save()
     assert AccessPlan.load(tmp_path) == made
     assert stat.S_IMODE((tmp_path / "lio.json").stat().st_mode) == 0o600
@@ -437,12 +437,12 @@ def test_without_an_access_plan_the_keeper_touches_no_node_and_no_file(tmp_path:
 # -- in the node -----------------------------------------------------------------------------
 
 
-def a_lun(number: int, kernel_name: str, parts: int = 0) -> Lun:
+def a_lun(number: int, kernel_name: str, parts: int = 0) -> SessionLun:
     blocks = tuple(BlockDevice(f"{kernel_name}{n}", (8, n), n) for n in range(1, parts + 1))
-    return Lun(number, BlockDevice(kernel_name, (8, 0)), blocks, 2**31, NAA, "serial", "running")
+    return SessionLun(number, BlockDevice(kernel_name, (8, 0)), blocks, 2**31, NAA, "serial", "running")
 
 
-def a_session(*luns: Lun) -> IscsiSession:
+def a_session(*luns: SessionLun) -> IscsiSession:
     return IscsiSession(7, "labctl.a.node1", NODE1, TARGET, "LOGGED_IN", luns)
 
 
@@ -507,7 +507,7 @@ class Root:
 
 
 def test_a_backstore_that_is_not_the_labs_is_never_taken_over() -> None:
-    with pytest.raises(lio_target.Refused, match="fileio/sdb already, and it is not this lab's"):
+    with pytest.raises(lio_target.TargetRefused, match="fileio/sdb already, and it is not this lab's"):
         lio_target._stores(Root(), [{"plugin": "fileio", "name": "sdb", "wwn": "ours"}])
 
 

@@ -9,23 +9,23 @@ import pytest
 
 from labctl.base.errors import BadFile
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab, resized
-from labctl.labfile.sections import Chap, Disk
+from labctl.labfile.model import LabSpec, resized
+from labctl.labfile.sections import ChapSpec, DiskSpec
 from labctl.nodes.storage import saveconfig
 
 BLOCKS = "iqn.2023-02.com.example:blocks"
 
 
 @pytest.fixture
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("lab")
 
 
-def with_storage(lab: Lab, **changes: object) -> Lab:
+def with_storage(lab: LabSpec, **changes: object) -> LabSpec:
     return lab.model_copy(update={"storage": lab.storage.model_copy(update=changes)})
 
 
-def test_disks_luns_and_initiators(lab: Lab) -> None:
+def test_disks_luns_and_initiators(lab: LabSpec) -> None:
     made = saveconfig.document(lab)
     disks = {so["name"]: so for so in made["storage_objects"]}
     assert list(disks) == ["sdb", "sdc", "sdd", "check"]
@@ -45,14 +45,14 @@ def test_disks_luns_and_initiators(lab: Lab) -> None:
     assert check["wwn"] == saveconfig.check_target(lab) == "iqn.2023-02.com.example:check"
 
 
-def test_nodes_cannot_reach_the_check_target_under_their_own_names(lab: Lab) -> None:
+def test_nodes_cannot_reach_the_check_target_under_their_own_names(lab: LabSpec) -> None:
     target, check = saveconfig.document(lab)["targets"]
     names = [{acl["node_wwn"] for acl in each["tpgs"][0]["node_acls"]} for each in (target, check)]
     assert names[0].isdisjoint(names[1])
     assert saveconfig.check_initiator(lab.nodes[0].initiator) in names[1]
 
 
-def test_it_is_the_same_each_time_and_every_disk_has_its_own_serial(lab: Lab) -> None:
+def test_it_is_the_same_each_time_and_every_disk_has_its_own_serial(lab: LabSpec) -> None:
     text = json.dumps(saveconfig.document(lab))
     assert text == json.dumps(saveconfig.document(load_lab("lab")))
     serials = [so["wwn"] for so in saveconfig.document(lab)["storage_objects"]]
@@ -61,9 +61,9 @@ def test_it_is_the_same_each_time_and_every_disk_has_its_own_serial(lab: Lab) ->
     assert saveconfig.wwn(other, "sdb") != saveconfig.wwn(lab, "sdb")
 
 
-def test_a_disk_more_leaves_the_others_as_they_were(lab: Lab) -> None:
+def test_a_disk_more_leaves_the_others_as_they_were(lab: LabSpec) -> None:
     more = with_storage(
-        lab, disks=(*lab.storage.disks, Disk.model_validate({"name": "sde", "size": "512MiB"}))
+        lab, disks=(*lab.storage.disks, DiskSpec.model_validate({"name": "sde", "size": "512MiB"}))
     )
     before, after = saveconfig.document(lab), saveconfig.document(more)
     assert after["storage_objects"][:3] == before["storage_objects"][:3]
@@ -71,17 +71,17 @@ def test_a_disk_more_leaves_the_others_as_they_were(lab: Lab) -> None:
     assert after["targets"][0]["tpgs"][0]["luns"][:3] == before["targets"][0]["tpgs"][0]["luns"]
 
 
-def test_nodes_more_or_fewer(lab: Lab) -> None:
+def test_nodes_more_or_fewer(lab: LabSpec) -> None:
     acls = saveconfig.document(resized(lab, 6))["targets"][0]["tpgs"][0]["node_acls"]
     assert acls[5]["node_wwn"] == "iqn.2023-02.com.example:node6.init"
 
 
-def test_without_chap_no_credentials(lab: Lab) -> None:
+def test_without_chap_no_credentials(lab: LabSpec) -> None:
     assert "chap_" not in json.dumps(saveconfig.document(lab))
 
 
-def test_chap_one_way_and_mutual(lab: Lab) -> None:
-    chap = Chap(userid="username", password="password1234")  # noqa: S106
+def test_chap_one_way_and_mutual(lab: LabSpec) -> None:
+    chap = ChapSpec(userid="username", password="password1234")  # noqa: S106
     target, check = saveconfig.document(with_storage(lab, chap=chap))["targets"]
     [tpg] = target["tpgs"]
     assert tpg["attributes"]["authentication"] == 1

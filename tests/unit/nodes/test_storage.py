@@ -11,17 +11,17 @@ import pytest
 
 from labctl.base.errors import ActionFailed, HostLacks, UsageError
 from labctl.base.paths import LabPaths
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.bubble import loops
 from labctl.guest.initiator import protocol
 from labctl.lab import storage
-from labctl.lab.apply import Context, apply
+from labctl.lab.apply import UpContext, apply
 from labctl.lab.observe import observe
 from labctl.lab.options import LabOptions
-from labctl.lab.plan import Action, Do
+from labctl.lab.plan import Do, PlanAction
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.load import load_lab
-from labctl.labfile.model import Lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import DiskFacts, NodeFacts, StorageFacts
 from labctl.nodes.storage import cut, disks, lio_host, saveconfig
 from labctl.nodes.storage.base import CONFIG, DriverChoice, NodeDisks
@@ -36,7 +36,7 @@ MIB = 1024**2
 
 
 @pytest.fixture
-def lab() -> Lab:
+def lab() -> LabSpec:
     return load_lab("spike").model_copy(update={"family": "debian"})
 
 
@@ -45,7 +45,7 @@ def paths(tmp_path: Path) -> LabPaths:
     return LabPaths("spike", tmp_path)
 
 
-def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(lab: Lab) -> None:
+def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(lab: LabSpec) -> None:
     wwns = {disk.name: Path(saveconfig.stable_path(lab, disk.name)).name for disk in lab.storage.disks}
     swapped = {"sdb": "sdd", "sdc": "sdc", "sdd": "sdb"}
     own = {name: DiskFacts(name, 2048 * MIB, wwns[other]) for name, other in swapped.items()}
@@ -114,7 +114,7 @@ def test_userspace_needs_its_devices(tmp_path: Path) -> None:
     ],
 )
 def test_a_lab_without_disks_is_told_how_to_get_some(
-    lab: Lab, monkeypatch: pytest.MonkeyPatch, iscsiadm: bool, modules: bool, fix: str
+    lab: LabSpec, monkeypatch: pytest.MonkeyPatch, iscsiadm: bool, modules: bool, fix: str
 ) -> None:
     """A laptop without the kernel initiator's programs, and without FUSE."""
     monkeypatch.setattr(storage, "userspace_lacks", lambda: "no fuse")
@@ -132,7 +132,7 @@ def test_a_lab_without_disks_is_told_how_to_get_some(
 # -- the files -------------------------------------------------------------------------------
 
 
-def test_disks_are_made_sparse_private_and_in_their_size(lab: Lab, paths: LabPaths) -> None:
+def test_disks_are_made_sparse_private_and_in_their_size(lab: LabSpec, paths: LabPaths) -> None:
     assert not disks.current(lab, paths, on_host=True)
     disks.prepare(lab, paths, on_host=True)
     assert disks.current(lab, paths, on_host=True)
@@ -143,7 +143,7 @@ def test_disks_are_made_sparse_private_and_in_their_size(lab: Lab, paths: LabPat
 
 
 def test_a_labctl_that_is_killed_leaves_a_disk_whole_or_none(
-    lab: Lab, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    lab: LabSpec, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A short one would be taken for a disk that was damaged, and never served."""
 
@@ -164,7 +164,7 @@ def test_a_labctl_that_is_killed_leaves_a_disk_whole_or_none(
     assert [each.name for each in paths.disks.iterdir() if each.name.startswith(".")] == []
 
 
-def test_what_is_on_a_disk_stays(lab: Lab, paths: LabPaths) -> None:
+def test_what_is_on_a_disk_stays(lab: LabSpec, paths: LabPaths) -> None:
     disks.prepare(lab, paths, on_host=True)
     with (paths.disks / "sdb.img").open("r+b") as image:
         image.write(b"precious")
@@ -173,7 +173,7 @@ def test_what_is_on_a_disk_stays(lab: Lab, paths: LabPaths) -> None:
         assert image.read(8) == b"precious"
 
 
-def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: Lab, paths: LabPaths) -> None:
+def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: LabSpec, paths: LabPaths) -> None:
     disks.prepare(lab, paths, on_host=True)
     (paths.disks / "sdb.img").unlink()
     with (paths.disks / "sdc.img").open("r+b") as image:
@@ -187,7 +187,7 @@ def test_a_disk_that_is_gone_or_cut_short_is_never_made_anew(lab: Lab, paths: La
     assert not (paths.disks / "sdb.img").exists()
 
 
-def test_a_disk_that_changes_its_size_is_refused(lab: Lab, paths: LabPaths) -> None:
+def test_a_disk_that_changes_its_size_is_refused(lab: LabSpec, paths: LabPaths) -> None:
     disks.prepare(lab, paths, on_host=True)
     smaller = resized(lab, "sdd", 1024)
     for on_host in (True, False):  # a target that is a machine keeps its files' sizes, too
@@ -196,7 +196,7 @@ def test_a_disk_that_changes_its_size_is_refused(lab: Lab, paths: LabPaths) -> N
         assert "sdd.img was created with 2147483648 bytes" in caught.value.details
 
 
-def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, paths: LabPaths) -> None:
+def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: LabSpec, paths: LabPaths) -> None:
     """In containers the disks are the lab's files; a virtual machine's go with it."""
     engine = FakeEngine()
     storage.serve(VmLio(), engine, lab, paths, "i")
@@ -207,7 +207,9 @@ def test_a_machine_that_holds_the_disks_is_not_made_anew(lab: Lab, paths: LabPat
         observe(engine, moved, paths, image="i", driver=VmLio())
 
 
-def test_a_disk_that_leaves_the_description_is_named_and_its_file_stays(lab: Lab, paths: LabPaths) -> None:
+def test_a_disk_that_leaves_the_description_is_named_and_its_file_stays(
+    lab: LabSpec, paths: LabPaths
+) -> None:
     disks.prepare(lab, paths, on_host=True)
     two = lab.model_copy(update={"storage": lab.storage.model_copy(update={"disks": lab.storage.disks[:2]})})
     assert disks.leaving(two, paths) == ["sdd"]
@@ -217,37 +219,39 @@ def test_a_disk_that_leaves_the_description_is_named_and_its_file_stays(lab: Lab
     assert disks.leaving(two, paths) == []
 
 
-def without_sdd(lab: Lab) -> Lab:
+def without_sdd(lab: LabSpec) -> LabSpec:
     return lab.model_copy(update={"storage": lab.storage.model_copy(update={"disks": lab.storage.disks[:2]})})
 
 
-def change_disks(engine: FakeEngine, lab: Lab, paths: LabPaths) -> None:
+def change_disks(engine: FakeEngine, lab: LabSpec, paths: LabPaths) -> None:
     """What `up` does with a running target when the lab's disks have changed."""
     nothing: Any = None
     known = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
-    context = Context(known, paths, nothing, nothing, engine, paths.root, lambda _: None, Userspace())
-    apply([Action(Do.UPDATE_TARGET, "target")], context, {})
+    context = UpContext(known, paths, nothing, nothing, engine, paths.root, lambda _: None, Userspace())
+    apply([PlanAction(Do.UPDATE_TARGET, "target")], context, {})
 
 
-def test_a_configuration_that_the_target_did_not_take_is_not_current(lab: Lab, paths: LabPaths) -> None:
+def test_a_configuration_that_the_target_did_not_take_is_not_current(lab: LabSpec, paths: LabPaths) -> None:
     """Or the next `up` would find nothing to do, and the target would keep the old disks for good."""
     disks.prepare(lab, paths, on_host=True)
     fewer, engine = without_sdd(lab), FakeEngine(["target", *(node.name for node in lab.nodes)], strict=False)
-    engine.script(["labctl-target", "apply"], Result(("labctl-target",), 1, "", "lun3 stays, it is in use"))
+    engine.script(
+        ["labctl-target", "apply"], RunResult(("labctl-target",), 1, "", "lun3 stays, it is in use")
+    )
     with pytest.raises(ActionFailed, match="labctl-target"):
         change_disks(engine, fewer, paths)
     assert not disks.current(fewer, paths, on_host=True)
     assert disks.leaving(fewer, paths) == ["sdd"]
-    engine.script(["labctl-target", "apply"], Result(("labctl-target",), 0, "", ""))
+    engine.script(["labctl-target", "apply"], RunResult(("labctl-target",), 0, "", ""))
     change_disks(engine, fewer, paths)
     assert disks.current(fewer, paths, on_host=True)
 
 
-def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: Lab, paths: LabPaths) -> None:
+def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: LabSpec, paths: LabPaths) -> None:
     """By hand, or by an `up` that was interrupted then: iscsiadm ends with 21."""
 
-    def answer(words: tuple[str, ...], _: str | None) -> Result:
-        return Result(words, code if words[-1] == "--logout" else 0, "", "No matching sessions found")
+    def answer(words: tuple[str, ...], _: str | None) -> RunResult:
+        return RunResult(words, code if words[-1] == "--logout" else 0, "", "No matching sessions found")
 
     disks.prepare(lab, paths, on_host=True)
     engine = FakeEngine(["target", *(node.name for node in lab.nodes)], strict=False)
@@ -260,7 +264,7 @@ def test_a_disk_can_go_when_a_node_has_logged_out_already(lab: Lab, paths: LabPa
     assert disks.current(without_sdd(lab), paths, on_host=True)
 
 
-def test_a_machine_that_was_off_serves_the_disks_of_now(lab: Lab, paths: LabPaths) -> None:
+def test_a_machine_that_was_off_serves_the_disks_of_now(lab: LabSpec, paths: LabPaths) -> None:
     """The target of virtual machines reads its configuration in itself, not in the lab's folder."""
     engine = FakeEngine()
     storage.serve(VmLio(), engine, lab, paths, "image")
@@ -269,7 +273,7 @@ def test_a_machine_that_was_off_serves_the_disks_of_now(lab: Lab, paths: LabPath
     assert json.loads(engine.node("target").get(CONFIG)) == saveconfig.document(without_sdd(lab))
 
 
-def test_a_damaged_configuration_is_written_anew(lab: Lab, paths: LabPaths) -> None:
+def test_a_damaged_configuration_is_written_anew(lab: LabSpec, paths: LabPaths) -> None:
     disks.prepare(lab, paths, on_host=True)
     (paths.target / "saveconfig.json").write_text("{")
     assert not disks.current(lab, paths, on_host=True)
@@ -277,13 +281,13 @@ def test_a_damaged_configuration_is_written_anew(lab: Lab, paths: LabPaths) -> N
     assert json.loads((paths.target / "saveconfig.json").read_text()) == saveconfig.document(lab)
 
 
-def test_a_folder_that_cannot_be_written_is_the_hosts_lack(lab: Lab, tmp_path: Path) -> None:
+def test_a_folder_that_cannot_be_written_is_the_hosts_lack(lab: LabSpec, tmp_path: Path) -> None:
     (tmp_path / "disks").write_text("a file where the folder belongs")
     with pytest.raises(HostLacks):
         disks.prepare(lab, LabPaths("spike", tmp_path), on_host=True)
 
 
-def resized(lab: Lab, name: str, size: int) -> Lab:
+def resized(lab: LabSpec, name: str, size: int) -> LabSpec:
     changed = tuple(
         disk.model_copy(update={"size": size}) if disk.name == name else disk for disk in lab.storage.disks
     )
@@ -293,14 +297,14 @@ def resized(lab: Lab, name: str, size: int) -> Lab:
 # -- the userspace driver --------------------------------------------------------------------
 
 
-def test_the_targets_machine_stands_at_its_address(lab: Lab, paths: LabPaths) -> None:
+def test_the_targets_machine_stands_at_its_address(lab: LabSpec, paths: LabPaths) -> None:
     appliance = Userspace().appliance(lab, paths)
     assert (appliance.name, appliance.hostname) == ("target", "target.example.com")
     assert (appliance.network, appliance.address) == ("storage", "192.168.100.100")
     assert (str(paths.disks), "/var/lib/iscsi_disks") in appliance.mounts
 
 
-def test_nodes_get_programs_units_and_only_if_wanted_the_login(lab: Lab) -> None:
+def test_nodes_get_programs_units_and_only_if_wanted_the_login(lab: LabSpec) -> None:
     driver = Userspace()
     by_hand = {file.path: file for file in driver.node_files(lab, lab.nodes[0], login=False)}
     complete = {file.path: file for file in driver.node_files(lab, lab.nodes[0], login=True)}
@@ -320,7 +324,7 @@ def test_nodes_get_programs_units_and_only_if_wanted_the_login(lab: Lab) -> None
     assert others[f"{units}/target.service"].content
 
 
-def test_a_refused_login_leaves_no_failed_unit(lab: Lab) -> None:
+def test_a_refused_login_leaves_no_failed_unit(lab: LabSpec) -> None:
     """validate counts those (node.units), and a learner's wrong password is no fault of the node."""
     files = {file.path: file for file in Userspace().node_files(lab, lab.nodes[0], login=False)}
     unit = files["/etc/systemd/system/labctl-iscsi-session@.service"].content.decode()
@@ -328,14 +332,14 @@ def test_a_refused_login_leaves_no_failed_unit(lab: Lab) -> None:
     assert f"SuccessExitStatus={' '.join(map(str, refused))}" in unit.splitlines()
 
 
-def test_a_nodes_answer_is_read(lab: Lab) -> None:
+def test_a_nodes_answer_is_read(lab: LabSpec) -> None:
     driver = Userspace()
     assert driver.answered(["unrelated"]) == NodeDisks()
     lines = ["storage configured", "storage disk sdb", "storage disk sdd", "storage nonsense"]
     assert driver.answered(lines) == NodeDisks(configured=True, disks=frozenset({"sdb", "sdd"}))
 
 
-def test_a_target_that_is_not_there_is_told_as_trouble(lab: Lab) -> None:
+def test_a_target_that_is_not_there_is_told_as_trouble(lab: LabSpec) -> None:
     assert "target" in Userspace().show(FakeEngine(), lab).trouble
 
 
@@ -354,7 +358,9 @@ def test_only_a_tgtd_counts_as_target(tmp_path: Path) -> None:
 
 def test_a_cut_runs_one_command_for_each_target(tmp_path, monkeypatch):
     commands = []
-    monkeypatch.setattr(cut, "run", lambda argv, **_: commands.append(argv) or Result(tuple(argv), 0, "", ""))
+    monkeypatch.setattr(
+        cut, "run", lambda argv, **_: commands.append(argv) or RunResult(tuple(argv), 0, "", "")
+    )
     cut.cut(["192.168.100.110"], proc=tmp_path)
     assert commands == []
     (tmp_path / "11").mkdir()
@@ -397,7 +403,7 @@ def test_containers_beside_machines_need_a_way_to_the_disks() -> None:
         choose_for_machines("userspace")
 
 
-def test_each_node_of_a_mixed_lab_has_its_own_way_in(lab: Lab) -> None:
+def test_each_node_of_a_mixed_lab_has_its_own_way_in(lab: LabSpec) -> None:
     machine = lab.nodes[1].model_copy(update={"mode": "vm"})
     driver = Mixed()
     in_container = {file.path for file in driver.node_files(lab, lab.nodes[0], login=True)}

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import corosync as twin
-from labctl.labfile.twin.report import Report
+from labctl.labfile.twin.report import TwinReport
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, section
 from labctl.pacemaker.membership import Membership
@@ -33,7 +33,7 @@ VALUES = st.dictionaries(WORDS, st.text("a1:#}./ ", max_size=6).map(str.strip), 
     ],
 )
 def test_a_lab_and_a_twin_read_the_same_name(text):
-    assert Membership(conf=text).cluster_name == twin.read(text, Report()).name == "a"
+    assert Membership(conf=text).cluster_name == twin.read(text, TwinReport()).name == "a"
 
 
 @pytest.mark.parametrize("text", ["a {\n", "a {\n}\n}", "}\na {", "a {\nexec_x: awk '{print}'\n}", "a { }"])

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.base.run import Result, run
+from labctl.base.run import RunResult, run
 from labctl.host.packages import MORE_PATH
 
 ROOT = Path(__file__).parents[3]
@@ -77,7 +77,7 @@ class Clone:
         (self.bin / name).write_text(text)
         (self.bin / name).chmod(0o755)
 
-    def lab(self, *words: str, path: Path | None = None, cwd: Path | None = None, **env: str) -> Result:
+    def lab(self, *words: str, path: Path | None = None, cwd: Path | None = None, **env: str) -> RunResult:
         clean = {name: "" for name in os.environ if name.startswith(("LABCTL_", "PIP_"))}
         settings = {
             "PATH": str(self.bin),

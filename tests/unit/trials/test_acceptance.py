@@ -8,7 +8,7 @@ from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import lab_paths
 from labctl.lab import resolved, verdicts
 from labctl.lab.options import LabOptions
-from labctl.lab.verdicts import Combination, Verdict
+from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.nodes.cluster import secrets
 from labctl.trials.acceptance.report import LOG_BYTES, bug_report
 from labctl.trials.acceptance.selection import is_transient
@@ -30,16 +30,16 @@ def state(tmp_path_factory, monkeypatch):
 
 @pytest.mark.parametrize("key", Combination.model_fields)
 def test_a_verdict_holds_for_its_combination_alone(key):
-    verdicts.save(Verdict(combination=TESTED, passed=True))
+    verdicts.save(AcceptanceVerdict(combination=TESTED, passed=True))
     assert verdicts.load(TESTED).passed
     assert verdicts.load(TESTED.model_copy(update={key: "other"})) is None
 
 
 @pytest.mark.parametrize("passed", [True, False])
 def test_changed_checks_discard_a_failure_but_not_a_pass(passed):
-    verdicts.save(Verdict(combination=TESTED, passed=passed))
+    verdicts.save(AcceptanceVerdict(combination=TESTED, passed=passed))
     assert verdicts.load(TESTED).passed is passed
-    verdicts.save(Verdict(combination=TESTED, passed=passed, judge="of other checks"))
+    verdicts.save(AcceptanceVerdict(combination=TESTED, passed=passed, judge="of other checks"))
     assert (verdicts.load(TESTED) is not None) is passed
 
 
@@ -54,7 +54,7 @@ def test_only_the_code_that_judges_a_lab_is_in_the_digest(tmp_path):
 
 @pytest.mark.parametrize("damage", [lambda text: text[:40], lambda text: text.replace('": 1', '": 2')])
 def test_a_damaged_or_newer_verdict_is_ignored(damage):
-    verdicts.save(Verdict(combination=TESTED, passed=True))
+    verdicts.save(AcceptanceVerdict(combination=TESTED, passed=True))
     TESTED.file.write_text(damage(TESTED.file.read_text()))
     assert verdicts.load(TESTED) is None
     assert verdicts.load_all() == []

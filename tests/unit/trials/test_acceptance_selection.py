@@ -11,9 +11,9 @@ from labctl.image.build import BuiltImage
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
 from labctl.lab.options import LabOptions
-from labctl.lab.progress import Progress
-from labctl.lab.request import Request
-from labctl.lab.verdicts import Combination, Verdict
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
+from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import families, load_family
 from labctl.trials.acceptance import selection, units
 
@@ -41,8 +41,8 @@ def stored(tmp_path_factory, monkeypatch):
 
 def select(family="auto"):
     said = []
-    progress = Progress(said.append)
-    lab = selection.select(LabOptions(family=family).describe("a"), Request("a"), progress)
+    progress = UpProgress(said.append)
+    lab = selection.select(LabOptions(family=family).describe("a"), UpRequest("a"), progress)
     return lab.family, said, progress.notes
 
 
@@ -83,12 +83,12 @@ def test_the_units_of_the_lab_are_needed_and_others_are_not(name):
 
 def test_tolerated_units_belong_to_their_image_and_are_shown_until_another_passes():
     tested = Combination(family="debian", image="id", driver="userspace", mode="container")
-    verdicts.save(Verdict(combination=tested, passed=True, tolerated_units=("odd.service",)))
+    verdicts.save(AcceptanceVerdict(combination=tested, passed=True, tolerated_units=("odd.service",)))
     assert (verdicts.tolerated_units("id"), verdicts.tolerated_units("other")) == ({"odd.service"}, set())
     (note,) = select("debian")[2]
     (finding,) = doctor._tolerated_units()
     assert "odd.service" in note
     assert (finding.message, finding.blocks) == (note, False)
     os.utime(tested.file, (0, 0))
-    verdicts.save(Verdict(combination=tested.model_copy(update={"image": "other"}), passed=True))
+    verdicts.save(AcceptanceVerdict(combination=tested.model_copy(update={"image": "other"}), passed=True))
     assert doctor._tolerated_units() == []

@@ -15,7 +15,7 @@ from labctl.guest import scripts
 from labctl.trials.agents import notifications
 from labctl.trials.agents.agent import TIMED_OUT
 from labctl.trials.agents.metadata import MetaData, parse_meta_data, seconds
-from labctl.trials.agents.resource import Request, placement_xml, resource_xml
+from labctl.trials.agents.resource import AgentTestRequest, placement_xml, resource_xml
 from tests.rig.errors import raises_code
 
 PLAIN = MetaData({"start": 90, "stop": 20, "monitor": 30})
@@ -48,22 +48,22 @@ def test_the_longest_timeout_counts_and_a_renamed_parameter_is_required_once():
     ],
 )
 def test_the_modes_that_are_offered(metadata, meta, mode, modes):
-    assert [each.mode for each in Request.checked({}, meta, mode).candidates(metadata, 3)] == modes
+    assert [each.mode for each in AgentTestRequest.checked({}, meta, mode).candidates(metadata, 3)] == modes
 
 
 def test_an_unknown_mode():
     with raises_code("agent.invalid_mode"):
-        Request.checked({}, {}, "master")
+        AgentTestRequest.checked({}, {}, "master")
 
 
 def test_several_instances_on_a_node_are_unique():
-    clone = Request.checked({}, {"clone-node-max": "2"}, None).configuration("clone", PLAIN, 3)
+    clone = AgentTestRequest.checked({}, {"clone-node-max": "2"}, None).configuration("clone", PLAIN, 3)
     assert (clone.is_unique, len(clone.instance_ids), clone.instances(2)) == (True, 6, 4)
 
 
 def test_the_xml_keeps_values_and_uses_the_agents_timeouts():
     value = "<a> & \"b\"\n\t'c'"
-    configuration = Request().configuration("promotable", PROMOTABLE, 3)
+    configuration = AgentTestRequest().configuration("promotable", PROMOTABLE, 3)
     clone = ET.fromstring(ET.tostring(resource_xml(configuration, "it", {"note": value}, PROMOTABLE)))
     assert clone.find(".//instance_attributes/nvpair").get("value") == value
     timeouts = {(op.get("name"), op.get("role")): op.get("timeout") for op in clone.iter("op")}

@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.base.errors import FAILED, USAGE
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.lab import engine as lab_engine
 from labctl.trials.agents.agent import DIRECTORY
@@ -24,16 +24,16 @@ RELEASED_STEPS = "file meta-data actions ocf-tester start monitor stop failure m
 
 
 def report(engine: FakeEngine, crm_mon: str) -> None:
-    engine.script(["sh", "-c", QUERY], Result((), 0, f"{crm_mon}{SEPARATOR}<cib/>", ""))
+    engine.script(["sh", "-c", QUERY], RunResult((), 0, f"{crm_mon}{SEPARATOR}<cib/>", ""))
 
 
 @pytest.fixture
 def engine(running_lab, monkeypatch: pytest.MonkeyPatch) -> FakeEngine:
     """An idle cluster whose node names differ from the lab's."""
     made = FakeEngine(on=("node1", "node2"), strict=False)
-    made.script(["sh", "-c"], Result((), 0, "Alpha\n7\n", ""), node="node1")
-    made.script(["sh", "-c"], Result((), 0, "beta\n9\n", ""), node="node2")
-    made.script(["test"], Result((), 1, "", ""))
+    made.script(["sh", "-c"], RunResult((), 0, "Alpha\n7\n", ""), node="node1")
+    made.script(["sh", "-c"], RunResult((), 0, "beta\n9\n", ""), node="node2")
+    made.script(["test"], RunResult((), 1, "", ""))
     report(made, CRM_MON)
     monkeypatch.setattr(lab_engine, "engine_of", lambda *_: made)
     return made

@@ -15,8 +15,8 @@ from labctl.cli.drill import table
 from labctl.diagnose.checks.report import write_junit
 from labctl.trials.drills import ledger, plan, power_restorer, rounds, trace
 from labctl.trials.drills.instances import Promotion, PromotionExcess
-from labctl.trials.drills.ledger import Answer, Gap, Run
-from labctl.trials.drills.plan import Step
+from labctl.trials.drills.ledger import Gap, Run, ServiceReply
+from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap
 from labctl.trials.drills.verdict import DrillOutcome, verdict
@@ -24,7 +24,7 @@ from labctl.trials.drills.watchlist import Watchlist
 
 NODES = ("node1", "node2", "node3")
 HOSTS = {f"{node}.example.com": node for node in NODES}
-FAILOVER = Step(1, "failover")
+FAILOVER = DrillStep(1, "failover")
 
 
 # -- the ledger and the disk -----------------------------------------------------------
@@ -32,12 +32,15 @@ FAILOVER = Step(1, "failover")
 
 def test_a_ledger_without_its_unfinished_line() -> None:
     text = "0 100.5 ab12 node1\n1 100.6 ab12 node1\n2 100.7 ab1"
-    assert ledger.parse(text) == [Answer(0, 100.5, "ab12", "node1"), Answer(1, 100.6, "ab12", "node1")]
-    assert ledger.parse("7 100.5\n") == [Answer(7, 100.5)]  # a probe has nobody to name
+    assert ledger.parse(text) == [
+        ServiceReply(0, 100.5, "ab12", "node1"),
+        ServiceReply(1, 100.6, "ab12", "node1"),
+    ]
+    assert ledger.parse("7 100.5\n") == [ServiceReply(7, 100.5)]  # a probe has nobody to name
 
 
 def test_acknowledged_writes_missing_from_the_disk_are_lost() -> None:
-    answers = [Answer(number, 100 + number) for number in (0, 1, 2, 5, 6)]
+    answers = [ServiceReply(number, 100 + number) for number in (0, 1, 2, 5, 6)]
     kept = [Run("a", "node1", 0, 2), Run("b", "node2", 5, 9)]  # 7 to 9 were never acknowledged
     assert ledger.lost(answers, kept) == []
     assert ledger.lost(answers, [Run("a", "node1", 0, 1), Run("b", "node2", 6, 9)]) == [2, 5]
@@ -54,7 +57,7 @@ def test_two_writers_at_a_time_leave_their_traces() -> None:
 
 
 def test_the_longest_gap_counts_from_the_fault_to_the_end() -> None:
-    answers = [Answer(number, at) for number, at in enumerate((99.0, 100.2, 104.0, 104.1))]
+    answers = [ServiceReply(number, at) for number, at in enumerate((99.0, 100.2, 104.0, 104.1))]
     assert ledger.longest_gap(answers, 100.0, 105.0) == Gap(100.2, 104.0)
     assert ledger.longest_gap(answers, 100.0, 115.0) == Gap(104.1, 115.0)
     assert ledger.longest_gap([], 100.0, 115.0).seconds == 15

@@ -23,7 +23,7 @@ from labctl.trials.drills import actions, drill, plan, steps
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.ledger import Gap
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.plan import Step
+from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.verdict import DrillOutcome, verdict
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
@@ -54,7 +54,7 @@ def daemon(made: ClusterActions, engine: FakeEngine) -> Iterator[None]:
 @pytest.mark.parametrize("name", ["crash", "freeze", "power-off", "hang-daemon"])
 def test_a_drill_injects_and_heals_each_kind(name: str, made: ClusterActions, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
-    steps.any_fault(made, Step(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
+    steps.any_fault(made, DrillStep(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
     assert faults.active(made.paths) == ()
 
 
@@ -135,7 +135,7 @@ def test_the_fencing_timeout_follows_the_timeout_factor(
     engine.timeout_factor = 10.0
     asked: list[tuple[str, ...]] = []
     monkeypatch.setattr(Members, "run", lambda _, *argv, **__: asked.append(argv))
-    steps.fence(made, Step(1, "Stonithd", ("node1",)))
+    steps.fence(made, DrillStep(1, "Stonithd", ("node1",)))
     assert "--timeout=600" in asked[0]
 
 
@@ -178,8 +178,8 @@ def drilled(
     )
     monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(testbed))
     monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)
-    one = drill.Drill(made.members, made.paths, None, lambda _: None)
-    return one.run(lambda _: [Step(number, "failover") for number in range(1, faults_brought + 1)])
+    one = drill.DrillRun(made.members, made.paths, None, lambda _: None)
+    return one.run(lambda _: [DrillStep(number, "failover") for number in range(1, faults_brought + 1)])
 
 
 def failures(end: DrillOutcome) -> set[str]:

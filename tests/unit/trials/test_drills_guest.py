@@ -18,7 +18,7 @@ from labctl.base.wait import wait_until
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
 from labctl.trials.drills import ledger
-from labctl.trials.drills.ledger import Answer, Run
+from labctl.trials.drills.ledger import Run, ServiceReply
 from labctl.trials.drills.trace import parse
 
 RECORDED = Path(__file__).parents[1] / "recorded"
@@ -41,17 +41,17 @@ def written(disk: str) -> list[Run]:
 def test_a_log_is_found_again_and_wiped(disk, monkeypatch) -> None:
     monkeypatch.setattr(drill_log, "CHUNK", 4096)  # so that it reads more than once
     assert drill_log.is_blank(disk)
-    log = drill_log.Log(disk, "drill")
+    log = drill_log.DrillLog(disk, "drill")
     for position in range(50):
         log.write(position, 10 + position + (position >= 30), "a", "node1")
     assert written(disk) == [Run("a", "node1", 10, 39), Run("a", "node1", 41, 60)]
-    assert drill_log.Log(disk, "drill").end() == 50
-    assert drill_log.Log(disk, "another").end() == 0
+    assert drill_log.DrillLog(disk, "drill").end() == 50
+    assert drill_log.DrillLog(disk, "another").end() == 0
     with open(disk, "r+b") as file:  # noqa: PTH123
         os.pwrite(file.fileno(), bytes(drill_log.RECORD), drill_log.START + 5 * drill_log.RECORD)
     assert written(disk)[:2] == [Run("a", "node1", 10, 14), Run("a", "node1", 16, 39)]
     assert not drill_log.is_blank(disk)
-    drill_log.Log(disk, "drill").wipe()
+    drill_log.DrillLog(disk, "drill").wipe()
     assert not Path(disk).read_bytes().strip(b"\0")
 
 
@@ -80,16 +80,16 @@ def test_what_pacemaker_itself_runs_is_no_service(parent: str, runs: bool) -> No
 
 def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
     """As in a split without fencing: each believes that the log is its own."""
-    one = drill_log.Log(disk, "drill")
+    one = drill_log.DrillLog(disk, "drill")
     for position in range(10):
         one.write(position, position, "a", "node1")
-    other = drill_log.Log(disk, "drill")
+    other = drill_log.DrillLog(disk, "drill")
     begin = other.end()
     for number in range(10):
         other.write(begin + number, 100 + number, "b", "node2")
     for position in range(10, 13):
         one.write(position, position, "a", "node1")
-    answers = [Answer(number, 0.0) for number in (*range(13), *range(100, 110))]
+    answers = [ServiceReply(number, 0.0) for number in (*range(13), *range(100, 110))]
     assert ledger.lost(answers, written(disk)) == [100, 101, 102]
     one.write(15, 13, "a", "node1")
     assert {run.node for run in ledger.interleaved(written(disk))} == {"node1", "node2"}

@@ -15,7 +15,7 @@ from labctl.pacemaker.cib.clones import Clone
 from labctl.trials.drills import instances, rounds, trace
 from labctl.trials.drills.evidence import evidence
 from labctl.trials.drills.instances import Promotion, PromotionExcess
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, View
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, TracedView
 from labctl.trials.drills.watchlist import Watchlist, watchlist_of
 
 PROMOTABLE = '<meta_attributes><nvpair name="promotable" value="true"/></meta_attributes>'
@@ -156,8 +156,8 @@ def test_a_node_is_promoted_again_only_if_it_lost_the_role():
     interrupted = (("a", 0.0, 100.0), ("a", 130.0, 200.0))
     assert instances.promotions(detected(*interrupted), WATCHED, 100.0) == []
     for between in (
-        View(110.0, "b", answers=True, fenced=frozenset({("a", "today")})),
-        View(110.0, "b", answers=True, started={"db": NODES}),
+        TracedView(110.0, "b", answers=True, fenced=frozenset({("a", "today")})),
+        TracedView(110.0, "b", answers=True, started={"db": NODES}),
     ):
         found = instances.promotions(detected(*interrupted, views=(between,)), WATCHED, 100.0)
         assert found == [Promotion(clone="db-clone", node="a", seconds=30.0)]
@@ -215,7 +215,9 @@ def test_a_process_that_outlives_pacemaker_stays_promoted():
 
 def test_recovery_needs_the_promoted_role_as_often_as_before():
     def lost_a(promoted):
-        view = View(110.0, "b", True, "b", True, frozenset("bc"), started={"db": ("b", "c"), KEY: promoted})
+        view = TracedView(
+            110.0, "b", True, "b", True, frozenset("bc"), started={"db": ("b", "c"), KEY: promoted}
+        )
         return [NodeTrace(node, 200.0, 200.0, views=(view,)) for node in NODES]
 
     assert not trace.recovered(lost_a(()), KEY, 100.0)

@@ -10,7 +10,7 @@ import pytest
 
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
-from labctl.base.run import Result
+from labctl.base.run import RunResult
 from labctl.guest import scripts
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.base import File
@@ -30,8 +30,8 @@ UNSUITABLE = """<configuration><resources><primitive id="ipmi" class="stonith" t
 WEB = '<configuration><resources><primitive id="web" class="systemd"/></resources></configuration>'
 
 
-def said(text: str) -> Result:
-    return Result(("sh",), 0, text, "")
+def said(text: str) -> RunResult:
+    return RunResult(("sh",), 0, text, "")
 
 
 @pytest.fixture
@@ -70,12 +70,12 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     forming, formed = CLUSTER.format("").replace('present="true"', 'present="false"'), CLUSTER.format("")
     views = [forming, forming, formed]
 
-    def asked(*_: object) -> Result:
+    def asked(*_: object) -> RunResult:
         return said("units active active active\nxml\n" + (views.pop(0) if len(views) > 1 else views[0]))
 
     engine.script(["sh", "-c"], asked)
     engine.script(
-        ["crm_attribute"], lambda *_: said("") if views == [formed] else Result(("x",), 1, "", "no DC")
+        ["crm_attribute"], lambda *_: said("") if views == [formed] else RunResult(("x",), 1, "", "no DC")
     )
     assert cleanup.end_fault(members, paths) == []
     assert cleanup.load(paths) == CleanupRecord()
@@ -121,7 +121,7 @@ def test_tracers_follow_the_timeout_factor(engine: FakeEngine, members: Members,
     assert told["pace"] == 10.0
     assert told["until"] > time.time() + 5 * 24 * 3600
 
-    def slowly(*_: object) -> Result:
+    def slowly(*_: object) -> RunResult:
         time.sleep(0.5)
         return said(f"{time.time():31.3f}\n")
 
@@ -142,9 +142,9 @@ def test_uninstall_removes_the_agents_log(engine: FakeEngine, members: Members) 
 def test_the_trace_of_a_frozen_node_is_read_from_its_disk(
     engine: FakeEngine, members: Members, monkeypatch
 ) -> None:
-    def hangs(*_: object) -> Result:
+    def hangs(*_: object) -> RunResult:
         time.sleep(0.5)
-        return Result(("cat",), 124, "", "")
+        return RunResult(("cat",), 124, "", "")
 
     engine.script(["cat"], hangs, node="node1")
     engine.node("node1").put([File(service.TRACE_FILE, b"123.000\n")])

@@ -359,7 +359,7 @@ def test_markup_in_a_guide_stays_text(client):
 
 def test_a_restart_keeps_the_address_only_for_a_while_and_for_the_same_user(tmp_path):
     paths = LabPaths("x", tmp_path / "x")
-    record = instance.Record(paths, 1000, tmp_path)
+    record = instance.ServerRecord(paths, 1000, tmp_path)
     with record.claimed() as first, record.claimed() as second:
         listener, address = instance.listen(0, record.read())
         record.write(address)
@@ -372,7 +372,7 @@ def test_a_restart_keeps_the_address_only_for_a_while_and_for_the_same_user(tmp_
         other, elsewhere = instance.listen(0, record.read())
         other.close()
         assert elsewhere.token != address.token
-    assert instance.Record(paths, 1001, tmp_path).read() is None
+    assert instance.ServerRecord(paths, 1001, tmp_path).read() is None
     [file] = tmp_path.glob("*.json")
     assert file.stat().st_mode & 0o077 == 0
     os.utime(file, (0, time.time() - instance.REUSE_SECONDS - 1))

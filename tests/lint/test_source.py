@@ -17,6 +17,7 @@ ROOT = Path(__file__).parents[2]
 COMMANDS = {
     "ruff": ("ruff", "check", "."),
     "format": ("ruff", "format", "--check", "."),
+    "imports": ("lint-imports", "--no-cache"),
     "mypy": ("mypy", "--strict"),
     "shellcheck": (str(ROOT / "ci/shellcheck.sh"),),
     "zizmor": ("zizmor", "--offline", "--quiet", ".github/workflows", "action.yml"),

@@ -21,7 +21,7 @@ repos:
         pass_filenames: false
       - id: shellcheck
         name: shellcheck
-        entry: ci/shellcheck.sh
+        entry: ci/testing/shellcheck.sh
         language: system
         types: [shell]
         pass_filenames: false

@@ -27,7 +27,7 @@ runs:
   steps:
     - id: prepare
       shell: bash
-      run: python3 "$GITHUB_ACTION_PATH/ci/action.py" prepare
+      run: python3 "$GITHUB_ACTION_PATH/ci/distribution/action.py" prepare
       env:
         INPUTS: ${{ toJSON(inputs) }}
     - if: inputs.cache == 'true'
@@ -38,7 +38,7 @@ runs:
         restore-keys: ${{ steps.prepare.outputs.key }}-
     - id: up
       shell: bash
-      run: python3 "$GITHUB_ACTION_PATH/ci/action.py" up
+      run: python3 "$GITHUB_ACTION_PATH/ci/distribution/action.py" up
       env:
         INPUTS: ${{ toJSON(inputs) }}
     # Saved here and not after the job, so that a failing test does not cost the next run a build.

@@ -1,7 +1,7 @@
 site_name: labctl
 site_description: A real high-availability cluster lab from one command
 strict: true
-hooks: [ci/manual.py] # makes the navigation from docs/README.md
+hooks: [ci/generate/manual.py] # makes the navigation from docs/README.md
 
 # The site loads nothing from third parties: no web fonts, and no repo_url, for which the theme calls GitHub's API.
 theme:

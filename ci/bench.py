@@ -32,15 +32,16 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-import bench_compare  # noqa: E402
-import bench_course  # noqa: E402
-import bench_failover  # noqa: E402
-import bench_image  # noqa: E402
-import bench_plain  # noqa: E402
-import bench_snapshot  # noqa: E402
-import bench_table  # noqa: E402
-
 import labctl  # noqa: E402
+from ci.benchmarks import (
+    bench_compare,  # noqa: E402
+    bench_course,  # noqa: E402
+    bench_failover,  # noqa: E402
+    bench_image,  # noqa: E402
+    bench_plain,  # noqa: E402
+    bench_snapshot,  # noqa: E402
+    bench_table,  # noqa: E402
+)
 from labctl.base.errors import BUG, FAILED, LabError  # noqa: E402
 from labctl.base.paths import image_store  # noqa: E402
 from labctl.base.run import run  # noqa: E402

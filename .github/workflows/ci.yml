@@ -29,7 +29,7 @@ jobs:
           python-version: "3.11"
       - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
       - run: zizmor --offline .github action.yml
-      - run: ci/shellcheck.sh
+      - run: ci/testing/shellcheck.sh
       - run: labctl exercise lint
       - run: ruff check .
       - run: ruff format --check .

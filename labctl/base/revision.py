@@ -12,7 +12,7 @@ from labctl.base.errors import LabError
 from labctl.base.run import run
 
 PACKAGE = Path(__file__).resolve().parents[1]
-STAMP = "data/commit"  # in the package; written by ci/build_hook.py
+STAMP = "data/commit"  # in the package; written by ci/distribution/build_hook.py
 DIGITS = 12
 GIT_SECONDS = 10.0
 

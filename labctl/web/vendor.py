@@ -13,7 +13,7 @@ from typing import NamedTuple
 from labctl.base.text import ProgressCallback, Text
 from labctl.web import npm
 
-BUNDLED = Path(__file__).with_name("bundled")  # only in a wheel (ci/build_hook.py)
+BUNDLED = Path(__file__).with_name("bundled")  # only in a wheel (ci/distribution/build_hook.py)
 
 
 class Package(NamedTuple):

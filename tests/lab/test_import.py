@@ -7,8 +7,8 @@ import re
 import tarfile
 
 import pytest
-from import_corpus import compare, placement, simulate
 
+from ci.corpus.import_corpus import compare, placement, simulate
 from labctl import Context
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.errors import BAD_FILE, USAGE

@@ -256,5 +256,5 @@ def test_the_command_reads_a_scheduler_input_without_a_lab(family, tmp_path):
 def test_the_corpus_script_counts(family, tmp_path):
     for case in ("chain", "threshold"):
         (tmp_path / f"{case}.xml").write_bytes(ET.tostring(cib(*STOPPED[case][0])))
-    table = run([sys.executable, ROOT / "ci/why_corpus.py", tmp_path, "--family", family], timeout=600)
+    table = run([sys.executable, ROOT / "ci/corpus/why_corpus.py", tmp_path, "--family", family], timeout=600)
     assert "| stopped resources with a cause | 4 |" in table.stdout

@@ -19,7 +19,7 @@ COMMANDS = {
     "format": ("ruff", "format", "--check", "."),
     "imports": ("lint-imports", "--no-cache"),
     "mypy": ("mypy", "--strict"),
-    "shellcheck": (str(ROOT / "ci/shellcheck.sh"),),
+    "shellcheck": (str(ROOT / "ci/testing/shellcheck.sh"),),
     "zizmor": ("zizmor", "--offline", "--quiet", ".github/workflows", "action.yml"),
 }
 

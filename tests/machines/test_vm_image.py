@@ -1,4 +1,4 @@
-"""`up --vm-image FILE`: a cloud image, made here by ci/cloud-image.sh, becomes the lab's machines.
+"""`up --vm-image FILE`: a cloud image, made here by ci/testing/cloud-image.sh, becomes the lab's machines.
 
 The image and its preparation take minutes, emulated many.
 """
@@ -18,7 +18,7 @@ from tests.machines.test_vm import MACHINES, UP_SECONDS, disk, status
 from tests.rig.driver import FAMILY, Driver, refused
 
 PREPARE_SECONDS = 3600.0
-SCRIPT = Path(__file__).parents[2] / "ci/cloud-image.sh"
+SCRIPT = Path(__file__).parents[2] / "ci/testing/cloud-image.sh"
 pytestmark = pytest.mark.skipif(
     FAMILY not in ("auto", "debian") or not shutil.which("apt-get"),
     reason="the image is Debian's, made with this host's apt-get",

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from import_corpus import placement, simulate
 
+from ci.corpus.import_corpus import placement, simulate
 from labctl import Context, Lab
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.wait import wait_until

@@ -1,6 +1,6 @@
 """An upgrade from each release, while a lab of that release is running.
 
-The release comes from the git history, and builds its node image once (ci/checkouts.py). Each test has a new
+The release comes from the git history, and builds its node image once (ci/testing/checkouts.py). Each test has a new
 state directory that holds only this image.
 """
 
@@ -16,8 +16,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
-from checkouts import ROOT, Checkout, check_out
 
+from ci.testing.checkouts import ROOT, Checkout, check_out
 from labctl.base import files
 from labctl.base.paths import image_store
 from labctl.base.run import run

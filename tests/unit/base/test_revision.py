@@ -5,9 +5,9 @@ import os
 import re
 
 import pytest
-from checkouts import check_out
 
 import labctl
+from ci.testing.checkouts import check_out
 from labctl.base import revision
 from labctl.base.errors import BUG, UsageError
 from labctl.base.run import run

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-import run_tests
 
+from ci.testing import run_tests
 from labctl import Cancellation, Context, Lab
 from labctl.api import doctor, images, up
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, USAGE, ActionFailed, HostLacks

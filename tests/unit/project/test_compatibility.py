@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from interface import command_line
 
+from ci.generate.interface import command_line
 from labctl.base import errors
 from labctl.bubble.faults.registry import KINDS
 from labctl.cli.main import run

@@ -1,4 +1,4 @@
-"""constraints.txt pins everything that ./lab installs. ci/constraints.sh regenerates it."""
+"""constraints.txt pins everything that ./lab installs. ci/generate/constraints.sh regenerates it."""
 
 from __future__ import annotations
 

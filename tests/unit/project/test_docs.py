@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from typer.core import TyperArgument, TyperOption
 
-from ci import reference
+from ci.generate import reference
 from labctl.base import errors
 from labctl.base.run import run
 from labctl.diagnose.checks.lab_checks import validate
@@ -42,9 +42,11 @@ COMMANDS = reference.commands()
 def test_the_reference_fits_the_program(tmp_path: Path) -> None:
     """In a process of its own: here other tests may have switched the language of the help."""
     page = tmp_path / "reference.md"
-    run([sys.executable, ROOT / "ci" / "reference.py", page], timeout=60, env={"PYTHONPATH": str(ROOT)})
+    run([sys.executable, ROOT / "ci/generate/reference.py", page], timeout=60, env={"PYTHONPATH": str(ROOT)})
     written = (ROOT / "docs" / "reference" / "commands.md").read_text(encoding="utf-8")
-    assert written == page.read_text(encoding="utf-8"), "write it again: .venv/bin/python ci/reference.py"
+    assert written == page.read_text(encoding="utf-8"), (
+        "write it again: .venv/bin/python ci/generate/reference.py"
+    )
 
 
 def variables() -> Iterator[str]:
@@ -212,7 +214,7 @@ def gone(text: str) -> Iterator[str]:
 
 def test_files_and_modules_that_are_named_are_there() -> None:
     """In pages, docstrings and comments, which nothing else holds when a file moves."""
-    files = (*PAGES, *ROOT.glob("ci/*.py"), *ROOT.glob("labctl/**/*.py"))
+    files = (*PAGES, *ROOT.glob("ci/**/*.py"), *ROOT.glob("labctl/**/*.py"))
     found = {path: list(gone(path.read_text(encoding="utf-8"))) for path in files}
     assert {path: names for path, names in found.items() if names} == {}
     assert (

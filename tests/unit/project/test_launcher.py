@@ -361,7 +361,7 @@ def test_python_is_installed_only_by_root_and_if_permitted(
 @pytest.mark.parametrize("code", ["0", "1", "5"])
 def test_lab_test_passes_its_words_on_and_returns_the_exit_code(clone: Clone, code: str) -> None:
     result = clone.lab("test", "-k", "a b", STANDIN_SCRIPT_RC=code)
-    assert (result.rc, result.stdout) == (int(code), f"[{clone.root}/ci/run_tests.py][-k][a b]")
+    assert (result.rc, result.stdout) == (int(code), f"[{clone.root}/ci/testing/run_tests.py][-k][a b]")
 
 
 @pytest.mark.parametrize("command", ["test", "messages"])

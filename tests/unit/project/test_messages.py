@@ -4,10 +4,10 @@ import ast
 import re
 from pathlib import Path
 
-import messages
 import pytest
 from babel.messages.pofile import read_po
 
+from ci.generate import messages
 from labctl.base.language import load
 from labctl.base.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
 from labctl.course.bilingual import HANGUL

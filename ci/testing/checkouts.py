@@ -9,7 +9,7 @@ from pathlib import Path
 from labctl.base.errors import UsageError
 from labctl.base.run import RunResult, run
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 # One state directory for each commit, with its node image. In the user's store, that image would take the
 # tag of the current one, and `labctl image prune` would remove either.
 STATES = Path("/var/tmp/labctl-commits")  # noqa: S108

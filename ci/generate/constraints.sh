@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Regenerates constraints.txt from pyproject.toml. Existing pins stay if they still fit.
 #
-#   ci/constraints.sh [--upgrade | --upgrade-package NAME]
+#   ci/generate/constraints.sh [--upgrade | --upgrade-package NAME]
 #
 # uv resolves for all Python versions at once, which pip cannot. UV_DEFAULT_INDEX selects a mirror.
 set -euo pipefail
-cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
+cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
 
 tools=$(mktemp -d)
 trap 'rm -rf -- "$tools"' EXIT
@@ -15,7 +15,7 @@ compile=("$tools/bin/uv" pip compile --quiet --no-python-downloads pyproject.tom
 
 # hatchling and editables build labctl itself.
 printf '%s\n' hatchling editables | "${compile[@]}" - --extra dev --universal --python-version 3.11 \
-    --no-annotate --custom-compile-command ci/constraints.sh --output-file constraints.txt "$@"
+    --no-annotate --custom-compile-command ci/generate/constraints.sh --output-file constraints.txt "$@"
 
 # Users have no compiler: each pin that labctl needs to run must have a wheel.
 for python in 3.11 3.12 3.13 3.14; do

@@ -1,6 +1,6 @@
 """Take the READMEs' screenshots: a student's page after a real failover, in English and Korean.
 
-.venv/bin/python -m ci.screenshot        (as root; makes the lab `demo`, and removes it again)
+.venv/bin/python -m ci.generate.screenshot        (as root; makes the lab `demo`, and removes it again)
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from labctl.api.course.environment import environment_of
 from tests.rig.page import HANGUL, Tab, chromium, new_tab
 from tests.rig.web import serving
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 LAB = "demo"
 EXERCISE = "day2/first-resource"
 STUDENT = f"screenshot-{os.getpid()}"

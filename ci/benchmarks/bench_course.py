@@ -13,9 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from statistics import median
 
-import bench_plain
-import bench_table
-
+from ci.benchmarks import bench_plain, bench_table
 from labctl.base.run import run
 from labctl.course import catalog
 
@@ -76,7 +74,7 @@ def table(rounds: Sequence[dict[str, dict[str, float]]]) -> str:
 
 
 def _labctl(verb: str, *words: str, check: bool = True) -> str:
-    root = Path(__file__).resolve().parent.parent
+    root = Path(__file__).resolve().parents[2]
     argv = [sys.executable, "-m", "labctl", verb, "--lab", LAB, *words]
     environment = {"PYTHONPATH": str(root), "LABCTL_STUDENT": LAB}  # not the record of the user who measures
     return run(argv, timeout=COMMAND_SECONDS, check=check, env=environment).stdout

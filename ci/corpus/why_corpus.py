@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Asks `why --cib` about every resource in a directory of CIBs, and counts (docs/development/corpus.md).
 
-    ci/why_corpus.py DIRECTORY [NAME …] [--family NAME] [--quick] [--cache DIRECTORY] [--answers FILE]
+    ci/corpus/why_corpus.py DIRECTORY [NAME …] [--family NAME] [--quick] [--cache DIRECTORY] [--answers FILE]
 
 The reference is `crm_simulate --simulate`, which carries out each action; `why` only reads the transition
 graph. Needs root and the node image. Exits with 1 if a goal is missed.
@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.api.why_saved import open_saved

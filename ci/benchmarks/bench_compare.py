@@ -17,10 +17,10 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-import bench_table
 import psutil
-from checkouts import Checkout, check_out
 
+from ci.benchmarks import bench_table
+from ci.testing.checkouts import Checkout, check_out
 from labctl.bubble.start import cgroup2_mounts
 
 REPEATS = 3

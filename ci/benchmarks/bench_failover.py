@@ -17,9 +17,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-import bench_plain
-import bench_table
-
+from ci.benchmarks import bench_plain, bench_table
 from labctl import Lab
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_paths
@@ -204,6 +202,6 @@ def _place(engine: Engine, name: str, host: str, address: str) -> None:
 
 
 def _labctl(verb: str, *words: str) -> str:
-    root = Path(__file__).resolve().parent.parent
+    root = Path(__file__).resolve().parents[2]
     argv = [sys.executable, "-m", "labctl", verb, "--lab", LAB, *words]
     return run(argv, timeout=COMMAND_SECONDS, env={"PYTHONPATH": str(root)}).stdout

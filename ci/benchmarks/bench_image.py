@@ -14,9 +14,8 @@ from statistics import median
 from typing import Any
 from unittest import mock
 
-from bench_table import spread
-from bench_table import table as markdown
-
+from ci.benchmarks.bench_table import spread
+from ci.benchmarks.bench_table import table as markdown
 from labctl.base.paths import state_root
 
 LAB = "bench-image"

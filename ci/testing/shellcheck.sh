@@ -2,7 +2,7 @@
 # Runs ShellCheck (from the dev extra, or the host's) on every shell script of the project.
 # The exercises' commands contain variables, so `labctl exercise lint` checks those.
 set -euo pipefail
-cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
+cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
 PATH=$PWD/.venv/bin:$PATH
 
 # Scripts with a shebang in their first line.

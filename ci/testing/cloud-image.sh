@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # A cloud image as a distribution makes one, for the tests of `labctl up --vm-image`: Debian 12 with cloud-init
-# on a partitioned disk that starts by its own GRUB.   ci/cloud-image.sh FILE.qcow2   (as root)
+# on a partitioned disk that starts by its own GRUB.   ci/testing/cloud-image.sh FILE.qcow2   (as root)
 # The lab's packages are inside already, so that its preparation has little to fetch and needs no network.
 set -euo pipefail
-cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
-made=$(realpath -m -- "${1:?usage: ci/cloud-image.sh FILE.qcow2}")
+cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
+made=$(realpath -m -- "${1:?usage: ci/testing/cloud-image.sh FILE.qcow2}")
 suite=bookworm
 size_mib=6144
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Imports every CIB of a directory and prints the counts. docs/development/corpus.md has the method.
 
-    ci/import_corpus.py DIRECTORY [--family FAMILY] [NAME …]
-    ci/import_corpus.py DIRECTORY --labs 15 [--seed N] [--only 1-5] [--family FAMILY]
+    ci/corpus/import_corpus.py DIRECTORY [--family FAMILY] [NAME …]
+    ci/corpus/import_corpus.py DIRECTORY --labs 15 [--seed N] [--only 1-5] [--family FAMILY]
 
 Needs root. With --labs, a sample runs in real labs, one at a time, as the lab corpus-twin.
 """
@@ -20,7 +20,7 @@ from collections.abc import Collection
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from labctl import Context, Lab, LabError
 from labctl.api.sandbox import pacemaker_sandbox

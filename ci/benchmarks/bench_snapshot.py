@@ -14,8 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-import bench_plain
-
+from ci.benchmarks import bench_plain
 from labctl.base.run import run
 
 LAB = "bench-snapshot"
@@ -88,6 +87,6 @@ def _timed(*words: str) -> tuple[float, Any]:
 
 
 def _labctl(*words: str) -> str:
-    root = Path(__file__).resolve().parent.parent
+    root = Path(__file__).resolve().parents[2]
     environment = {"PYTHONPATH": str(root)}
     return run([sys.executable, "-m", "labctl", *words], timeout=COMMAND_SECONDS, env=environment).stdout

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The steps of action.yml: `ci/action.py prepare`, then `ci/action.py up`. INPUTS has the inputs as JSON.
+"""The steps of action.yml: `ci/distribution/action.py prepare`, then `ci/distribution/action.py up`. INPUTS has the inputs as JSON.
 
 It runs before labctl is installed, on the runner's Python, so it uses the standard library only.
 """
@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-LAUNCHER = Path(__file__).resolve().parents[1] / "lab"
+LAUNCHER = Path(__file__).resolve().parents[2] / "lab"
 COMMAND_SECONDS = 3 * 3600
 USAGE = 2
 

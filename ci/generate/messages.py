@@ -22,7 +22,7 @@ from babel.messages.pofile import read_po, write_po
 
 from labctl.host import packages
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "labctl/locale/ko/LC_MESSAGES"
 NO_DATE = datetime.fromtimestamp(0, UTC)  # else the compiled catalogue would differ with each call
 SOURCE, COMPILED = FOLDER / "labctl.po", FOLDER / "labctl.mo"

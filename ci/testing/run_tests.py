@@ -21,7 +21,7 @@ from labctl.cli.language import select_language
 from labctl.cli.options import cli_context
 from labctl.host import packages
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 OS_RELEASE = Path("/etc/os-release")
 BROWSER_SECONDS = 1800
 

@@ -1,6 +1,6 @@
 """Draw the README's picture: a real lab, real commands, what they really printed.
 
-    .venv/bin/python ci/picture.py [docs/img/run.svg]        (as root; makes the lab `picture`)
+    .venv/bin/python ci/generate/picture.py [docs/img/run.svg]        (as root; makes the lab `picture`)
 
 Each command runs at a pseudo-terminal, as it would for a person; the lab is removed again.
 """
@@ -25,7 +25,7 @@ from rich._export_format import CONSOLE_SVG_FORMAT
 from rich.console import Console
 from rich.text import Text
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 LABCTL = Path(sys.executable).with_name("labctl")
 LAB = "picture"
 WIDTH, HEIGHT = 100, 50

@@ -1,6 +1,6 @@
 """Writes docs/reference/commands.md: every command, option, variable and exit code, as the program has them.
 
-    .venv/bin/python ci/reference.py [FILE]        (default: docs/reference/commands.md)
+    .venv/bin/python ci/generate/reference.py [FILE]        (default: docs/reference/commands.md)
 
 tests/unit/project/test_docs.py fails when the committed page does not match the program.
 """
@@ -26,7 +26,7 @@ from labctl.cli.main import app
 
 Command = TyperCommand | TyperGroup
 
-PAGE = Path(__file__).resolve().parent.parent / "docs" / "reference" / "commands.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "commands.md"
 
 # What an option's value is called where the program gives it no name.
 VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
@@ -80,10 +80,10 @@ EXIT_CODES = {
 HEAD = """\
 # Commands
 
-Every command, option, environment variable and exit code of labctl. `ci/reference.py` writes this page from
+Every command, option, environment variable and exit code of labctl. `ci/generate/reference.py` writes this page from
 the program, and a test compares the two. After a change of the command line, write the page again:
 
-    .venv/bin/python ci/reference.py
+    .venv/bin/python ci/generate/reference.py
 
 `./lab` runs `.venv/bin/labctl` with the same commands. It also installs what is missing, asks for root, and
 has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../../CONTRIBUTING.md)).

@@ -29,25 +29,23 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT))
-
-import labctl  # noqa: E402
+import labctl
 from ci.benchmarks import (
-    bench_compare,  # noqa: E402
-    bench_course,  # noqa: E402
-    bench_failover,  # noqa: E402
-    bench_image,  # noqa: E402
-    bench_plain,  # noqa: E402
-    bench_snapshot,  # noqa: E402
-    bench_table,  # noqa: E402
+    bench_compare,
+    bench_course,
+    bench_failover,
+    bench_image,
+    bench_plain,
+    bench_snapshot,
+    bench_table,
 )
-from labctl.base.errors import BUG, FAILED, LabError  # noqa: E402
-from labctl.base.paths import image_store  # noqa: E402
-from labctl.base.run import run  # noqa: E402
-from labctl.image.build import find_image  # noqa: E402
-from labctl.image.store import ImageStore  # noqa: E402
+from labctl.base.errors import BUG, FAILED, LabError
+from labctl.base.paths import image_store
+from labctl.base.run import run
+from labctl.image.build import find_image
+from labctl.image.store import ImageStore
 
+ROOT = Path(__file__).resolve().parents[1]
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
 BENCHES = ("up", "compare", "start", "snapshot", "course", "failover", "image")

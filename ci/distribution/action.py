@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The steps of action.yml: `ci/distribution/action.py prepare`, then `ci/distribution/action.py up`. INPUTS has the inputs as JSON.
+"""The steps of action.yml: `action.py prepare`, then `action.py up`. INPUTS has the inputs as JSON.
 
 It runs before labctl is installed, on the runner's Python, so it uses the standard library only.
 """

@@ -80,12 +80,12 @@ EXIT_CODES = {
 HEAD = """\
 # Commands
 
-Every command, option, environment variable and exit code of labctl. `ci/generate/reference.py` writes this page from
-the program, and a test compares the two. After a change of the command line, write the page again:
+Every command, option, environment variable and exit code of labctl. A script writes this page from the
+program, and a test compares the two. After a change of the command line, write the page again:
 
     .venv/bin/python ci/generate/reference.py
 
-`./lab` runs `.venv/bin/labctl` with the same commands. It also installs what is missing, asks for root, and
+`./lab` runs `.venv/bin/labctl` with the same commands. It also creates that environment, asks for root, and
 has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../../CONTRIBUTING.md)).
 Messages name commands as you can type them. Every command has `--help`, or `-h`.
 

@@ -1,7 +1,7 @@
 """An upgrade from each release, while a lab of that release is running.
 
-The release comes from the git history, and builds its node image once (ci/testing/checkouts.py). Each test has a new
-state directory that holds only this image.
+The release comes from the git history, and builds its node image once (ci/testing/checkouts.py). Each test
+has a new state directory that holds only this image.
 """
 
 from __future__ import annotations

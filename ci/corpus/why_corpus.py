@@ -34,7 +34,7 @@ from labctl.diagnose.why.answer import ResourceAccount
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.search import Goal, Trial
 from labctl.image.sandbox import Sandbox
-from labctl.pacemaker.cib.parsing import PROMOTED
+from labctl.pacemaker.cib.elements import PROMOTED
 from labctl.pacemaker.scheduler.simulation import SIMULATE
 from labctl.pacemaker.status import STARTED
 

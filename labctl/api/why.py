@@ -19,7 +19,7 @@ from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
-from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 __all__ = ["Explanation", "why"]
@@ -100,7 +100,7 @@ def _of_resource(
     is_remote = any(one.name == name and one.kind == "remote" and one.machine for one in roster.entries)
     if is_remote or not (found and view and isinstance(own, NodeFacts)):
         return None
-    node, cib = engine.node(machine), parse(own.whole_cib)
+    node, cib = engine.node(machine), xml_or_none(own.whole_cib)
     account = of_live(live_cib(node) if cib is None else cib, view, own.scores, name, node)
     return Explanation(
         lab=lab.name,

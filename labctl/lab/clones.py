@@ -7,7 +7,7 @@ from typing import Any
 
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.clones import Clone, primitive_of
-from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED
 from labctl.pacemaker.status import ClusterView
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT
-from labctl.pacemaker.cib.parsing import read_configuration
 from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import ClusterView

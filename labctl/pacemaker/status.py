@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED, parse, yes
+from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED, xml_or_none
 
 STARTED = frozenset({"Started", *PROMOTED, *UNPROMOTED})
 # In a role's place while such an action is under way (Pacemaker, lib/pengine/native.c, native_pending_state).
@@ -208,7 +208,7 @@ def authoritative_node(views: Mapping[str, ClusterView]) -> str | None:
 
 def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
     """None when crm_mon had no answer (no daemon) or what it wrote is not its XML."""
-    root = parse(text) if isinstance(text, str) else text
+    root = xml_or_none(text) if isinstance(text, str) else text
     summary = root.find("summary") if root is not None else None
     if root is None or summary is None:
         return None
@@ -218,10 +218,10 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
         stonith = options.get("fencing-enabled", options.get("stonith-enabled"))
     fencings = tuple(_fencing(item) for item in root.findall("fence_history/fence_event"))
     return ClusterView(
-        dc=dc.get("name", "") if dc is not None and yes(dc, "present") else "",
-        quorate=dc is not None and yes(dc, "with_quorum"),
+        dc=dc.get("name", "") if dc is not None and _flag(dc, "present") else "",
+        quorate=dc is not None and _flag(dc, "with_quorum"),
         stonith=None if stonith is None else stonith == "true",
-        maintenance=options is not None and yes(options, "maintenance-mode"),
+        maintenance=options is not None and _flag(options, "maintenance-mode"),
         nodes=tuple(_node(item) for item in root.findall("nodes/node")),
         resources=tuple(_resources(root.find("resources"), ())),
         failures=tuple(_failure(item) for item in root.findall("failures/failure")),
@@ -229,11 +229,11 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
         counts=tuple(_counts(root)),
         fencings=fencings,
         no_quorum=options.get("no-quorum-policy", "stop") if options is not None else "stop",
-        stops_all=options is not None and yes(options, "stop-all-resources"),
+        stops_all=options is not None and _flag(options, "stop-all-resources"),
         tickets=frozenset(
             item.get("id", "")
             for item in root.findall("tickets/ticket")
-            if item.get("status") == "granted" and not yes(item, "standby")
+            if item.get("status") == "granted" and not _flag(item, "standby")
         ),
         groups=frozenset(item.get("id", "").partition(":")[0] for item in root.iter("group")),
     )
@@ -242,12 +242,12 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
 def _node(item: ET.Element) -> ClusterNode:
     return ClusterNode(
         name=item.get("name", ""),
-        online=yes(item, "online"),
-        standby=yes(item, "standby") or yes(item, "standby_onfail"),
-        maintenance=yes(item, "maintenance"),
-        pending=yes(item, "pending"),
-        unclean=yes(item, "unclean"),
-        failed_there=yes(item, "standby_onfail"),
+        online=_flag(item, "online"),
+        standby=_flag(item, "standby") or _flag(item, "standby_onfail"),
+        maintenance=_flag(item, "maintenance"),
+        pending=_flag(item, "pending"),
+        unclean=_flag(item, "unclean"),
+        failed_there=_flag(item, "standby_onfail"),
         health=item.get("health", "green"),
         id=item.get("id", ""),
         remote=item.get("type") == "remote",
@@ -272,10 +272,10 @@ def _resource(item: ET.Element, parents: tuple[str, ...]) -> Resource:
         agent=item.get("resource_agent", ""),
         role=item.get("role", ""),
         nodes=tuple(node.get("name", "") for node in item.findall("node")),
-        active=yes(item, "active"),
-        managed=yes(item, "managed"),
-        failed=yes(item, "failed"),
-        blocked=yes(item, "blocked"),
+        active=_flag(item, "active"),
+        managed=_flag(item, "managed"),
+        failed=_flag(item, "failed"),
+        blocked=_flag(item, "blocked"),
         disabled=target == "Stopped",
         pending=item.get("pending", ""),
         parents=parents,
@@ -315,6 +315,10 @@ def _failure(item: ET.Element) -> ActionFailure:
         at=_when(item.get("last-rc-change", "")),
         key=key,
     )
+
+
+def _flag(element: ET.Element, name: str) -> bool:
+    return element.get(name) == "true"
 
 
 def _number(text: str) -> int:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterView, Resource
 

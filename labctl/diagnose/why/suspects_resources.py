@@ -11,8 +11,7 @@ from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import META, CibPair
-from labctl.pacemaker.cib.elements import INFINITY, is_true, score
-from labctl.pacemaker.cib.parsing import UNPROMOTED
+from labctl.pacemaker.cib.elements import INFINITY, UNPROMOTED, is_true, score
 
 
 def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:

@@ -15,8 +15,8 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster.cib import remote_fence_device
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib.building import primitive, rule_location
+from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT
-from labctl.pacemaker.cib.parsing import read_configuration
 from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 
 UNIT = "pacemaker_remote.service"

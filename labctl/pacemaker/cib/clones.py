@@ -9,9 +9,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from labctl.pacemaker.cib.configuration import CibConfiguration, CibOptions
+from labctl.pacemaker.cib.configuration import CibConfiguration, CibOptions, read_configuration
 from labctl.pacemaker.cib.elements import is_true
-from labctl.pacemaker.cib.parsing import read_configuration
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.building import child
-from labctl.pacemaker.cib.elements import ResourceAgent, is_true, milliseconds, score
+from labctl.pacemaker.cib.elements import PROMOTED, ResourceAgent, is_true, milliseconds, score, xml_or_none
 from labctl.pacemaker.cib.rules import CibRule, RuleContext, combined
 
 META, PARAMETERS, PROPERTIES = "meta_attributes", "instance_attributes", "cluster_property_set"
@@ -205,7 +205,7 @@ class CibConfiguration:
         hidden: set[tuple[str | None, bool]] = set()
         for definition in self.definitions(primitive):
             ops = [op for block in definition.iterfind("operations") for op in self.resolved(block)]
-            keys = [(op.get("name"), op.get("role") in ("Promoted", "Master")) for op in ops]
+            keys = [(op.get("name"), op.get("role") in PROMOTED) for op in ops]
             yield from (op for op, key in zip(ops, keys, strict=True) if key not in hidden)
             hidden.update(keys)
 
@@ -248,3 +248,14 @@ class CibConfiguration:
                 parent[:] = kept
         for name in ids:
             self._by_id.pop(name or "", None)
+
+
+def read_configuration(text: str) -> CibConfiguration | None:
+    """From a whole CIB, its configuration section or its resources; None for anything else."""
+    root = xml_or_none(text)
+    if root is not None and root.tag == "resources":
+        section, root = root, ET.Element("configuration")
+        root.append(section)
+    if root is not None and root.tag != "configuration":
+        root = root.find("configuration")
+    return None if root is None else CibConfiguration(root)

@@ -14,8 +14,7 @@ from typing import Literal
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import INFINITY, is_true, score
-from labctl.pacemaker.cib.parsing import PROMOTED, UNPROMOTED
+from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, UNPROMOTED, is_true, score
 from labctl.pacemaker.cib.rules import RuleContext
 
 # The ids of the constraints that `pcs resource ban` and `move` make, and `pcs resource clear` removes.

@@ -1,4 +1,4 @@
-"""The values in a CIB's attributes: agents, durations, booleans and scores."""
+"""Parses Pacemaker's XML, and the values of its attributes: agents, durations, booleans and scores."""
 
 from __future__ import annotations
 
@@ -40,6 +40,9 @@ STUB_PROVIDER = "stub"
 REMOTE_AGENT = ResourceAgent("ocf", "pacemaker", "remote")
 FENCE_AGENT = ResourceAgent("stonith", "", "fence_labctl")
 ONLINE = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}  # of a node_state
+# Roles; the last ones are those of Pacemaker before 2.1.
+PROMOTED = frozenset({"Promoted", "Master"})
+UNPROMOTED = frozenset({"Unpromoted", "Slave"})
 # Cluster properties. Newer Pacemakers accept both names, the families' only the old (lib/common/options.c).
 OLD_NAMES = {
     "fencing-enabled": "stonith-enabled",
@@ -89,3 +92,11 @@ def parse_xml(text: str) -> ET.Element:
         return ET.fromstring(text)  # noqa: S314
     except ET.ParseError as error:
         raise ActionFailed(Text("Pacemaker's output is invalid XML: {reason}.", reason=error)) from None
+
+
+def xml_or_none(text: str) -> ET.Element | None:
+    """As parse_xml(), for the output of a tool that may have failed."""
+    try:
+        return parse_xml(text)
+    except ActionFailed:
+        return None

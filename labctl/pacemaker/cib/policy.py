@@ -12,9 +12,8 @@ from itertools import product
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib import constraints
-from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
-from labctl.pacemaker.cib.elements import INFINITY, is_true, score
-from labctl.pacemaker.cib.parsing import PROMOTED, read_configuration
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, read_configuration
+from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, is_true, score
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, CommandRunner
 from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.placement import Placement
@@ -63,7 +63,7 @@ class Decision:
 def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
     """Raises LabError; its code is scheduler.failed if Pacemaker rejects the CIB."""
     result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
-    output, graph, upgraded = map(parse, (*result.stdout.split(SEPARATOR), "", "")[:3])
+    output, graph, upgraded = map(xml_or_none, (*result.stdout.split(SEPARATOR), "", "")[:3])
     if output is None or graph is None or upgraded is None or (view := _view(output)) is None:
         errors = [] if output is None else [one.text or "" for one in output.iterfind("status/errors/error")]
         raise ActionFailed(
@@ -82,7 +82,7 @@ def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placem
     parts = runner.run(["sh", "-c", MANY], timeout=SECONDS, stdin=lines).stdout.split(SEPARATOR)
     found: list[Placement | None] = [None] * len(cibs)
     for index in range(min(len(cibs), len(parts) // 2)):
-        output, graph = parse(parts[2 * index]), parse(parts[2 * index + 1])
+        output, graph = xml_or_none(parts[2 * index]), xml_or_none(parts[2 * index + 1])
         if output is not None and graph is not None and (view := _view(output)):
             found[index] = placement.after(view, graph)
     return found

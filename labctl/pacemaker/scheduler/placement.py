@@ -8,7 +8,7 @@ from graphlib import CycleError, TopologicalSorter
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.parsing import PROMOTED
+from labctl.pacemaker.cib.elements import PROMOTED
 from labctl.pacemaker.status import ClusterView
 
 # For each node, the id of each instance and whether it is promoted. Anonymous instances can share an id.

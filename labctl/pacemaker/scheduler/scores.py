@@ -7,15 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.pacemaker.cib.elements import score
-from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.cib.elements import score, xml_or_none
 
 Scores = Mapping[str, Mapping[str, int]]
 
 
 def parse_scores(text: str) -> Scores:
     """Resource → host name → its score, of the last step, in which the primitive gets its node."""
-    root = parse(text)
+    root = xml_or_none(text)
     found: dict[str, dict[str, int]] = {}
     for item in root.iterfind("allocations/node_weight") if root is not None else ():
         # pcmk__primitive_assign, once pcmk__native_allocate; groups and clones have steps of their own.

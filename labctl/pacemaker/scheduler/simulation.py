@@ -12,8 +12,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import parse_xml
-from labctl.pacemaker.cib.parsing import PROMOTED
+from labctl.pacemaker.cib.elements import PROMOTED, parse_xml
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.status import STARTED
 

@@ -15,7 +15,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import LabError
 from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib.parsing import PROMOTED, parse
+from labctl.pacemaker.cib.elements import PROMOTED, xml_or_none
 from labctl.pacemaker.cib.status import OperationRecord, node_records
 from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.scheduler.decision import parse_changes
@@ -180,13 +180,13 @@ def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> 
 def parse_observation(source: str, text: str) -> AgentResourceState | None:
     simulation, _, text = text.rpartition(SCHEDULE_SEPARATOR)
     status, _, configuration = text.partition(SEPARATOR)
-    view, cib = parse_crm_mon(status.strip()), parse(configuration.strip())
+    view, cib = parse_crm_mon(status.strip()), xml_or_none(configuration.strip())
     if not (view and view.quorate) or cib is None:
         return None
     return AgentResourceState(source, view, cib, _scheduled(simulation))
 
 
 def _scheduled(simulation: str) -> tuple[str, ...]:
-    root = parse(simulation.strip())
+    root = xml_or_none(simulation.strip())
     changes = () if root is None else parse_changes(root)
     return tuple(change.action for change in changes if is_ours(change.subject))

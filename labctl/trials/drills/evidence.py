@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.parsing import read_configuration
+from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
 from labctl.trials.drills.watchlist import Watchlist, primitives, promoted_key
 
 Evidence = Mapping[str, tuple[str, str]]

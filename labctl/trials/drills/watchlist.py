@@ -12,8 +12,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.guest.scripts.drill_watch import PROMOTED_SUFFIX
 from labctl.pacemaker.cib.clones import Clone, parse_clones
-from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.parsing import read_configuration
+from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
 
 
 def promoted_key(resource: str) -> str:

@@ -1,4 +1,4 @@
-"""A node's facts, parsed from the JSON document that labctl.guest.scripts.probe prints.
+"""The facts of a node, parsed from the JSON document of labctl.guest.scripts.probe, and of the shared disks.
 
 A tool that is missing or a daemon that does not answer leaves its facts empty or None, and its
 reason in `silent`; nothing here raises for it.
@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
-from labctl.nodes.facts.disks import DiskFacts, parse_disks
+from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import Clone, parse_clones
 from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
 from labctl.pacemaker.corosync_status import Corosync, parse_corosync
@@ -57,6 +57,60 @@ class TimeSource:
     address: str
     state: str
     reach: int
+
+
+@dataclass(frozen=True)
+class DiskFacts:
+    """A shared disk in a node: name (sdb), size in bytes, its world-wide name as /dev/disk/by-id has it.
+
+    trouble: why its first block could not be read, "" when it could.
+    """
+
+    name: str
+    size: int
+    wwn: str
+    trouble: str = ""
+
+
+@dataclass(frozen=True)
+class TargetFacts:
+    """What the lab's target says of itself.
+
+    trouble: why it says nothing, "" when it does.  luns: disk name → size in bytes.
+    acls: initiator names that may log in.  sessions: (initiator, address) of those that have.
+    """
+
+    trouble: str = ""
+    luns: Mapping[str, int] | None = None
+    acls: tuple[str, ...] = ()
+    chap: bool = False
+    sessions: tuple[tuple[str, str], ...] = ()
+
+
+@dataclass(frozen=True)
+class DataTestFacts:
+    """A block written by one node and read by another, and a login under a name that is on no list.
+
+    writer, reader: the nodes.  written, read, stranger: "" if it went as it should, else what happened.
+    untried: why nothing was tried, "" when it was.
+    """
+
+    untried: str = ""
+    writer: str = ""
+    reader: str = ""
+    written: str = ""
+    read: str = ""
+    stranger: str = ""
+
+
+@dataclass(frozen=True)
+class StorageFacts:
+    """The lab's side of the shared disks; reason: why the lab has this driver."""
+
+    driver: str
+    reason: str = ""
+    target: TargetFacts = TargetFacts()
+    trial: DataTestFacts = DataTestFacts(untried=Text("this test was not requested"))
 
 
 @dataclass(frozen=True)
@@ -205,10 +259,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         fencing=parse_cib(good.get("cib", "")),
         cib=hashlib.sha256(good["cib"].encode()).hexdigest()[:16] if good.get("cib") else "",
         pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
-        disks=parse_disks(
-            document.get("disks", ()),
-            {name[5:]: _unread(answer) for name, answer in commands.items() if name.startswith("read:")},
-        ),
+        disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
         power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
         silent={
             name: str(answer["err"]).strip() or f"exit code {answer['rc']}"
@@ -295,6 +346,11 @@ def _power(done: Mapping[str, Any]) -> str:
         return answer.rpartition(" ")[2]
     reason = str(done["err"]).strip().splitlines()
     return f"no answer: {reason[-1] if reason else 'exit code ' + str(done['rc'])}"
+
+
+def _disk(disk: Mapping[str, Any], commands: Mapping[str, Mapping[str, Any]]) -> DiskFacts:
+    read = commands.get(f"read:{disk['name']}")
+    return DiskFacts(str(disk["name"]), int(disk["size"]), str(disk["wwn"]), _unread(read) if read else "")
 
 
 def _unread(answer: Mapping[str, Any]) -> str:

@@ -155,7 +155,7 @@ def judged(saved: SavedCluster, reference: Reference, name: str, account: Resour
     (revised, truth), members = reference.roles(saved.cib), cluster.members(name)
     runs, promoted = nodes_of(truth, members), nodes_of(truth, members, promoted=True)
     texts = [line.text for line in account.lines]
-    could = any("could run on this node" in one.text for one in account.places)
+    could = any("could run on this node" in one.message for one in account.places)
     barred = any(one.codes and one.node in runs for one in account.places)
     if (
         (runs, promoted) != (set(account.will_run), set(account.will_promote))
@@ -217,7 +217,7 @@ def examine(path: Path, reference: Reference) -> list[dict[str, Any]]:
                     list(judged(saved, reference, name, account)),
                     [one.text for one in account.lines],
                 )
-                places = [f"{one.node}: {one.text}" for one in account.places]
+                places = [f"{one.node}: {one.message}" for one in account.places]
                 records.append(
                     {"file": path.name, "name": name, "counts": counts, "lines": lines, "nodes": places}
                 )

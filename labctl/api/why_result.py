@@ -10,10 +10,9 @@ from pydantic import Field
 
 from labctl.api.cluster_events import ClusterEvent
 from labctl.api.faults import FaultInfo
-from labctl.api.result import Message, Result, internal, optional
+from labctl.api.result import Message, Result, optional
 from labctl.base.text import Text
-from labctl.diagnose.why.answer import Effect, GoalFinding, ResourceAccount, not_examined
-from labctl.diagnose.why.suspects_constraints import points
+from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount, not_examined
 
 Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
 
@@ -21,17 +20,6 @@ Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that
 class Reason(Result):
     message: Message
     hint: str = Field(description="A command that changes it, or an empty string.")
-
-
-class NodeScore(Result):
-    """Whether the resource can run on one node."""
-
-    node: str
-    runs: bool
-    score: str | None
-    codes: list[str]
-    message: Message
-    label: str = internal("")
 
 
 class Cause(Result):
@@ -89,17 +77,7 @@ def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[st
         "reasons": [
             Reason(message=one.text, hint=hint(one.argv) if one.argv else "") for one in account.lines
         ],
-        "nodes": [
-            NodeScore(
-                node=one.node,
-                runs=one.runs,
-                score=None if one.score is None else points(one.score),
-                codes=list(one.codes),
-                message=one.text,
-                label=one.label,
-            )
-            for one in account.places
-        ],
+        "nodes": list(account.places),
         "causes": [cause for finding in account.findings for cause in _causes(finding, hint)],
     }
 

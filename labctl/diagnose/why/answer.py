@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Literal
 
+from labctl.base.result_model import Message, Result, internal
 from labctl.base.text import Joined, Text
 from labctl.diagnose.why.links import DependencyStep, describe_link
 from labctl.diagnose.why.search import ConfirmedCause, Goal
@@ -39,19 +40,15 @@ class GoalFinding:
     error: str = ""
 
 
-@dataclass(frozen=True)
-class Candidate:
-    """A node as a candidate for running a resource.
-
-    label: its short name.  score: the scheduler's, None if it has none.
-    """
+class NodeScore(Result):
+    """Whether the resource can run on one node."""
 
     node: str
-    label: str
     runs: bool
-    text: str
-    codes: tuple[str, ...] = ()
-    score: int | None = None
+    score: str | None
+    codes: list[str]
+    message: Message
+    label: str = internal("")  # the node's short name
 
 
 @dataclass(frozen=True)
@@ -63,7 +60,7 @@ class ResourceAccount:
     promoted: tuple[str, ...] = ()
     will_run: tuple[str, ...] = ()
     will_promote: tuple[str, ...] = ()
-    places: tuple[Candidate, ...] = ()
+    places: tuple[NodeScore, ...] = ()
     findings: tuple[GoalFinding, ...] = ()
 
 

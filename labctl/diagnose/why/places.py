@@ -7,7 +7,7 @@ from functools import cached_property
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.placement import by_utilization
-from labctl.diagnose.why.answer import AnswerLine, Candidate, GoalFinding, reason
+from labctl.diagnose.why.answer import AnswerLine, GoalFinding, NodeScore, reason
 from labctl.diagnose.why.links import DependencyStep, Reach, describe_link
 from labctl.diagnose.why.suspects import Suspects
 from labctl.diagnose.why.suspects_constraints import describe, listed, points
@@ -39,47 +39,45 @@ class Places:
         self.nodes = [node for node in cluster.nodes if node not in foreign]
         self._own = [*suspects.general, *suspects.of([self._primitive])]
 
-    def candidates(self, findings: Sequence[GoalFinding]) -> tuple[Candidate, ...]:
+    def candidates(self, findings: Sequence[GoalFinding]) -> tuple[NodeScore, ...]:
         return tuple(self._candidate(node, findings) for node in self.nodes)
 
-    def _candidate(self, node: str, findings: Sequence[GoalFinding]) -> Candidate:
-        label, score, runs = self._cluster.short(node), self._scores.get(node), node in self._now
+    def _candidate(self, node: str, findings: Sequence[GoalFinding]) -> NodeScore:
+        text, obstacles = self._verdict(node, findings)
+        return NodeScore(
+            node=node,
+            runs=node in self._now,
+            score=points(self._scores[node]) if node in self._scores else None,
+            codes=list(dict.fromkeys(code for code, _ in obstacles)),
+            message=text,
+            label=self._cluster.short(node),
+        )
+
+    def _verdict(self, node: str, findings: Sequence[GoalFinding]) -> tuple[str, list[Obstacle]]:
+        """A clause that says whether the resource can run on a node, and the obstacles there."""
+        if node in self._after and node in self._now:
+            return Text("the resource is running on this node"), []
         if node in self._after:
-            text = (
-                Text("the resource is running on this node")
-                if runs
-                else Text("the scheduler starts the resource on this node")
-            )
-            return Candidate(node, label, runs, text, (), score)
-        relevant = [one for one in findings if not one.goal.promoted and one.goal.node in ("", node)]
-        if self._after:  # the causes of stopped members say nothing about the running ones
-            relevant = [one for one in relevant if one.goal.node]
-        confirmed = [
-            (cause.suspect.code, cause.suspect.text)
-            for one in relevant
-            for cause in one.causes
-            if one.goal.node or node in cause.suspect.nodes
-        ]
-        found = list(dict.fromkeys([*confirmed, *self.obstacles(node)]))
-        everywhere = {
-            cause.suspect.text
-            for one in relevant
-            for cause in one.causes
-            if {*cause.suspect.nodes} >= {*self.nodes}
-        }
-        if self.nodes[1:] and found and everywhere.issuperset(clause for _, clause in found):
+            return Text("the scheduler starts the resource on this node"), []
+        # The causes of stopped members say nothing about the running ones.
+        goal_nodes = (node,) if self._after else ("", node)
+        relevant = [each for each in findings if not each.goal.promoted and each.goal.node in goal_nodes]
+        causes = [(finding.goal, cause.suspect) for finding in relevant for cause in finding.causes]
+        confirmed = [(cause.code, cause.text) for goal, cause in causes if goal.node or node in cause.nodes]
+        obstacles = list(dict.fromkeys([*confirmed, *self.obstacles(node)]))
+        clauses = [clause for _, clause in obstacles]
+        everywhere = {cause.text for _, cause in causes if {*cause.nodes} >= {*self.nodes}}
+        if clauses and not (self.nodes[1:] and everywhere.issuperset(clauses)):
+            text: str = Joined("; ", clauses)
+        elif causes:
             text = Text("same reason as above")
-        elif found:
-            text = Joined("; ", [clause for _, clause in found])
-        elif any(one.causes for one in relevant):
-            text = Text("same reason as above")
-        elif any(one.error for one in relevant):
+        elif any(finding.error for finding in relevant):
             text = Text("not examined")
-        elif relevant or not self._after or (score or 0) < 0:
+        elif relevant or not self._after or self._scores.get(node, 0) < 0:
             text = Text("the scheduler does not use this node; the cause is unknown")
         else:
             text = Text("the resource could run on this node")
-        return Candidate(node, label, runs, text, tuple(dict.fromkeys(code for code, _ in found)), score)
+        return text, obstacles
 
     def obstacles(self, node: str) -> list[Obstacle]:
         """Why the resource cannot run on a node. A constraint only counts if the node's score agrees."""
@@ -143,13 +141,14 @@ class Places:
 
     # -- why it runs where it does ------------------------------------------------------------------
 
-    def preferences(self, places: Sequence[Candidate]) -> list[AnswerLine]:
+    def preferences(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
         cluster, mine = self._cluster, set(self._after)
         met, unmet = self._wishes(places)
         for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
             if mine.intersection(cluster.where(step.primary, promoted=step.link.promoted)):
                 met.append(reason(describe_link(step.link, step.dependent, step.primary)))
-        able = [one for one in places if one.node in mine or not (one.codes or (one.score or 0) < 0)]
+        barred = {place.node for place in places if place.codes or self._scores.get(place.node, 0) < 0}
+        able = [node for node in self.nodes if node in mine or node not in barred]
         stickiness = cluster.number(self._primitive, "resource-stickiness", default=0)
         if len(mine) == len(places):
             met = (
@@ -161,7 +160,7 @@ class Places:
             met = [AnswerLine(Text("No other node is currently allowed to run this resource."))]
         elif stickiness > 0 and mine <= set(self._now):
             met = [reason(Text("resource-stickiness={value} keeps it on its node", value=points(stickiness)))]
-        elif len({one.score for one in able}) > 1:
+        elif len({self._scores.get(node) for node in able}) > 1:
             met = [
                 AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
             ]
@@ -176,7 +175,7 @@ class Places:
             ]
         return [*unmet[:MOST_PREFERENCES], *met[:MOST_PREFERENCES]]
 
-    def _wishes(self, places: Sequence[Candidate]) -> tuple[list[AnswerLine], list[AnswerLine]]:
+    def _wishes(self, places: Sequence[NodeScore]) -> tuple[list[AnswerLine], list[AnswerLine]]:
         """The location preferences of all that runs with the resource: fulfilled ones, and its own others."""
         cluster, links, met, unmet = self._cluster, self._suspects.links, [], []
 
@@ -206,7 +205,7 @@ class Places:
                     )
                 met.append(reason(text))
             elif is_own:
-                barred = [one.text for one in places if one.node in wanted and one.codes]
+                barred = [place.message for place in places if place.node in wanted and place.codes]
                 why = (
                     Joined("; ", dict.fromkeys(barred))
                     if len(barred) == len(wanted)

@@ -75,7 +75,7 @@ def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
     root, runner = cib(group("g", primitive("a"), primitive("b")), location("g", "n2")), Unreachable()
     account = of_live(root, view_of(root, a="n1", b="n1"), {"a": {"n1": 0, "n2": -INFINITY}}, "g", runner)
     assert (account.runs, account.findings, runner.calls) == (("n1",), (), 0)
-    assert [one.codes for one in account.places] == [(), ("constraint",)]
+    assert [one.codes for one in account.places] == [[], ["constraint"]]
 
 
 def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluster():

@@ -23,34 +23,22 @@ def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
     return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
 
 
-def reference_node(lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str]) -> str | None:
-    """The node whose view counts (labctl.nodes.facts.authoritative_node).
+def best(
+    lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str] | None = None
+) -> ClusterView | None:
+    """The authoritative one of these cluster statuses (labctl.pacemaker.status.authoritative_node).
 
     seen: node → its view.  names: node → its name in the cluster, if that is known.
     """
-    by_host = {names.get(name) or lab.node(name).member_name: name for name in seen}
-    host = authoritative_node({host: seen[name] for host, name in by_host.items()})
-    return by_host[host] if host is not None else None
-
-
-def best(lab: LabSpec, seen: Mapping[str, ClusterView]) -> ClusterView | None:
-    """The authoritative one of these cluster statuses."""
-    name = reference_node(lab, seen, {})
-    return seen[name] if name is not None else None
+    by_host = {(names or {}).get(node) or lab.node(node).member_name: view for node, view in seen.items()}
+    host = authoritative_node(by_host)
+    return None if host is None else by_host[host]
 
 
 def best_view(lab: LabSpec, facts: Facts) -> ClusterView | None:
-    """The cluster status of the reference node."""
-    seen = reference_facts(lab, facts)
-    return seen[1].cluster if seen else None
-
-
-def reference_facts(lab: LabSpec, facts: Facts) -> tuple[str, NodeFacts] | None:
-    """The reference node's name and facts; None if Pacemaker responds on no node."""
-    names = {one.machine: one.name for roster in rosters(lab, facts) for one in roster.members}
-    name = reference_node(lab, views(lab, facts), names)
-    own = facts.get(name) if name is not None else None
-    return (name, own) if name is not None and isinstance(own, NodeFacts) else None
+    """The cluster status of the reference node; None if Pacemaker responds on no node."""
+    names = {member.machine: member.name for roster in rosters(lab, facts) for member in roster.members}
+    return best(lab, views(lab, facts), names)
 
 
 def trouble(node: ClusterNode) -> str:

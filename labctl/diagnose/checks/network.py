@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_link, of_machine, of_machines
@@ -25,47 +25,42 @@ def address_problems(
     lab: LabSpec, node: NodeSpec, facts: NodeFacts, networks: Collection[str] | None = None
 ) -> list[str]:
     """The problems of a node's interfaces in these networks; in all networks if None."""
-    problems: list[str] = []
+    faulty = _faulty_interfaces(lab, node, facts)
+    return [text for network, text, _ in faulty if networks is None or network in networks]
+
+
+def _faulty_interfaces(
+    lab: LabSpec, node: NodeSpec, facts: NodeFacts
+) -> Iterator[tuple[str, str, str | Fix]]:
+    """The network, problem and fix of each misconfigured interface. A missing one returns after a reboot."""
     for wanted in node.interfaces:
-        if networks is not None and wanted.network not in networks:
-            continue
-        right = f"{wanted.address}/{lab.network(wanted.network).subnet.prefixlen}"
-        nic = facts.nics.get(wanted.name)
+        name, network = wanted.name, wanted.network
+        right = f"{wanted.address}/{lab.network(network).subnet.prefixlen}"
+        nic = facts.nics.get(name)
         if nic is None:
-            problems.append(
-                Text(
-                    "interface {name} (network {network}) is missing",
-                    name=wanted.name,
-                    network=wanted.network,
-                )
-            )
+            text = Text("interface {name} (network {network}) is missing", name=name, network=network)
+            yield network, text, in_node(node.name, "reboot")
         elif not nic.up:
-            problems.append(
-                Text("interface {name} (network {network}) is down", name=wanted.name, network=wanted.network)
-            )
+            text = Text("interface {name} (network {network}) is down", name=name, network=network)
+            yield network, text, Fix(node.name, ("ip", "link", "set", name, "up"))
         elif right not in nic.addresses:
-            found = ", ".join(nic.addresses) or Text("no address")
-            problems.append(
-                Text(
-                    "interface {name} (network {network}) should have address {right}, but has {found}",
-                    name=wanted.name,
-                    network=wanted.network,
-                    right=right,
-                    found=found,
-                )
+            text = Text(
+                "interface {name} (network {network}) should have address {right}, but has {found}",
+                name=name,
+                network=network,
+                right=right,
+                found=", ".join(nic.addresses) or Text("no address"),
             )
-    return problems
+            yield network, text, Fix(node.name, ("ip", "address", "replace", right, "dev", name))
 
 
 def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
-    problems = [
-        CheckProblem(text, _carried(lab, nic.network, node.name))
-        for nic in node.interfaces
-        for text in address_problems(lab, node, facts, [nic.network])
-    ]
-    return judged("network.addresses", node.name, problems, good=good, hint=_interface_fix(lab, node, facts))
+    faulty = list(_faulty_interfaces(lab, node, facts))
+    problems = [CheckProblem(text, _carried(lab, network, node.name)) for network, text, _ in faulty]
+    first_fix = next((fix for _, _, fix in faulty), "")
+    return judged("network.addresses", node.name, problems, good=good, hint=first_fix)
 
 
 def _carried(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
@@ -76,19 +71,6 @@ def _carried(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
     if network != lab.storage.network or network in lab.cluster.links:
         parts |= of_machines(machines, "reach", "ring")
     return parts
-
-
-def _interface_fix(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> str | Fix:
-    """The fix for the first misconfigured interface. A missing interface returns after a reboot."""
-    for wanted in node.interfaces:
-        nic, length = facts.nics.get(wanted.name), lab.network(wanted.network).subnet.prefixlen
-        if nic is None:
-            return in_node(node.name, "reboot")
-        if not nic.up:
-            return Fix(node.name, ("ip", "link", "set", wanted.name, "up"))
-        if (right := f"{wanted.address}/{length}") not in nic.addresses:
-            return Fix(node.name, ("ip", "address", "replace", right, "dev", wanted.name))
-    return ""
 
 
 def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, own: NodeFacts) -> CheckResult:

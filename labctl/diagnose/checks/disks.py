@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import TARGET, of_machine, of_machines
+from labctl.diagnose.checks.nodes import without_facts
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, judged, skipped
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import DiskFacts, Facts, NodeFacts, StorageFacts
@@ -243,31 +244,18 @@ def none(lab: LabSpec, reason: str) -> list[CheckResult]:
 
 def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
-    results = (
-        [target(lab, storage), access(lab, storage)]
-        if not storage.target.trouble
-        else [
-            target(lab, storage),
-            skipped(
-                "storage.access",
-                None,
-                Text("The iSCSI target is not responding; see the result of check `storage.target`."),
-            ),
-        ]
-    )
+    is_silent = bool(storage.target.trouble)
+    silent = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
+    results = [target(lab, storage)]
+    results.append(skipped("storage.access", None, silent) if is_silent else access(lab, storage))
     for node in lab.members:
         own = facts.get(node.name)
         if not isinstance(own, NodeFacts):
-            why = Text(
-                "No data was collected from {node}; see the result of check `node.running`.", node=node.name
-            )
-            results += [skipped(check, node.name, why) for check in OF_NODE]
+            results += [without_facts(check, node) for check in OF_NODE]
             continue
-        if storage.target.trouble:
-            why = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
-            results.append(skipped("storage.session", node.name, why))
-        else:
-            results.append(session(lab, storage, node))
+        results.append(
+            skipped("storage.session", node.name, silent) if is_silent else session(lab, storage, node)
+        )
         results.append(disks(lab, node, own))
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
-from labctl.diagnose.checks.cluster import any_pacemaker
+from labctl.diagnose.checks.cluster import NO_CLUSTER, any_pacemaker
 from labctl.diagnose.checks.placement import BUSY, first, on_node
 from labctl.diagnose.checks.result import (
     CheckProblem,
@@ -144,7 +144,7 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, WITHOUT)
     view, have = roster.view, setup(roster, facts)
     if view is None or have is None:
-        return skipped(check, None, Text("Pacemaker is not responding on any node."))
+        return skipped(check, None, NO_CLUSTER)
     asked, cib = have
     # Of a clone, a started instance counts.
     state = {one.id.partition(":")[0]: one for one in sorted(view.resources, key=lambda one: one.is_started)}

@@ -101,7 +101,8 @@ def _every(
     for name in (*OF_MACHINE, *CLUSTER_OF_NODE):
         for node in lab.nodes:
             if check := checks[node.name].get(name):
-                results.append(_apply(name, check, node, facts))
+                own = facts.get(node.name)
+                results.append(check(own) if isinstance(own, NodeFacts) else nodes.without_facts(name, node))
             elif node.is_member:
                 results.append(skipped(name, node.name, _outside(lab, clusters, node)))
     for roster in clusters:
@@ -216,14 +217,3 @@ def _of_cluster_node(
             "pcs.reach": lambda own: pcs.reach(lab, facts, node, own, wanted),
         }
     return found
-
-
-def _apply(name: str, check: OfNode, node: NodeSpec, facts: Facts) -> CheckResult:
-    own = facts.get(node.name)
-    if isinstance(own, NodeFacts):
-        return check(own)
-    return skipped(
-        name,
-        node.name,
-        Text("No data was collected from {node}; see the result of check `node.running`.", node=node.name),
-    )

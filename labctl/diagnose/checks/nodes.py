@@ -37,6 +37,12 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
     return failed("node.running", node.name, CheckProblem(found, everything), hint)
 
 
+def without_facts(check: str, node: NodeSpec) -> CheckResult:
+    """The result of any other check of a node that did not answer its probe."""
+    why = Text("No data was collected from {node}; see the result of check `node.running`.", node=node.name)
+    return skipped(check, node.name, why)
+
+
 def units(
     node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = (), tolerated: Collection[str] = ()
 ) -> CheckResult:

@@ -9,6 +9,7 @@ from typing import Literal
 
 from labctl.base.result_model import Message, Result, internal
 from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.timeline import why_fenced
 from labctl.diagnose.why.links import DependencyStep, describe_link
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
@@ -66,6 +67,12 @@ class ResourceAccount:
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
     return AnswerLine(Text("Reason: {reason}.", reason=text), argv)
+
+
+def fence_line(node: str, why: str) -> AnswerLine:
+    """why: in Pacemaker's words."""
+    text = Text("The scheduler decides to fence {node}: {reason}.", node=node, reason=why_fenced(why))
+    return AnswerLine(text)
 
 
 def not_examined(error: str) -> str:

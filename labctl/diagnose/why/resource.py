@@ -9,12 +9,12 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.placement import BUSY, anywhere
 from labctl.diagnose.checks.resource_state import find, is_held
-from labctl.diagnose.checks.timeline import why_fenced
 from labctl.diagnose.why.answer import (
     AnswerLine,
     Effect,
     GoalFinding,
     ResourceAccount,
+    fence_line,
     finding_lines,
     not_examined,
     reason,
@@ -65,6 +65,10 @@ class Story:
         self._now, self._after = cluster.now.any_nodes(self._parts), cluster.after.any_nodes(self._parts)
         self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
         self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
+        self._left = [node for node in self._now if node not in self._after]
+        self._demoted = [
+            node for node in self._promoted if node in self._after and node not in self._will_promote
+        ]
         self._stopped = [one for one in self._parts if not cluster.after.nodes(one)]
         # A bundle also has containers, addresses and connections.
         self._configured = [one for one in self._parts if primitive_of(one) in cluster.elements]
@@ -79,23 +83,19 @@ class Story:
             yield "stopped", Goal(tuple(self._stopped))
         if not self._after:
             return
-        left = [node for node in self._now if node not in self._after]
-        for node in () if self._is_multiply_active else left[:MOST_NODES]:
+        for node in () if self._is_multiply_active else self._left[:MOST_NODES]:
             there = [one for one in self._parts if node in cluster.now.nodes(one)]
             yield "moved", Goal(tuple(there[:1]), node=node)
         running = tuple(one for one in self._configured if cluster.after.nodes(one))[:1]
         if self._most_promoted is not None and running:
             count = len(self._will_promote)
-            demoted = [
-                node for node in self._promoted if node in self._after and node not in self._will_promote
-            ]
             whole = running[0] == primitive_of(running[0])
             if count < min(max(1, self._most_promoted), len(cluster.after.nodes(running[0]))):
                 yield "unpromoted", Goal(running, promoted=True, count=count + 1 if whole else 1)
-            elif demoted:
-                yield "moved", Goal(running, promoted=True, node=demoted[0])
+            elif self._demoted:
+                yield "moved", Goal(running, promoted=True, node=self._demoted[0])
         if cluster.is_clone(self._top) and self._parts == cluster.members(self._name):
-            missing = [node for node in self._places.nodes if node not in (*self._after, *left)]
+            missing = [node for node in self._places.nodes if node not in (*self._after, *self._left)]
             for node in [node for node in missing if not self._places.obstacles(node)][:MOST_NODES]:
                 yield "missing", Goal(first, node=node)
 
@@ -146,23 +146,19 @@ class Story:
         hosts = {node for one in self._found for node in one.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
-                values = {"node": cluster.short(change.subject), "reason": why_fenced(change.reason)}
-                yield AnswerLine(Text("The scheduler decides to fence {node}: {reason}.", **values))
+                yield fence_line(cluster.short(change.subject), change.reason)
         if set(self._after) - set(self._now):
-            yield AnswerLine(
-                Text("The scheduler decides to run it on {nodes}.", nodes=self._names(self._after))
-            )
-        elif left := [node for node in self._now if node not in self._after]:
-            yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=self._names(left)))
+            nodes = self._names(self._after)
+            yield AnswerLine(Text("The scheduler decides to run it on {nodes}.", nodes=nodes))
+        elif self._left:
+            nodes = self._names(self._left)
+            yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=nodes))
         if set(self._will_promote) - set(self._promoted):
             nodes = self._names(self._will_promote)
             yield AnswerLine(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
-        elif demoted := [
-            node for node in self._promoted if node in self._after and node not in self._will_promote
-        ]:
-            yield AnswerLine(
-                Text("The scheduler decides to demote it on {nodes}.", nodes=self._names(demoted))
-            )
+        elif self._demoted:
+            nodes = self._names(self._demoted)
+            yield AnswerLine(Text("The scheduler decides to demote it on {nodes}.", nodes=nodes))
 
         def stays(name: str) -> bool:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))

@@ -8,8 +8,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.text import Text
 from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.resource_state import find
-from labctl.diagnose.checks.timeline import why_fenced
-from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, reason
+from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import Story
 from labctl.diagnose.why.suspects_constraints import listed
@@ -63,37 +62,22 @@ class SavedCluster:
         if (node := next(same, None)) is None:
             return None
         state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)
-        values = {"node": name, "state": state}
-        lines = [
-            AnswerLine(
-                Text("{node} is {state}.", **values) if state else Text("{node} is online.", node=name)
-            )
-        ]
-        lines += [
-            AnswerLine(
-                Text(
-                    "The scheduler decides to fence {node}: {reason}.",
-                    node=name,
-                    reason=why_fenced(one.reason),
-                )
-            )
-            for one in self.inquiry.changes
-            if (one.action, one.subject) == ("fence", node)
-        ]
-        obstacles = (one for one in self.inquiry.suspects.general if one.bars and node in one.nodes)
-        lines += [reason(one.text, one.argv) for one in obstacles if one.code != "offline"]
+        text = (
+            Text("{node} is {state}.", node=name, state=state)
+            if state
+            else Text("{node} is online.", node=name)
+        )
+        lines = [AnswerLine(text)]
+        fencings = (change for change in self.inquiry.changes if change.action == "fence")
+        lines += [fence_line(name, fencing.reason) for fencing in fencings if fencing.subject == node]
+        obstacles = (each for each in self.inquiry.suspects.general if each.bars and node in each.nodes)
+        lines += [reason(each.text, each.argv) for each in obstacles if each.code != "offline"]
         if now:
             lines.append(AnswerLine(Text("It runs {names}.", names=listed(now, 20))))
-        if leaving := [one for one in now if one not in after]:
-            lines.append(
-                AnswerLine(
-                    Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20))
-                )
-            )
-        if coming := [one for one in after if one not in now]:
-            lines.append(
-                AnswerLine(
-                    Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20))
-                )
-            )
+        if leaving := [resource for resource in now if resource not in after]:
+            text = Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20))
+            lines.append(AnswerLine(text))
+        if coming := [resource for resource in after if resource not in now]:
+            text = Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20))
+            lines.append(AnswerLine(text))
         return ResourceAccount(tuple(lines), now, will_run=after)

@@ -11,6 +11,7 @@ import tarfile
 import zipfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -99,10 +100,7 @@ def _tar_members(data: bytes) -> Iterator[Member]:
         for member in archive:
             folder = posixpath.dirname(member.name) if member.issym() else ""
             link = posixpath.join(folder, member.linkname) if member.linkname else ""
-
-            def reader(member: tarfile.TarInfo = member) -> Any:
-                return archive.extractfile(member)
-
+            reader = partial(archive.extractfile, member)
             yield member.name, link, reader if member.isfile() else None
 
 
@@ -111,10 +109,7 @@ def _zip_members(data: bytes) -> Iterator[Member]:
         for member in archive.infolist():
             if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
                 raise ValueError("unsupported compression method")  # zipfile cannot limit their output
-
-            def reader(member: zipfile.ZipInfo = member) -> Any:
-                return archive.open(member)
-
+            reader = partial(archive.open, member)
             yield member.filename.replace("\\", "/"), "", None if member.is_dir() else reader
 
 

@@ -14,12 +14,10 @@ ASSUMED_SCHEMA = "pacemaker-3.9"
 class CibFile:
     """root: a <cib> element that has <configuration> and <status>; comments are removed.
     corosync_conf: the text of the corosync.conf in the same archive; empty if there is none.
-    configuration_only: the file had no <cib> element, so its attributes are assumed and the status is empty.
     """
 
     root: ET.Element
     corosync_conf: str = ""
-    configuration_only: bool = False
 
     @property
     def xml(self) -> str:
@@ -31,23 +29,18 @@ def read(path: Path) -> CibFile:
 
     Raises BadFile with a code "cib.…". The schema is not checked: only Pacemaker can do that.
     """
-    from labctl.pacemaker.cibfile import (  # slow to import, and not needed for `elements`
-        document,
-        encoding,
-        unpack,
-    )
+    from labctl.pacemaker.cibfile import document, encoding, unpack  # slow, and most labs have no CIB file
 
     cib, corosync_conf = unpack.contents(path)
     root = document.parse(encoding.decode(cib), str(path))
-    configuration_only = root.tag == "configuration"
-    if configuration_only:
+    if root.tag == "configuration":
         section, root = root, ET.Element("cib", {"validate-with": ASSUMED_SCHEMA})
         root.append(section)
     for counter in ("admin_epoch", "epoch", "num_updates"):
         root.attrib.setdefault(counter, "0")
     if root.find("status") is None:
         ET.SubElement(root, "status")
-    return CibFile(root, encoding.decode(corosync_conf), configuration_only)
+    return CibFile(root, encoding.decode(corosync_conf))
 
 
 def read_text(path: Path) -> str:

@@ -90,12 +90,11 @@ def test_every_form_gives_the_same_cib(read, form):
     found = read(FORMS[form])
     assert found.xml == read(PLAIN).xml
     assert found.root.find(".//node").get("description") == "서울 & 부산"
-    assert (found.root.get("epoch"), found.configuration_only) == ("7", False)
+    assert (found.root.get("epoch"), found.root.get("validate-with")) == ("7", "pacemaker-3.7")
 
 
 def test_a_configuration_section_becomes_a_cib(read):
     found = read(CONFIGURATION.encode())
-    assert found.configuration_only
     assert [child.tag for child in found.root] == ["configuration", "status"]
     assert found.root.get("validate-with") == cibfile.ASSUMED_SCHEMA
 

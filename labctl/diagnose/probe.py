@@ -77,7 +77,7 @@ def gather(
     states = dict.fromkeys((node.name for node in lab.nodes), State.MISSING)
     states.update({name: machine.state for name, machine in machines.items() if name in states})
     on = [node for node in lab.nodes if states[node.name] is State.ON]
-    source = script_source()
+    source = scripts.source("probe.py")
     documents = {
         node.name: {
             **request(lab, node, on, units=units, outside=outside, hardware=hardware),
@@ -162,11 +162,6 @@ def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
     if not nameserver_answers(HOST_DNS_TIMEOUT):
         return Text("this host cannot reach a DNS server")
     return ""
-
-
-def script_source() -> str:
-    """The text of labctl.guest.scripts.probe, which runs inside the nodes."""
-    return scripts.source("probe.py")
 
 
 def _pcsds(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:

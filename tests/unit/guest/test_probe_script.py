@@ -17,7 +17,8 @@ import pytest
 
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
-from labctl.diagnose.probe import gather, request, script_source, why_no_outside
+from labctl.diagnose.probe import gather, request, why_no_outside
+from labctl.guest import scripts
 from labctl.guest.scripts import probe as script
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
@@ -35,7 +36,7 @@ def lab() -> LabSpec:
 
 
 def test_the_script_is_python_3_9_of_the_standard_library_and_small() -> None:
-    source = script_source()
+    source = scripts.source("probe.py")
     tree = ast.parse(source, feature_version=(3, 9))
     imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
     imported |= {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)}

@@ -15,8 +15,8 @@ from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.timeline import concerning, last_fencing, sentence
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
-from labctl.nodes.facts import Event, NodeFacts, ProbeFailure
-from labctl.pacemaker.log_events import history
+from labctl.nodes.facts import NodeFacts, ProbeFailure
+from labctl.pacemaker.log_events import LogEvent, history
 from labctl.pacemaker.scheduler.scores import parse_scores
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, part, view
@@ -32,7 +32,7 @@ def lab() -> LabSpec:
 
 
 @pytest.fixture(scope="module")
-def events() -> tuple[Event, ...]:
+def events() -> tuple[LogEvent, ...]:
     """A failed start, a fencing by command, a node whose corosync was killed."""
     journals: dict[str, list[str]] = {}
     for line in (FOLDER / "fencing.journal").read_text().splitlines():

@@ -28,9 +28,7 @@ from labctl.pacemaker.status import ClusterView, Resource
 
 OF_LAB = ("resources.failed", "resources.running", "resources.moved", "resources.boot")
 NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)
-OF_NODE_STATE = frozenset(
-    {"offline", "standby", "node-maintenance"}
-)  # codes of labctl.diagnose.checks.placement
+OF_NODE_STATE = frozenset({"offline", "standby", "node-maintenance"})  # codes of PlacementReason
 # The units behind agents that do not name theirs: an agent's name → what Debian and RHEL call them.
 UNITS_OF = {
     "apache": ("apache2", "httpd"),

@@ -10,9 +10,8 @@ from typing import TypeAlias
 
 from labctl.base.text import Joined
 
-Part: TypeAlias = tuple[
-    str, str, str
-]  # an aspect, its machine, a name; made by labctl.diagnose.checks.causes
+# An aspect, its machine, and a name; made by labctl.diagnose.checks.causes.
+Part: TypeAlias = tuple[str, str, str]
 
 
 class CheckStatus(StrEnum):

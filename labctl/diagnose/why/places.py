@@ -185,10 +185,8 @@ class Places:
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(companions)
-        own, names = (
-            cluster.names(self._primitive),
-            {name for one in reach.found for name in cluster.names(one)},
-        )
+        own = cluster.names(self._primitive)
+        names = {name for primitive in reach.found for name in cluster.names(primitive)}
         for location in self._suspects.locations:
             wanted = [node for node, score in location.scores.items() if score > 0]
             concerned = [name for name in location.resources if name in names]

@@ -80,12 +80,8 @@ class Search:
 
     def _circles(self) -> Iterator[list[Suspect]]:
         """Ever larger sets of candidates. Small ones come first: removing too much can create obstacles."""
-        suspects, cluster, links, reach = (
-            self._suspects,
-            self._suspects.cluster,
-            self._suspects.links,
-            self._reach,
-        )
+        suspects, reach = self._suspects, self._reach
+        cluster, links = suspects.cluster, suspects.links
         if self._goal.promoted:
             reach.promoted.update(reach.found)
 

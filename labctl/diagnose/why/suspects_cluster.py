@@ -94,10 +94,8 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
         argv = ("pcs", "node", "unstandby", node.name)
         yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
     if is_true(values.get("maintenance")):
-        text, argv = (
-            Text("{node} is in maintenance mode", node=name),
-            ("pcs", "node", "unmaintenance", node.name),
-        )
+        text = Text("{node} is in maintenance mode", node=name)
+        argv = ("pcs", "node", "unmaintenance", node.name)
         yield suspect("node-maintenance", text, removal("maintenance"), argv=argv)
     element = cluster.node_element(node.name)
     if element is not None and score(element.get("score", "0")) < 0:

@@ -83,10 +83,8 @@ def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTAC
 
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     nodes = len(cluster.nodes)
-    most, per_node = (
-        cluster.number(name, "clone-max", default=nodes),
-        cluster.number(name, "clone-node-max", default=1),
-    )
+    most = cluster.number(name, "clone-max", default=nodes)
+    per_node = cluster.number(name, "clone-node-max", default=1)
     if most < nodes:
         rank = Rank.PREFERENCE if most else Rank.OBSTACLE
         yield _limit(name, "clone-max", most, option(element, META, {"clone-max": str(nodes)}), rank)
@@ -107,10 +105,8 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
 
 def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     for container in element:
-        replicas, per_host = (
-            score(container.get("replicas", "1")),
-            score(container.get("replicas-per-host", "1")),
-        )
+        replicas = score(container.get("replicas", "1"))
+        per_host = score(container.get("replicas-per-host", "1"))
         if per_host < replicas and not cluster.runs(name):
             edit = Edit(container, {"replicas-per-host": str(replicas)})
             yield _limit(name, "replicas-per-host", per_host, edit, Rank.LINK)

@@ -203,37 +203,18 @@ def data(storage: StorageFacts) -> CheckResult:
     trial = storage.trial
     if trial.untried:
         return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
-    problems = []
+    values = {"writer": trial.writer, "reader": trial.reader, "reason": trial.written or trial.read}
     if trial.written:
-        problems.append(
-            Text(
-                "{writer} cannot write to the shared test disk: {reason}",
-                writer=trial.writer,
-                reason=trial.written,
-            )
+        text = Text("{writer} cannot write to the shared test disk: {reason}", **values)
+    else:
+        text = Text(
+            "{reader} cannot read back the data that {writer} wrote to the shared test disk: {reason}",
+            **values,
         )
-    elif trial.read:
-        problems.append(
-            Text(
-                "{reader} cannot read back the data that {writer} wrote to the shared test disk: {reason}",
-                reader=trial.reader,
-                writer=trial.writer,
-                reason=trial.read,
-            )
-        )
-    good = Text(
-        "{reader} read back the data that {writer} wrote to the shared test disk.",
-        reader=trial.reader,
-        writer=trial.writer,
-    )
+    good = Text("{reader} read back the data that {writer} wrote to the shared test disk.", **values)
     after = TARGET | of_machines([trial.writer, trial.reader], "disks")
-    return judged(
-        "storage.data",
-        None,
-        [CheckProblem(text, after=after) for text in problems],
-        good=good,
-        hint=TARGET_LOG,
-    )
+    problems = [CheckProblem(text, after=after)] if trial.written or trial.read else []
+    return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 
 def none(lab: LabSpec, reason: str) -> list[CheckResult]:

@@ -163,21 +163,12 @@ def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, own: NodeFacts) -> Ch
     ahead, behind = own.clock[0] - base[1], base[0] - own.clock[1]
     apart = max(ahead, behind, 0.0)
     doubt = (own.clock[1] - own.clock[0] + base[1] - base[0]) / 2
-    problems = []
-    if apart > MOST_APART:
-        problems.append(
-            Text(
-                "the clock is at least {seconds:.1f} s ahead of the clock of {whose}",
-                seconds=apart,
-                whose=whose,
-            )
-            if ahead > behind
-            else Text(
-                "the clock is at least {seconds:.1f} s behind the clock of {whose}",
-                seconds=apart,
-                whose=whose,
-            )
-        )
+    values = {"seconds": apart, "whose": whose}
+    if ahead > behind:
+        text = Text("the clock is at least {seconds:.1f} s ahead of the clock of {whose}", **values)
+    else:
+        text = Text("the clock is at least {seconds:.1f} s behind the clock of {whose}", **values)
+    problems = [text] if apart > MOST_APART else []
     good = Text(
         "The node's clock matches the clock of {whose} to within {seconds:.2f} s.",
         whose=whose,

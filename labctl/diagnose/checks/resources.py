@@ -83,18 +83,15 @@ def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
         for action in view.failures
     ]
     wrong = [action.resource for action in view.failures]
-    for one in view.resources:
-        if one.blocked:
-            problems.append(
-                problem(Text("resource {resource} is blocked", resource=one.id), one.id, one.nodes)
-            )
-        elif one.failed and one.id not in wrong:
-            problems.append(
-                problem(Text("{resource} is in a failed state", resource=one.id), one.id, one.nodes)
-            )
+    for resource in view.resources:
+        if resource.blocked:
+            text = Text("resource {resource} is blocked", resource=resource.id)
+        elif resource.failed and resource.id not in wrong:
+            text = Text("{resource} is in a failed state", resource=resource.id)
         else:
             continue
-        wrong.append(one.id)
+        problems.append(problem(text, resource.id, resource.nodes))
+        wrong.append(resource.id)
     devices = {one.id for one in view.resources if one.fences}
     kind = "stonith" if wrong and wrong[0] in devices else "resource"
     only = wrong[:1] if len(set(wrong)) == 1 else []

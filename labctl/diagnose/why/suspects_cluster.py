@@ -78,18 +78,16 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
         return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
     values = cluster.attributes(node.name)
-    leaving = removal("shutdown", "terminate")
+    rejoin = (_online(cluster, node), *removal("shutdown", "terminate"))
     if not node.online or node.pending or node.unclean:
         text = (
             Text("{node} is unclean and must be fenced first", node=name)
             if node.unclean
             else Text("{node} is offline or has not joined the cluster", node=name)
         )
-        yield suspect("offline", text, (_online(cluster, node), *leaving))
+        yield suspect("offline", text, rejoin)
     elif values.get("shutdown", "0") != "0":
-        yield suspect(
-            "shutdown", Text("{node} is shutting down", node=name), (_online(cluster, node), *leaving)
-        )
+        yield suspect("shutdown", Text("{node} is shutting down", node=name), rejoin)
     if is_true(values.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
         yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)

@@ -114,7 +114,7 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
             taken |= sets[name]
             found.append(_found(lab, known[name].cluster_name, lists[name], known))
     for place, roster in enumerate(found):
-        remotes = machines.remotes(roster, known, taken)
+        remotes = machines.remotes(roster, taken)
         found[place] = replace(roster, entries=(*roster.entries, *remotes))
         taken.update(found[place].machines)
     found += [
@@ -217,20 +217,17 @@ class _Machines:
             return chosen
         return self._lab.node(machine).hostname if machine else next(iter(names), str(listed.id))
 
-    def remotes(
-        self, roster: Roster, known: Mapping[str, Membership], taken: set[str]
-    ) -> list[ClusterMember]:
+    def remotes(self, roster: Roster, taken: set[str]) -> list[ClusterMember]:
         """The remote and guest nodes; without a CIB to read, those of the lab file."""
         if roster.reference is None:
             return list(_described_remotes(roster.lab, taken))
-        own, found = known[roster.reference], []
-        for one in own.connections:
-            machine = self.at(one.address, own)
-            kind: Kind = "guest" if one.guest else "remote"
-            found.append(
-                ClusterMember(one.name, "" if machine in taken else machine, kind, 0, (one.address,))
-            )
-        return found
+        own, remotes = self._known[roster.reference], []
+        for connection in own.connections:
+            machine = self.at(connection.address, own)
+            kind: Kind = "guest" if connection.guest else "remote"
+            unclaimed = "" if machine in taken else machine
+            remotes.append(ClusterMember(connection.name, unclaimed, kind, 0, (connection.address,)))
+        return remotes
 
 
 def _is_address(text: str) -> bool:

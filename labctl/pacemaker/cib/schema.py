@@ -48,8 +48,8 @@ class CommandRunner(Protocol):
 
 def version(schema: str) -> tuple[int, ...]:
     """(3, 9) for pacemaker-3.9; empty for any other name."""
-    found = re.fullmatch(r"pacemaker-([0-9]{1,4})\.([0-9]{1,4})", schema)
-    return (int(found[1]), int(found[2])) if found else ()
+    match = re.fullmatch(r"pacemaker-([0-9]{1,4})\.([0-9]{1,4})", schema)
+    return (int(match[1]), int(match[2])) if match else ()
 
 
 def document(configuration: ET.Element, schema: str) -> ET.Element:

@@ -59,10 +59,10 @@ def parse(text: str, path: str) -> ET.Element:
 def _root_position(text: str) -> int:
     """The start of the first root element outside of comments; -1 if there is none."""
     position = 0
-    while found := COMMENT_OR_ROOT.search(text, position):
-        if found[0] != "<!--":
-            return found.start()
-        position = text.find("-->", found.end())
+    while match := COMMENT_OR_ROOT.search(text, position):
+        if match[0] != "<!--":
+            return match.start()
+        position = text.find("-->", match.end())
         if position < 0:
             break
     return -1

@@ -118,7 +118,7 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
 
     The other members, which include the cluster's keys, are not read.
     """
-    found: dict[str, bytes] = {}
+    files: dict[str, bytes] = {}
     names: list[str] = []
     for number, (name, link, reader) in enumerate(islice(members, MAX_MEMBERS + 1)):
         if number == MAX_MEMBERS:
@@ -137,9 +137,9 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
         if reader and base in ("cib.xml", "corosync.conf"):
             if base == "cib.xml":
                 names.append(name)
-            if base not in found:
+            if base not in files:
                 with reader() as file:
-                    found[base] = _limited(file, path)
+                    files[base] = _limited(file, path)
     if len(names) != 1:
         raise BadFile(
             Text("The archive {path} has {count} files named cib.xml.", path=path, count=len(names)),
@@ -147,7 +147,7 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
             fix=Text("Unpack the archive and name one CIB file."),
             code="cib.several" if names else "cib.not_in_archive",
         )
-    return found["cib.xml"], found.get("corosync.conf", b"")
+    return files["cib.xml"], files.get("corosync.conf", b"")
 
 
 def _leaves(name: str) -> bool:

@@ -65,10 +65,11 @@ def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
     result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
     output, graph, upgraded = map(xml_or_none, (*result.stdout.split(SEPARATOR), "", "")[:3])
     if output is None or graph is None or upgraded is None or (view := _view(output)) is None:
-        errors = [] if output is None else [one.text or "" for one in output.iterfind("status/errors/error")]
+        errors = [] if output is None else output.findall("status/errors/error")
+        lines = [*result.stderr.strip().splitlines(), *(error.text or "" for error in errors)]
         raise ActionFailed(
             Text("Pacemaker's scheduler cannot process the CIB."),
-            details="\n".join([*result.stderr.strip().splitlines(), *errors][:10])[:2000],
+            details="\n".join(lines[:10])[:2000],
             code="scheduler.failed",
         )
     scores = parse_scores(result.stdout.partition(SEPARATOR)[0])
@@ -80,12 +81,12 @@ def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placem
     # Line breaks in attributes are written as references, so only white space is replaced.
     lines = "".join(ET.tostring(cib, encoding="unicode").replace("\n", " ") + "\n" for cib in cibs)
     parts = runner.run(["sh", "-c", MANY], timeout=SECONDS, stdin=lines).stdout.split(SEPARATOR)
-    found: list[Placement | None] = [None] * len(cibs)
+    results: list[Placement | None] = [None] * len(cibs)
     for index in range(min(len(cibs), len(parts) // 2)):
         output, graph = xml_or_none(parts[2 * index]), xml_or_none(parts[2 * index + 1])
         if output is not None and graph is not None and (view := _view(output)):
-            found[index] = placement.after(view, graph)
-    return found
+            results[index] = placement.after(view, graph)
+    return results
 
 
 def _view(output: ET.Element) -> ClusterView | None:
@@ -100,13 +101,13 @@ def _view(output: ET.Element) -> ClusterView | None:
 def parse_changes(output: ET.Element) -> tuple[Change, ...]:
     """The summary of a transition (rsc_action_item_xml() in lib/pacemaker/pcmk_output.c)."""
     nodes = [
-        Change(one.get("node", "").partition(" ")[0], "fence", one.get("reason", ""))
-        for one in output.iterfind("actions/node_action")
-        if one.get("task", "").startswith("Fence") and one.get("task") != "Fence (on)"
+        Change(action.get("node", "").partition(" ")[0], "fence", action.get("reason", ""))
+        for action in output.iterfind("actions/node_action")
+        if action.get("task", "").startswith("Fence") and action.get("task") != "Fence (on)"
     ]
     resources = [
-        Change(primitive_of(one.get("resource", "")), one.get("action", ""), one.get("reason", ""))
-        for one in output.iterfind("actions/rsc_action")
-        if one.get("blocked") != "true"
+        Change(primitive_of(action.get("resource", "")), action.get("action", ""), action.get("reason", ""))
+        for action in output.iterfind("actions/rsc_action")
+        if action.get("blocked") != "true"
     ]
     return (*nodes, *resources)

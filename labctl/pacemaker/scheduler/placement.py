@@ -36,7 +36,8 @@ class Placement:
 
     def any_nodes(self, resources: Iterable[str], *, promoted: bool = False) -> tuple[str, ...]:
         """The nodes that run at least one of these."""
-        return tuple(dict.fromkeys(node for one in resources for node in self.nodes(one, promoted=promoted)))
+        nodes = (node for resource in resources for node in self.nodes(resource, promoted=promoted))
+        return tuple(dict.fromkeys(nodes))
 
     def on(self, node: str) -> tuple[str, ...]:
         return tuple(name for name, nodes in self._primitives.items() if nodes.get(node))
@@ -50,7 +51,7 @@ def after(view: ClusterView, graph: ET.Element) -> Placement:
     """
     actions = _executed(graph)
     # A lost remote node keeps its resources if its connection starts again.
-    started = {one.get("operation_key", "").removesuffix("_start_0") for one in actions}
+    started = {action.get("operation_key", "").removesuffix("_start_0") for action in actions}
     primitives = _active(view, view.lost - started)
     for fencing in actions:
         is_unfencing = fencing.find("attributes[@CRM_meta_stonith_action='on']") is not None
@@ -72,16 +73,15 @@ def _executed(graph: ET.Element) -> list[ET.Element]:
     for synapse in graph.iterfind("synapse"):
         for action in synapse.iterfind("action_set/*"):
             actions[action.get("id", "")] = action
-            waiting.add(
-                action.get("id", ""), *(one.get("id", "") for one in synapse.iterfind("inputs/trigger/*"))
-            )
+            triggers = [trigger.get("id", "") for trigger in synapse.iterfind("inputs/trigger/*")]
+            waiting.add(action.get("id", ""), *triggers)
     with contextlib.suppress(CycleError):  # it still hands out everything that the loop does not block
         waiting.prepare()
-    found = []
+    executed = []
     while ready := [name for name in waiting.get_ready() if name in actions]:
-        found += [actions[name] for name in ready]
+        executed += [actions[name] for name in ready]
         waiting.done(*ready)
-    return found
+    return executed
 
 
 def _apply(instances: list[tuple[str, bool]], primitive: ET.Element, operation: str) -> None:
@@ -89,7 +89,7 @@ def _apply(instances: list[tuple[str, bool]], primitive: ET.Element, operation: 
     # An anonymous instance has a number in some places only.
     names = (name, primitive.get("long-id", ""), primitive_of(name))
     roles = (True, False) if operation == "demote" else (False, True)
-    old = next(((one, role) for one in names for role in roles if (one, role) in instances), None)
+    old = next(((alias, role) for alias in names for role in roles if (alias, role) in instances), None)
     if old:
         instances.remove(old)
     if operation in ("start", "promote") or (old and operation == "demote"):
@@ -97,10 +97,10 @@ def _apply(instances: list[tuple[str, bool]], primitive: ET.Element, operation: 
 
 
 def _active(view: ClusterView, lost: frozenset[str]) -> dict[str, Instances]:
-    found: dict[str, Instances] = {}
-    for one in view.resources:
-        for node in one.nodes if one.runs else ():
+    primitives: dict[str, Instances] = {}
+    for resource in view.resources:
+        for node in resource.nodes if resource.runs else ():
             if node not in lost:
-                instances = found.setdefault(primitive_of(one.id), {}).setdefault(node, [])
-                instances.append((one.id, one.role in PROMOTED))
-    return found
+                instances = primitives.setdefault(primitive_of(resource.id), {}).setdefault(node, [])
+                instances.append((resource.id, resource.role in PROMOTED))
+    return primitives

@@ -34,7 +34,7 @@ def use_old_words(cib: ET.Element) -> None:
             if (value := state.get(name, "")).isdecimal():
                 state.set(name, words[bool(value.strip("0"))])
     pairs = cib.findall("configuration/crm_config//nvpair")
-    renamed = {OLD_NAMES[name]: one for one in pairs if (name := one.get("name", "")) in OLD_NAMES}
+    renamed = {OLD_NAMES[name]: pair for pair in pairs if (name := pair.get("name", "")) in OLD_NAMES}
     for pair in pairs:
         name = OLD_NAMES.get(pair.get("name", ""), pair.get("name", ""))
         if name in renamed:

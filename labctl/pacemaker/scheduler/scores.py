@@ -15,12 +15,12 @@ Scores = Mapping[str, Mapping[str, int]]
 def parse_scores(text: str) -> Scores:
     """Resource → host name → its score, of the last step, in which the primitive gets its node."""
     root = xml_or_none(text)
-    found: dict[str, dict[str, int]] = {}
+    scores: dict[str, dict[str, int]] = {}
     for item in root.iterfind("allocations/node_weight") if root is not None else ():
         # pcmk__primitive_assign, once pcmk__native_allocate; groups and clones have steps of their own.
         if "primitive" in item.get("function", "") or "native" in item.get("function", ""):
             name, _, instance = item.get("id", "").partition(":")
-            own, host = found.setdefault(name, {}), item.get("node", "")
+            own, host = scores.setdefault(name, {}), item.get("node", "")
             value = score(item.get("score", "0"))
             own[host] = max(value, own[host]) if instance and host in own else value
-    return found
+    return scores

@@ -63,16 +63,17 @@ def parsed(xml: str) -> Simulation:
     for element in root.iterfind("revised_cluster_status/resources/*"):
         _active_nodes(element, where)
     scores: dict[str, dict[str, str]] = {}
-    for one in root.iterfind("allocations/node_weight"):
-        scores.setdefault(_plain(one), {})[one.get("node", "")] = one.get("score", "")
+    for weight in root.iterfind("allocations/node_weight"):
+        scores.setdefault(_plain(weight), {})[weight.get("node", "")] = weight.get("score", "")
     done = root.findall("transition/rsc_action")
     monitors: dict[str, set[float]] = {}
-    for one in done:
-        if _action(one) == "monitor":
-            monitors.setdefault(_plain(one, "resource"), set()).add(int(one.get("interval", "0")) / 1000)
+    for action in done:
+        if _action(action) == "monitor":
+            seconds = int(action.get("interval", "0")) / 1000
+            monitors.setdefault(_plain(action, "resource"), set()).add(seconds)
     return Simulation(
         {name: frozenset(nodes) for name, nodes in where.items()},
-        tuple(f"{_plain(one, 'resource')} {_action(one)}" for one in done),
+        tuple(f"{_plain(action, 'resource')} {_action(action)}" for action in done),
         scores,
         monitors,
     )
@@ -89,18 +90,18 @@ def _action(element: ET.Element) -> str:
     return "probe" if name == "monitor" and element.get("interval", "0") == "0" else name
 
 
-def _active_nodes(element: ET.Element, found: dict[str, set[str]]) -> set[str]:
-    """The nodes of a status element. Adds it and its children to `found`."""
-    inner = [_active_nodes(each, found) for each in element if each.tag in ("resource", "group", "clone")]
+def _active_nodes(element: ET.Element, where: dict[str, set[str]]) -> set[str]:
+    """The nodes of a status element. Adds it and its children to `where`."""
+    inner = [_active_nodes(each, where) for each in element if each.tag in ("resource", "group", "clone")]
     if element.tag == "resource":
         active = element.get("role") in STARTED
-        nodes = {one.get("name", "") for one in element.iterfind("node")} if active else set()
+        nodes = {node.get("name", "") for node in element.iterfind("node")} if active else set()
     elif element.tag == "group":
         nodes = set.intersection(*inner) if inner else set()
     elif element.get("multi_state") == "true":
-        masters = [one for one in element.iter("resource") if one.get("role") in PROMOTED]
-        nodes = {node.get("name", "") for one in masters for node in one.iterfind("node")}
+        masters = [instance for instance in element.iter("resource") if instance.get("role") in PROMOTED]
+        nodes = {node.get("name", "") for instance in masters for node in instance.iterfind("node")}
     else:
         nodes = set().union(*inner)
-    found.setdefault(_plain(element), set()).update(nodes)
+    where.setdefault(_plain(element), set()).update(nodes)
     return nodes

@@ -7,7 +7,9 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Literal
 
+from labctl.base.result_model import Message, Result, internal
 from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.timeline import why_fenced
 from labctl.diagnose.why.links import DependencyStep, describe_link
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
@@ -39,19 +41,15 @@ class GoalFinding:
     error: str = ""
 
 
-@dataclass(frozen=True)
-class Candidate:
-    """A node as a candidate for running a resource.
-
-    label: its short name.  score: the scheduler's, None if it has none.
-    """
+class NodeScore(Result):
+    """Whether the resource can run on one node."""
 
     node: str
-    label: str
     runs: bool
-    text: str
-    codes: tuple[str, ...] = ()
-    score: int | None = None
+    score: str | None
+    codes: list[str]
+    message: Message
+    label: str = internal("")  # the node's short name
 
 
 @dataclass(frozen=True)
@@ -63,12 +61,18 @@ class ResourceAccount:
     promoted: tuple[str, ...] = ()
     will_run: tuple[str, ...] = ()
     will_promote: tuple[str, ...] = ()
-    places: tuple[Candidate, ...] = ()
+    places: tuple[NodeScore, ...] = ()
     findings: tuple[GoalFinding, ...] = ()
 
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
     return AnswerLine(Text("Reason: {reason}.", reason=text), argv)
+
+
+def fence_line(node: str, why: str) -> AnswerLine:
+    """why: in Pacemaker's words."""
+    text = Text("The scheduler decides to fence {node}: {reason}.", node=node, reason=why_fenced(why))
+    return AnswerLine(text)
 
 
 def not_examined(error: str) -> str:

@@ -11,6 +11,7 @@ import tarfile
 import zipfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -99,10 +100,7 @@ def _tar_members(data: bytes) -> Iterator[Member]:
         for member in archive:
             folder = posixpath.dirname(member.name) if member.issym() else ""
             link = posixpath.join(folder, member.linkname) if member.linkname else ""
-
-            def reader(member: tarfile.TarInfo = member) -> Any:
-                return archive.extractfile(member)
-
+            reader = partial(archive.extractfile, member)
             yield member.name, link, reader if member.isfile() else None
 
 
@@ -111,10 +109,7 @@ def _zip_members(data: bytes) -> Iterator[Member]:
         for member in archive.infolist():
             if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
                 raise ValueError("unsupported compression method")  # zipfile cannot limit their output
-
-            def reader(member: zipfile.ZipInfo = member) -> Any:
-                return archive.open(member)
-
+            reader = partial(archive.open, member)
             yield member.filename.replace("\\", "/"), "", None if member.is_dir() else reader
 
 
@@ -123,7 +118,7 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
 
     The other members, which include the cluster's keys, are not read.
     """
-    found: dict[str, bytes] = {}
+    files: dict[str, bytes] = {}
     names: list[str] = []
     for number, (name, link, reader) in enumerate(islice(members, MAX_MEMBERS + 1)):
         if number == MAX_MEMBERS:
@@ -142,9 +137,9 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
         if reader and base in ("cib.xml", "corosync.conf"):
             if base == "cib.xml":
                 names.append(name)
-            if base not in found:
+            if base not in files:
                 with reader() as file:
-                    found[base] = _limited(file, path)
+                    files[base] = _limited(file, path)
     if len(names) != 1:
         raise BadFile(
             Text("The archive {path} has {count} files named cib.xml.", path=path, count=len(names)),
@@ -152,7 +147,7 @@ def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
             fix=Text("Unpack the archive and name one CIB file."),
             code="cib.several" if names else "cib.not_in_archive",
         )
-    return found["cib.xml"], found.get("corosync.conf", b"")
+    return files["cib.xml"], files.get("corosync.conf", b"")
 
 
 def _leaves(name: str) -> bool:

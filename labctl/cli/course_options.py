@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
+from typer.core import TyperOption
 
 from labctl.api.handle import require_root
 from labctl.base.context import Context
@@ -62,9 +63,17 @@ def mention_other_lab(course: Course) -> None:
 class DefaultingGroup(Group):
     """A group whose subcommand can be omitted, and whose options may stand before or after the subcommand.
 
-    The group declares the options of all its subcommands, for its help and for shell completion, but passes
-    them on. One that the chosen subcommand does not have is ignored, as in the released versions.
+    The group has the options of the subcommand `options_of`, for its help and for shell completion, but
+    passes them on. One that the chosen subcommand does not have is ignored, as in the released versions.
     """
+
+    options_of: str
+
+    def __init__(self, **settings: Any) -> None:
+        super().__init__(**settings)
+        self.params = [
+            each for each in self.commands[self.options_of].params if isinstance(each, TyperOption)
+        ]
 
     def route(self, words: list[str], flags: set[str]) -> list[str]:
         """The positional arguments, beginning with a subcommand. flags: the options that were given."""

@@ -47,6 +47,13 @@ OtherLabOption = Annotated[
 
 
 class ExerciseGroup(DefaultingGroup):
+    """List or start exercises, or check and test exercise files.
+
+    `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
+    """
+
+    options_of = "start"
+
     def route(self, words: list[str], flags: set[str]) -> list[str]:
         if words in ([], ["list"]):
             return ["start"] if "--reset" in flags else ["list"]
@@ -54,30 +61,13 @@ class ExerciseGroup(DefaultingGroup):
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=ExerciseGroup, callback=_group)
+    group = typer.Typer(cls=ExerciseGroup, help=ExerciseGroup.__doc__)
     add(group, "list", list_, result=f"{RESULTS}:ExerciseList")
     examples = ["labctl exercise path", "labctl exercise day2", "labctl exercise day1/names --reset"]
     add(group, "start", start, result=f"{RESULTS}:Started", examples=examples)
     add(group, "lint", lint, result=f"{RESULTS}:LintReport", examples=["labctl exercise lint my-course/"])
     exercise_test.register(group)
     app.add_typer(group, name="exercise")
-
-
-def _group(
-    lab: LabOption = DEFAULT_LAB,
-    reset: ResetOption = False,
-    as_json: JsonOption = False,
-    lang: LangOption = None,
-    course: CourseOption = None,
-    wait: WaitOption = 0,
-    yes: YesOption = False,
-    other_lab: OtherLabOption = None,
-) -> None:
-    """List or start exercises, or check and test exercise files.
-
-    `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
-    """
-    del lab, reset, as_json, lang, course, wait, yes, other_lab  # the subcommands get them
 
 
 def list_(

@@ -29,12 +29,19 @@ StudentOption = Annotated[
 
 
 class ProgressGroup(DefaultingGroup):
+    """Show or export your progress in the course, or report on a class.
+
+    `labctl progress` alone is short for `labctl progress show`.
+    """
+
+    options_of = "show"
+
     def route(self, words: list[str], flags: set[str]) -> list[str]:  # noqa: ARG002
         return words or ["show"]
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=ProgressGroup, callback=_group)
+    group = typer.Typer(cls=ProgressGroup, help=ProgressGroup.__doc__)
     add(group, "show", show, result=f"{RESULTS}:Export")
     examples = ["labctl progress export kim.json --student kim"]
     add(group, "export", export, result=f"{RESULTS}:Export", examples=examples)
@@ -42,20 +49,6 @@ def register(app: typer.Typer) -> None:
         group, "report", report, result=f"{RESULTS}:ClassReport", examples=["labctl progress report results/"]
     )
     app.add_typer(group, name="progress")
-
-
-def _group(
-    lab: LabOption = DEFAULT_LAB,
-    student: StudentOption = None,
-    as_json: JsonOption = False,
-    lang: LangOption = None,
-    course: CourseOption = None,
-) -> None:
-    """Show or export your progress in the course, or report on a class.
-
-    `labctl progress` alone is short for `labctl progress show`.
-    """
-    del lab, student, as_json, lang, course  # the subcommands get them
 
 
 def show(

@@ -6,7 +6,6 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
@@ -27,7 +26,7 @@ def build(
         typer.Option(envvar="LABCTL_MODE", help="With vm, also build the base disk for virtual machines."),
     ] = None,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Build the node image if it is missing or outdated.
 
     `labctl up` does this automatically. --json also lists the version of every package in the image.
@@ -38,7 +37,7 @@ def build(
         result = images.build(context, family or "auto", force=force, mode=mode)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     values = {"image": result.image, "size": result.size / 1e9, "count": len(result.packages)}
     if result.rebuilt:
         console.line(
@@ -55,4 +54,3 @@ def build(
             console.line(f"  {package} {result.packages[package]}")
     if result.vm_disk:
         console.line(Text("Base disk for virtual machines: {path}", path=result.vm_disk))
-    return OK

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
 from labctl.cli import console
@@ -26,14 +25,14 @@ def timetable(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Show the core and optional exercises of each of the four days."""
     from labctl.api.course.teaching import course_timetable
 
     result = course_timetable(courses=course or (), context=cli_context())
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for day in result.days:
         rows = [
             [one.id, one.title, str(one.minutes or ""), kind, "" if one.lab == "default" else one.lab]
@@ -45,7 +44,6 @@ def timetable(
         )
         headings = [Text("exercise"), Text("title"), Text("minutes"), Text("kind"), Text("second lab")]
         console.table(headings, rows, title=title)
-    return OK
 
 
 def handout(
@@ -65,7 +63,7 @@ def handout(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Write the tasks, and optionally the answers, as an HTML page to print."""
     from labctl.api.course import teaching
     from labctl.base import files
@@ -82,4 +80,3 @@ def handout(
         console.document(result.document(context.language))
     else:
         console.line(str(output) if output else render(result, context))
-    return OK

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.base.context import Context
-from labctl.base.errors import OK, UsageError
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_CLASS, require_output_path
 from labctl.base.text import Joined, Text
 from labctl.cli import class_material, class_output, console, fault
@@ -120,7 +120,7 @@ def status(
     watch: Annotated[bool, typer.Option("--watch", "-w", help="Refresh the display until Ctrl-C.")] = False,
     dry_run: DryRun = False,  # noqa: ARG001 - it changes nothing anyway
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Show each student's lab, exercise, failing check and use of help."""
     from labctl.classroom import grades
 
@@ -137,7 +137,6 @@ def status(
         console.table(*class_output.status_table(result))
         for warning in class_output.status_warnings(result):
             console.warning(warning)
-    return OK
 
 
 def links(
@@ -151,7 +150,7 @@ def links(
     ] = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Print the links of the teacher and the students."""
     from labctl.classroom import lifecycle
 
@@ -162,7 +161,6 @@ def links(
         console.document(result.document())
     else:
         class_output.links(result, with_teacher=renew_teacher or not students)
-    return OK
 
 
 def exercise(
@@ -248,7 +246,7 @@ def report(
     dry_run: DryRun = False,
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
-) -> int:
+) -> None:
     """Show the grades. They remain after `class down`."""
     from labctl.base import files
     from labctl.classroom import grades
@@ -263,7 +261,6 @@ def report(
         console.document(result.document())
     else:
         class_output.grades(result)
-    return OK
 
 
 def serve(
@@ -276,7 +273,7 @@ def serve(
     stop: Annotated[bool, typer.Option("--stop", help="Stop the running gateway instead.")] = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Run the gateway in the foreground until Ctrl-C. `class up` starts it in the background."""
     from labctl.classroom import grades, lifecycle
     from labctl.classroom.serve import serve as run_gateway
@@ -290,7 +287,7 @@ def serve(
             lifecycle.stop_gateway(context, name)
         if as_json:
             console.document(grades.status(context, name).document())
-        return OK
+        return
 
     def ready(result: StudentLinks) -> None:
         url = result.teacher.partition("/teacher/")[0]
@@ -305,7 +302,6 @@ def serve(
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
     with suppress(KeyboardInterrupt):
         run_gateway(context, name, changes, ready, dry_run=dry_run)
-    return OK
 
 
 def down(

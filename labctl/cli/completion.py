@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK, unknown
+from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
@@ -20,7 +20,7 @@ def register(app: typer.Typer) -> None:
 
 def completion(
     shell: Annotated[str, typer.Argument(metavar="SHELL", help="bash, zsh, fish or powershell.")] = "bash",
-) -> int:
+) -> None:
     """Print the tab completion script for a shell."""
     if shell not in SHELLS:
         raise unknown(
@@ -33,4 +33,3 @@ def completion(
     from typer._completion_shared import get_completion_script
 
     console.line(get_completion_script(prog_name="labctl", complete_var="_LABCTL_COMPLETE", shell=shell))
-    return OK

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import check, console, course_output, exercise, guide_page, progress, work
@@ -36,7 +35,7 @@ def guide(
     as_json: JsonOption = False,
     lab: LabOption = DEFAULT_LAB,  # noqa: ARG001 - add() reads its language
     pager: Annotated[bool, typer.Option(help="On a terminal, show a long page in $PAGER or less.")] = True,
-) -> int:
+) -> None:
     """Show the background reading for a day of the course."""
     from labctl.api.course import offline
 
@@ -45,7 +44,6 @@ def guide(
         console.document(page.document())
     else:
         guide_page.show(page.markdown, pager=pager)
-    return OK
 
 
 def hint(
@@ -53,12 +51,12 @@ def hint(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Show the next hint for the active exercise."""
     result = open_course(lab, course, lang).hint()
     if as_json:
         course_output.document(result)
-        return OK
+        return
     for number, text in enumerate(result.hints, start=1):
         console.prose(Text("Hint {number} of {count}: {text}", number=number, count=result.total, text=text))
     if result.exhausted:
@@ -71,7 +69,6 @@ def hint(
                 show=f"{command} --show",
             )
         )
-    return OK
 
 
 def solve(
@@ -80,7 +77,7 @@ def solve(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Run and explain the reference solution of the active exercise.
 
     Your progress record notes that you used the solution, also with --show.
@@ -100,7 +97,6 @@ def solve(
         console.prose(
             Text("The reference solution has run. `{check}` grades it.", check=f"labctl check{lab_flag(lab)}")
         )
-    return OK
 
 
 def debrief(
@@ -111,14 +107,13 @@ def debrief(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Review a passed exercise: your commands, the reference solution and the review question's answer."""
     result = open_course(lab, course, lang).debrief(name)
     if as_json:
         course_output.document(result)
     else:
         course_output.debrief(result)
-    return OK
 
 
 def finish(
@@ -127,13 +122,13 @@ def finish(
     lang: LangOption = None,
     course: CourseOption = None,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """End the active exercise and discard its changes to the lab. Your progress is kept."""
     with showing_progress("labctl finish", quiet=as_json) as context:
         result = open_course(lab, course, lang, context).finish(lock_timeout=wait)
     if as_json:
         course_output.document(result)
-        return OK
+        return
     console.prose(
         Text("Exercise {id} has ended, and its changes to the lab are discarded.", id=result.exercise)
     )
@@ -142,4 +137,3 @@ def finish(
         console.prose(Text("Lab {lab} is still running. `{down}` removes it.", lab=result.lab, down=command))
     for suggestion in result.next.suggestions:
         console.prose(Text("Next: `{next}`", next=suggestion.command))
-    return OK

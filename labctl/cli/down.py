@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
@@ -35,7 +34,7 @@ def down(
     ] = False,
     wait: WaitOption = 0,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept."""
     from labctl.api.down import down_all
 
@@ -66,4 +65,3 @@ def down(
         console.line(Text("There was no lab to remove."))
     else:
         console.line(Text("There is no lab {lab}; nothing to do.", lab=lab))
-    return OK

@@ -75,19 +75,19 @@ def list_(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """List the exercises and your progress."""
     session = open_course(lab, course, lang)
     result = session.exercises()
     if as_json:
         course_output.document(result)
-        return OK
+        return
     _print_days(result)
     _print_path(result.beginners_path)
     flag = lab_flag(lab)
     if not session.lab.exists:
         console.prose(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))
-        return OK
+        return
     console.prose(
         Text(
             "`{path}` starts the next beginners' exercise, `{day}` the next exercise of a course day, and"
@@ -97,7 +97,6 @@ def list_(
             one=f"labctl exercise day1/ssh{flag}",
         )
     )
-    return OK
 
 
 def _count_done(exercises: list[ExerciseInfo]) -> str:
@@ -149,7 +148,7 @@ def start(
     wait: WaitOption = 0,
     yes: YesOption = False,
     other_lab: OtherLabOption = None,
-) -> int:
+) -> None:
     """Reset the lab to the start of an exercise and print its tasks.
 
     If the exercise is already active, the tasks are printed and the lab is not changed. If it needs virtual
@@ -179,7 +178,6 @@ def start(
         course_output.day_complete(name or "", lab, result.skipped)
     else:
         course_output.assignment(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
-    return OK
 
 
 def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
@@ -58,12 +57,12 @@ def register(app: typer.Typer) -> None:
     app.add_typer(group, name="fault")
 
 
-def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """List the kinds of fault, and the faults that are active in the lab."""
     result = open_lab(lab).list_faults()
     if as_json:
         console.document(result.document())
-        return OK
+        return
     prefix = "labctl fault inject "
     console.table(
         [Text("kind"), Text("effect"), f"{prefix}…"],
@@ -77,7 +76,6 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     )
     for line in fault_lines(lab, result.active) or [_no_faults(lab)]:
         console.line(line)
-    return OK
 
 
 def inject(
@@ -92,7 +90,7 @@ def inject(
     amount: Annotated[str, AMOUNT] = "",
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Inject a fault, and return when it has taken effect.
 
     The fault stays active until `labctl fault heal` is run or the time given with --for has passed.
@@ -112,12 +110,11 @@ def inject(
         console.document(result.document())
     else:
         console.line(_describe(lab, result.fault))
-    return OK
 
 
 def heal(
     ids: Annotated[list[str] | None, IDS] = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False
-) -> int:
+) -> None:
     """Heal all active faults, or only the given ones."""
     result = open_lab(lab).heal_faults(*ids or ())
     if as_json:
@@ -126,7 +123,6 @@ def heal(
         console.line(Text("Healed faults: {faults}", faults=", ".join(result.healed)))
     else:
         console.line(_no_faults(lab))
-    return OK
 
 
 def fault_lines(lab: str, faults: Iterable[FaultInfo]) -> list[str]:

@@ -9,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK, UsageError
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console
@@ -39,7 +39,7 @@ def forward(
         ),
     ],
     lab: LabOption = DEFAULT_LAB,
-) -> int:
+) -> None:
     """Forward a port of 127.0.0.1 to an address in the lab, until Ctrl-C."""
     match = FORWARD.fullmatch(where)
     if not match:
@@ -63,4 +63,3 @@ def forward(
             )
         )
         active.wait()
-    return OK

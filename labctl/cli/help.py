@@ -41,13 +41,13 @@ def sections() -> dict[str, tuple[str, ...]]:
 def add(
     app: typer.Typer,
     name: str,
-    command: Callable[..., int],
+    command: Callable[..., int | None],
     *,
     result: str | Sequence[str] = (),
     examples: Sequence[str] = (),
     **settings: Any,
 ) -> None:
-    """Add a command to the app.
+    """Add a command to the app. The command returns its exit code, or None for success.
 
     result: the model of its --json document as "module:Class", or several alternatives. It is a name so that
     only `labctl schema` imports it.  examples: command lines for the end of its help.

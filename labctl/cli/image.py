@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import Group, add
@@ -42,7 +41,7 @@ def register(app: typer.Typer) -> None:
     app.add_typer(group, name="image")
 
 
-def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Write a node image to a compressed archive."""
     from labctl.api import images
 
@@ -50,37 +49,37 @@ def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption 
         result = images.save(context, file, family or "auto")
     size = result.file_size / 1e6
     done = Text("Saved {image} to {path} ({size:.0f} MB).", image=result.image, path=file, size=size)
-    return _report(result, done, as_json)
+    _report(result, done, as_json)
 
 
-def load(file: FileArgument, as_json: JsonOption = False) -> int:
+def load(file: FileArgument, as_json: JsonOption = False) -> None:
     """Load a node image from an archive, so that `up` needs no build and no network."""
     from labctl.api import images
 
     with showing_progress("labctl image load") as context:
         result = images.load(context, file)
-    return _report(result, _ready(result), as_json)
+    _report(result, _ready(result), as_json)
 
 
-def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Upload a node image to a registry."""
     from labctl.api import images
 
     with showing_progress("labctl image push") as context:
         result = images.push(context, reference, family or "auto")
-    return _report(result, Text("Pushed {image}.", image=result.reference), as_json)
+    _report(result, Text("Pushed {image}.", image=result.reference), as_json)
 
 
-def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Download a node image from a registry."""
     from labctl.api import images
 
     with showing_progress("labctl image pull") as context:
         result = images.pull(context, reference, family or "auto")
-    return _report(result, _ready(result), as_json)
+    _report(result, _ready(result), as_json)
 
 
-def ls(as_json: JsonOption = False) -> int:
+def ls(as_json: JsonOption = False) -> None:
     """List the stored images, and the labs and snapshots that use them."""
     from labctl.api import images
 
@@ -92,7 +91,6 @@ def ls(as_json: JsonOption = False) -> int:
         _table(result.images)
     else:
         console.line(Text("There are no images. `labctl build` builds one."))
-    return OK
 
 
 def prune(
@@ -102,7 +100,7 @@ def prune(
     ] = False,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only list the images to remove.")] = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Remove outdated images. An image that a lab or snapshot uses is always kept."""
     from labctl.api import images
 
@@ -110,14 +108,13 @@ def prune(
         result = images.prune(context, everything=everything, dry_run=dry_run)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     if shown := [image for image in result.removed if not image.is_unused_cache]:
         _table(shown)
     if dry_run:
         console.line(Text("Would free {size:.0f} MB.", size=result.freed / 1e6))
     else:
         console.line(Text("Freed {size:.0f} MB.", size=result.freed / 1e6))
-    return OK
 
 
 def _ready(image: NodeImage) -> Text:
@@ -125,12 +122,11 @@ def _ready(image: NodeImage) -> Text:
     return Text("{image} is ready. Start a lab with: {command}", image=image.image, command=command)
 
 
-def _report(image: NodeImage, sentence: str, as_json: bool) -> int:
+def _report(image: NodeImage, sentence: str, as_json: bool) -> None:
     if as_json:
         console.document(image.document())
     else:
         console.line(sentence)
-    return OK
 
 
 def _table(images: Sequence[ImageInfo]) -> None:

@@ -38,11 +38,11 @@ def last_asked(paths: LabPaths) -> Code | None:
         return None
 
 
-def localized(command: Callable[..., int]) -> Callable[..., int]:
+def localized(command: Callable[..., int | None]) -> Callable[..., int | None]:
     """Wrap a command so that it selects the language first."""
 
     @functools.wraps(command)
-    def wrapped(**given: Any) -> int:
+    def wrapped(**given: Any) -> int | None:
         select_language(given.get("lab"), given.get("lang"))
         return command(**given)
 

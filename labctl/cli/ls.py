@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
@@ -18,7 +17,7 @@ def register(app: typer.Typer) -> None:
     add(app, "ls", ls, result="labctl.api.ls:LabList")
 
 
-def ls(as_json: JsonOption = False) -> int:
+def ls(as_json: JsonOption = False) -> None:
     """List the labs on this host."""
     from labctl.api import ls as api
 
@@ -42,4 +41,3 @@ def ls(as_json: JsonOption = False) -> int:
         console.table(
             [Text("lab"), Text("state"), Text("nodes"), Text("family"), "pcsd", Text("version")], rows
         )
-    return OK

@@ -6,7 +6,6 @@ from typing import Annotated, Literal
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console
@@ -25,7 +24,7 @@ def power(
     node: NodeArgument,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Power a node off or on, as its BMC would.
 
     The cluster detects the power loss and fences the node, which powers it on again. A node whose cluster
@@ -38,4 +37,3 @@ def power(
         console.line(Text("{node} is off", node=result.node))
     else:
         console.line(Text("{node} is on", node=result.node))
-    return OK

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.cli import console
@@ -57,14 +56,13 @@ def show(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Show your progress in every exercise."""
     result = open_course(lab, course, lang).progress(student)
     if as_json:
         console.document(result.document())
     else:
         _print_exercises(result)
-    return OK
 
 
 def export(
@@ -76,7 +74,7 @@ def export(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Export your progress as JSON, to hand in to a teacher."""
     result = open_course(lab, course, lang).progress(student)
     if file is not None:
@@ -85,7 +83,6 @@ def export(
         console.document(result.document())
     else:
         console.line(str(file))
-    return OK
 
 
 def report(
@@ -101,7 +98,7 @@ def report(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Summarize a class: who has done what, who used solutions, and who is stuck on which check."""
     from labctl.api.course import offline
 
@@ -117,7 +114,6 @@ def report(
         console.line(Text("Nobody has started an exercise on this host."))
     else:
         console.prose(Text("No exports found in {path}.", path=directory))
-    return OK
 
 
 def _print_exercises(result: Export) -> None:

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK, unknown
+from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add, result_models
@@ -22,15 +22,14 @@ def schema(
         list[str] | None,
         typer.Argument(metavar="[COMMAND]…", help="Command whose --json output to describe."),
     ] = None,
-) -> int:
+) -> None:
     """Print the JSON Schema of the lab file, or of a command's --json output."""
     from labctl.api.schema import lab_file_schema, result_schema
 
     if not command:
         console.document(lab_file_schema())
-        return OK
+        return
     name, models = " ".join(command), result_models(context.find_root().command)
     if name not in models:
         raise unknown(Text("command with JSON output"), name, models, code="schema.not_found")
     console.document(result_schema(*models[name]))
-    return OK

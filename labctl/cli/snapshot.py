@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.base.context import Context
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
@@ -39,13 +38,13 @@ def create(
     note: Annotated[str, NOTE] = "",
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Save the nodes, the cluster configuration and the shared disks. The lab pauses briefly."""
     with _progress("create", lab, quiet=as_json) as context:
         result = open_lab(lab, context).create_snapshot(name, note=note, lock_timeout=wait)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     snapshot = result.snapshot
     done = Text(
         "Created snapshot {name} of lab {lab}: {size} in {seconds:.1f} s.",
@@ -59,15 +58,14 @@ def create(
     console.line(done)
     command = f"labctl snapshot restore {snapshot.name}{lab_flag(lab)}"
     console.line(Text("To restore it: {command}", command=command))
-    return OK
 
 
-def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """List the lab's snapshots, newest first."""
     result = open_lab(lab).list_snapshots()
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for damaged in result.damaged:
         console.warning(damaged.problem)
     if result.snapshots:
@@ -78,7 +76,6 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     else:
         command = f"labctl snapshot create{lab_flag(lab)}"
         console.line(Text("Lab {lab} has no snapshots. To create one: {command}", lab=lab, command=command))
-    return OK
 
 
 def restore(
@@ -86,7 +83,7 @@ def restore(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Restore a snapshot and start the lab. The current state is discarded."""
     with _progress("restore", lab, quiet=as_json) as context:
         result = open_lab(lab, context).restore_snapshot(name, lock_timeout=wait)
@@ -101,7 +98,6 @@ def restore(
         )
     else:
         console.line(Text("Restored snapshot {name} of lab {lab} in {seconds:.1f} s.", **values))
-    return OK
 
 
 def delete(
@@ -109,7 +105,7 @@ def delete(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Delete snapshots."""
     with _progress("delete", lab, quiet=as_json) as context:
         result = open_lab(lab, context).delete_snapshot(*name, lock_timeout=wait)
@@ -117,7 +113,6 @@ def delete(
         console.document(result.document())
     else:
         console.line(Text("Deleted: {names}.", names=", ".join(result.deleted)))
-    return OK
 
 
 def _progress(verb: str, lab: str, *, quiet: bool) -> AbstractContextManager[Context]:

@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
@@ -24,14 +23,13 @@ def register(app: typer.Typer) -> None:
     add(app, "inventory", inventory, result=models)
 
 
-def ssh_config(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def ssh_config(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """Print an OpenSSH client configuration for the nodes."""
     result = open_lab(lab).ssh_config()
     if as_json:
         console.document(result.document())
     elif result.hosts:
         console.line(result.text.rstrip("\n"))
-    return OK
 
 
 def inventory(
@@ -43,7 +41,7 @@ def inventory(
         bool, typer.Option("--list", help="Print all nodes (the default). Ansible passes this option.")
     ] = False,
     _json: Annotated[bool, typer.Option("--json", help="Has no effect: the output is always JSON.")] = False,
-) -> int:
+) -> None:
     """Print an Ansible dynamic inventory of the nodes."""
     from labctl.api import ssh_access
 
@@ -52,4 +50,3 @@ def inventory(
         console.document(variables.document() if variables else {})
     else:
         console.document(open_lab(lab).inventory().document())
-    return OK

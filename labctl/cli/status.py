@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.cli import console
@@ -43,7 +42,7 @@ def status(
         bool, typer.Option("--events", help="Also show the cluster's events of the last six hours.")
     ] = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Show the state of the nodes, the cluster, its resources and the shared disks."""
     result = open_lab(lab).status(events=events)
     if as_json:
@@ -63,7 +62,6 @@ def status(
                 result = open_lab(lab).status()
     else:
         _print(result)
-    return OK
 
 
 def _print(result: Status) -> None:

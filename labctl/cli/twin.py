@@ -8,7 +8,6 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
@@ -39,7 +38,7 @@ def import_cluster(
     keep_agent: Annotated[list[str] | None, KEEP] = None,
     family: FamilyOption = "auto",
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Write the lab file and CIB of a twin of an existing cluster.
 
     Resource agents become stubs, fence devices use the lab's BMCs, and passwords are removed. The twin has no
@@ -58,7 +57,7 @@ def import_cluster(
         )
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for substitution in result.substitutions:
         console.line(substitution.line)
     for warning in result.warnings:
@@ -71,4 +70,3 @@ def import_cluster(
             command=console.command(shlex.join(["labctl", "up", "--file", result.lab_file])),
         )
     )
-    return OK

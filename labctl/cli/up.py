@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
@@ -85,7 +84,7 @@ def up(
     ] = True,
     as_json: JsonOption = False,
     lock_timeout: WaitOption = 0,
-) -> int:
+) -> None:
     """Create the lab and start its cluster, or repair an existing lab."""
     options = {name: value for name, value in locals().items() if name not in ("lab", "as_json")}
     from labctl.api.up import up as bring_up
@@ -94,7 +93,7 @@ def up(
         result = bring_up(open_lab(lab, context), **options)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for note in result.notes:
         console.note(note)
     if dry_run:
@@ -109,7 +108,6 @@ def up(
         reason, command = result.summary.no_disks
         console.warning(Text("The lab has no shared disks: {reason}.", reason=reason))
         console.note(Text("To get shared disks: {command}", command=command))
-    return OK
 
 
 def _print_plan(result: UpResult) -> None:

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import Group, add
@@ -60,12 +59,12 @@ def resource(
     timeout: TimeoutOption = None,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Wait until a resource is started, and print the nodes that run it."""
     result = open_lab(lab).wait_for_resource(name, state=state, on=on, not_on=not_on, timeout=timeout)
     for each in () if as_json else result.nodes:
         console.line(each)
-    return _done(result, as_json)
+    _done(result, as_json)
 
 
 def node(
@@ -76,25 +75,24 @@ def node(
     timeout: TimeoutOption = None,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Wait until a node is online in its cluster.
 
     A node is offline once it is fenced or has left cleanly. The state booted does not require a cluster.
     """
-    return _done(open_lab(lab).wait_for_node(name, state=state, timeout=timeout), as_json)
+    _done(open_lab(lab).wait_for_node(name, state=state, timeout=timeout), as_json)
 
 
-def quorum(timeout: TimeoutOption = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def quorum(timeout: TimeoutOption = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """Wait until the cluster has quorum and a DC."""
-    return _done(open_lab(lab).wait_for_quorum(timeout=timeout), as_json)
+    _done(open_lab(lab).wait_for_quorum(timeout=timeout), as_json)
 
 
-def idle(timeout: TimeoutOption = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def idle(timeout: TimeoutOption = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """Wait until the cluster has no pending actions."""
-    return _done(open_lab(lab).wait_for_idle(timeout=timeout), as_json)
+    _done(open_lab(lab).wait_for_idle(timeout=timeout), as_json)
 
 
-def _done(result: Waited, as_json: bool) -> int:
+def _done(result: Waited, as_json: bool) -> None:
     if as_json:
         console.document(result.document())
-    return OK

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK, Busy
+from labctl.base.errors import Busy
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console
@@ -46,7 +46,7 @@ def web(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Serve the lab's web page, with the cluster, terminals and the course, until Ctrl-C.
 
     The lab is started if it is not running, and keeps running afterwards.
@@ -60,7 +60,7 @@ def web(
             _announce(lab, served.address, as_json=as_json)
             if browser:
                 _open(served.address)
-            return OK
+            return
         if courses:
             handle.course(courses).exercises()  # reports a wrong directory now
         with showing_progress(Text("{command}, lab {lab}", command="labctl web", lab=lab)) as context:
@@ -83,7 +83,6 @@ def web(
         with suppress(KeyboardInterrupt):
             program = os.environ.get("LABCTL_INVOKED_AS", "labctl")
             served.run(files, courses=courses, program=program, on_ready=ready)
-    return OK
 
 
 def _announce(lab: str, address: Address, *, as_json: bool) -> None:

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from labctl.base.errors import OK, UsageError
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text, printable
 from labctl.cli import console
@@ -37,7 +37,7 @@ def why(
     family: FamilyOption = None,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Explain where a resource runs or why it is stopped, or the state of a node.
 
     With --cib no lab is needed: the scheduler of the node image of --family reads the file.
@@ -53,7 +53,7 @@ def why(
         result = open_lab(lab).why(name)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for line in fault_lines(lab, result.faults):
         console.line(line)
     for note in result.cib.notes if result.cib else ():
@@ -67,7 +67,6 @@ def why(
         console.table([Text("node"), Text("score"), Text("why")], rows)
     if result.cib is None:
         print_events(result.events)
-    return OK
 
 
 def _shown(text: str) -> str:

@@ -11,7 +11,7 @@ from labctl.base.errors import FAILED, OK, UsageError
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 
 FILE = typer.Argument(metavar="FILE", help="Path of the resource agent on the host.")
@@ -27,9 +27,8 @@ CLONE_EXAMPLE = "labctl agent test ./my-agent --as promotable --meta clone-max=2
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Test your own OCF resource agents.", no_args_is_help=True)
+    group = add_group(app, "agent", "Test your own OCF resource agents.")
     add(group, "test", check_agent, result="labctl.api.agents:AgentResult", examples=[EXAMPLE, CLONE_EXAMPLE])
-    app.add_typer(group, name="agent")
 
 
 def check_agent(

@@ -19,7 +19,7 @@ from labctl.base.paths import DEFAULT_CLASS, require_output_path
 from labctl.base.text import Joined, Text
 from labctl.cli import class_material, class_output, console, fault
 from labctl.cli.course_options import LangOption
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, cli_context, showing_progress
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ RESULTS = "labctl.classroom.results"
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Run a class: a lab and a link per student.", no_args_is_help=True)
+    group = add_group(app, "class", "Run a class: a lab and a link per student.")
     examples = ["labctl class up roster.xlsx", "labctl class up roster.xlsx --incus school"]
     add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=examples)
     add(group, "status", status, result=f"{RESULTS}:ClassStatus")
@@ -64,7 +64,6 @@ def register(app: typer.Typer) -> None:
     add(group, "serve", serve, result=[f"{RESULTS}:Links", f"{RESULTS}:ClassStatus"])
     add(group, "down", down, result=f"{RESULTS}:Outcomes")
     class_material.register(group)
-    app.add_typer(group, name="class")
 
 
 def up(

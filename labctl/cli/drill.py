@@ -12,7 +12,7 @@ from labctl.base.errors import FAILED, INTERRUPTED, OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 
 if TYPE_CHECKING:
@@ -63,8 +63,7 @@ COLUMNS = (
 
 
 def register(app: typer.Typer) -> None:
-    about = "Inject faults under load and measure how the cluster recovers."
-    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    group = add_group(app, "drill", "Inject faults under load and measure how the cluster recovers.")
     own_service = "labctl drill failover --resource web --probe 'curl -sf http://192.168.90.210/'"
     for name, command, examples in (
         ("failover", failover, ["labctl drill failover", own_service]),
@@ -73,7 +72,6 @@ def register(app: typer.Typer) -> None:
         ("random", random_, ["labctl drill random --minutes 30"]),
     ):
         add(group, name, command, result="labctl.api.drill_result:DrillResult", examples=examples)
-    app.add_typer(group, name="drill")
 
 
 def failover(

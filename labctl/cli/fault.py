@@ -10,7 +10,7 @@ import typer
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, LabOption, open_lab
 
 if TYPE_CHECKING:
@@ -43,8 +43,7 @@ IDS = typer.Argument(metavar="ID", help="Ids of the faults to heal, e.g. cut-1 (
 
 
 def register(app: typer.Typer) -> None:
-    about = "Inject node, network and storage faults, and heal them."
-    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    group = add_group(app, "fault", "Inject node, network and storage faults, and heal them.")
     add(group, "list", list_, result="labctl.api.faults:FaultList")
     examples = [
         "labctl fault inject power-off node2",
@@ -54,7 +53,6 @@ def register(app: typer.Typer) -> None:
     add(group, "inject", inject, result="labctl.api.faults:FaultInjected", examples=examples)
     examples = ["labctl fault heal", "labctl fault heal cut-1"]
     add(group, "heal", heal, result="labctl.api.faults:FaultsHealed", examples=examples)
-    app.add_typer(group, name="fault")
 
 
 def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:

@@ -58,6 +58,13 @@ def add(
     app.command(name, cls=Command, **settings)(callback)
 
 
+def add_group(app: typer.Typer, name: str, about: str) -> typer.Typer:
+    """Add a group of commands to the app. Without a subcommand, it prints its help."""
+    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    app.add_typer(group, name=name)
+    return group
+
+
 def result_models(command: Any, name: str = "") -> dict[str, tuple[str, ...]]:
     """The result models of this command and of all commands below it, by name, e.g. "snapshot list"."""
     models = getattr(command.callback, "result_models", ())

@@ -10,7 +10,7 @@ import typer
 
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ ReferenceArgument = Annotated[
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Copy, list and remove node images.", no_args_is_help=True)
+    group = add_group(app, "image", "Copy, list and remove node images.")
     for command, model, examples in (
         (save, "ImageSaved", ["labctl image save node.tar.zst --family debian"]),
         (load, "ImageLoaded", ["labctl image load node.tar.zst"]),
@@ -38,7 +38,6 @@ def register(app: typer.Typer) -> None:
         (prune, "ImagesPruned", ["labctl image prune --dry-run"]),
     ):
         add(group, command.__name__, command, result=f"labctl.api.images:{model}", examples=examples)
-    app.add_typer(group, name="image")
 
 
 def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:

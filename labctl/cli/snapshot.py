@@ -11,7 +11,7 @@ from labctl.base.context import Context
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 
 if TYPE_CHECKING:
@@ -22,14 +22,13 @@ NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Save the state of a lab and restore it later.", no_args_is_help=True)
+    group = add_group(app, "snapshot", "Save the state of a lab and restore it later.")
     examples = ["labctl snapshot create before-upgrade --note 'web is running'"]
     add(group, "create", create, result="labctl.api.snapshots:SnapshotCreated", examples=examples)
     add(group, "list", list_, result="labctl.api.snapshots:SnapshotList")
     examples = ["labctl snapshot restore fresh"]
     add(group, "restore", restore, result="labctl.api.snapshots:SnapshotRestored", examples=examples)
     add(group, "delete", delete, result="labctl.api.snapshots:SnapshotsDeleted")
-    app.add_typer(group, name="snapshot")
 
 
 def create(

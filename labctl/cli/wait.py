@@ -8,7 +8,7 @@ import typer
 
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import (
     JsonOption,
     LabOption,
@@ -33,15 +33,12 @@ TimeoutOption = Annotated[
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(
-        cls=Group, help="Wait for a resource, a node, quorum or an idle cluster.", no_args_is_help=True
-    )
+    group = add_group(app, "wait", "Wait for a resource, a node, quorum or an idle cluster.")
     examples = ["labctl wait resource web", "labctl wait resource web --not-on node1 --timeout 60"]
     add(group, "resource", resource, result="labctl.api.waits:ResourceWaited", examples=examples)
     add(group, "node", node, result="labctl.api.waits:NodeWaited", examples=["labctl wait node node2"])
     add(group, "quorum", quorum, result="labctl.api.waits:Waited")
     add(group, "idle", idle, result="labctl.api.waits:Waited")
-    app.add_typer(group, name="wait")
 
 
 def resource(

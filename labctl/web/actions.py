@@ -12,7 +12,6 @@ from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
 from labctl.web.protocol import Incoming
-from labctl.web.settings import WebSettings
 
 # It cannot be taken for an option, in the command that is shown or in one that labctl runs.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
@@ -32,23 +31,8 @@ class PageAction(Incoming):
         """The arguments of the equivalent command, without --lab."""
         raise NotImplementedError
 
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        raise NotImplementedError
-
-
-class LabAction(PageAction):
-    def run(self, lab: Lab, settings: WebSettings) -> Result:  # noqa: ARG002
-        return self.on_lab(lab)
-
-    def on_lab(self, lab: Lab) -> Result:
-        raise NotImplementedError
-
-
-class CourseAction(PageAction):
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        return self.on_course(settings.course(lab.context))
-
-    def on_course(self, course: Course) -> Result:
+    def run(self, lab: Lab, course: Course, /) -> Result:
+        """course: that of the server's own lab, in the context of `lab`."""
         raise NotImplementedError
 
 
@@ -62,29 +46,29 @@ def _options(**values: object) -> list[str]:
     return words
 
 
-class Up(LabAction):
+class Up(PageAction):
     action: Literal["up"]
 
     def words(self) -> list[str]:
         return ["up"]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         from labctl.api.up import up
 
         return up(lab)
 
 
-class Validate(LabAction):
+class Validate(PageAction):
     action: Literal["validate"]
 
     def words(self) -> list[str]:
         return ["validate"]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.validate()
 
 
-class PowerRequest(LabAction):
+class PowerRequest(PageAction):
     action: Literal["power"]
     node: Word
     switch: PowerAction
@@ -96,11 +80,11 @@ class PowerRequest(LabAction):
     def words(self) -> list[str]:
         return ["power", self.switch, self.node]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.power(self.switch, self.node)
 
 
-class InjectFault(LabAction):
+class InjectFault(PageAction):
     action: Literal["fault.inject"]
     kind: Word
     nodes: Words = ()
@@ -121,23 +105,25 @@ class InjectFault(LabAction):
         networks = [word for name in self.networks for word in _options(network=name)]
         return ["fault", "inject", self.kind, *self.nodes, *options, *networks, *_options(for_=self.duration)]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         given = self.model_dump(exclude={"action", "kind", "nodes"})
-        return lab.inject_fault(self.kind, *self.nodes, **{key: one for key, one in given.items() if one})
+        return lab.inject_fault(
+            self.kind, *self.nodes, **{key: value for key, value in given.items() if value}
+        )
 
 
-class HealFaults(LabAction):
+class HealFaults(PageAction):
     action: Literal["fault.heal"]
     ids: Words = ()
 
     def words(self) -> list[str]:
         return ["fault", "heal", *self.ids]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.heal_faults(*self.ids)
 
 
-class CreateSnapshot(LabAction):
+class CreateSnapshot(PageAction):
     action: Literal["snapshot.create"]
     name: Word | None = None
     note: Line | None = None
@@ -145,11 +131,11 @@ class CreateSnapshot(LabAction):
     def words(self) -> list[str]:
         return ["snapshot", "create", *filter(None, [self.name]), *_options(note=self.note)]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.create_snapshot(self.name or None, note=self.note or "")
 
 
-class UseSnapshot(LabAction):
+class UseSnapshot(PageAction):
     action: Literal["snapshot.restore", "snapshot.delete"]
     name: Word
 
@@ -160,13 +146,13 @@ class UseSnapshot(LabAction):
     def words(self) -> list[str]:
         return [*self.action.split("."), self.name]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         if self.action == "snapshot.restore":
             return lab.restore_snapshot(self.name)
         return lab.delete_snapshot(self.name)
 
 
-class DrillRequest(LabAction):
+class DrillRequest(PageAction):
     """There is no `probe`, which is a command on the host."""
 
     action: Literal["drill"]
@@ -191,7 +177,7 @@ class DrillRequest(LabAction):
     def words(self) -> list[str]:
         return ["drill", self.name, *_options(**self._given())]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.drill(self.name, **self._given())
 
     def _given(self) -> dict[str, Any]:
@@ -199,7 +185,7 @@ class DrillRequest(LabAction):
         return {key: value for key, value in given.items() if value not in (None, "")}
 
 
-class ExerciseAction(CourseAction):
+class ExerciseAction(PageAction):
     name: Word | None = None
     reset: bool = False
 
@@ -214,7 +200,7 @@ class ExerciseAction(CourseAction):
 class StartRequest(ExerciseAction):
     action: Literal["course.start"]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         return course.start(self.name, reset=self.reset)
 
 
@@ -226,11 +212,11 @@ class ContinueElsewhere(ExerciseAction):
     def words(self) -> list[str]:
         return [*super().words(), "--yes"]
 
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        return start_anywhere(settings.course(lab.context), self.name, reset=self.reset)
+    def run(self, _: Lab, course: Course) -> Result:
+        return start_anywhere(course, self.name, reset=self.reset)
 
 
-class SolveExercise(CourseAction):
+class SolveExercise(PageAction):
     action: Literal["course.solve"]
     execute: bool = Field(default=False, alias="run")
 
@@ -241,11 +227,11 @@ class SolveExercise(CourseAction):
     def words(self) -> list[str]:
         return ["solve", *_options(show=not self.execute)]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         return course.solve(run=self.execute)
 
 
-class OnExercise(CourseAction):
+class OnExercise(PageAction):
     action: Literal["course.check", "course.hint", "course.finish"]
 
     @property
@@ -255,7 +241,7 @@ class OnExercise(CourseAction):
     def words(self) -> list[str]:
         return [self.action.removeprefix("course.")]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         if self.action == "course.check":
             return course.check()
         return course.hint() if self.action == "course.hint" else course.finish()

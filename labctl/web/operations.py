@@ -16,7 +16,7 @@ from labctl.base import events
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, Cancelled, LabError, UsageError
 from labctl.base.text import Text
-from labctl.web.actions import CourseAction, PageAction
+from labctl.web.actions import PageAction
 from labctl.web.board import MessageBoard
 from labctl.web.calls import call
 from labctl.web.protocol import ErrorMessage, LogEntry, Operation, OperationStep
@@ -36,7 +36,7 @@ class Operations:
         self._running: dict[str, tuple[Cancellation, asyncio.Task[None]]] = {}
 
     def command(self, action: PageAction) -> str:
-        lab = self._settings.home if isinstance(action, CourseAction) else self._lab
+        lab = self._settings.home if action.action.startswith("course.") else self._lab
         return f"{self._settings.program} {shlex.join(action.words())}{lab.flag}"
 
     def running(self) -> list[Operation]:
@@ -90,7 +90,8 @@ class Operations:
         )
         outcome: dict[str, Any]
         try:
-            outcome = {"state": "succeeded", "result": await call(action.run, lab, self._settings)}
+            result = await call(action.run, lab, self._settings.course(lab.context))
+            outcome = {"state": "succeeded", "result": result}
         except LabError as error:
             outcome = {"state": "cancelled" if isinstance(error, Cancelled) else "failed"}
             outcome["error"] = ErrorMessage.of(error)

@@ -17,6 +17,18 @@ from labctl.web.protocol import Incoming
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
 Words = Annotated[tuple[Word, ...], Field(max_length=64)]
+# For `power` and `course.solve`, it depends on the arguments.
+DESTRUCTIVE = frozenset(
+    {
+        "fault.inject",
+        "snapshot.restore",
+        "snapshot.delete",
+        "drill",
+        "course.start",
+        "course.continue",
+        "course.finish",
+    }
+)
 
 
 class PageAction(Incoming):
@@ -25,11 +37,11 @@ class PageAction(Incoming):
     @property
     def destructive(self) -> bool:
         """Whether it interrupts the cluster or discards work, so that the page asks first."""
-        return False
+        return self.action in DESTRUCTIVE
 
     def words(self) -> list[str]:
         """The arguments of the equivalent command, without --lab."""
-        raise NotImplementedError
+        return self.action.split(".")
 
     def run(self, lab: Lab, course: Course, /) -> Result:
         """course: that of the server's own lab, in the context of `lab`."""
@@ -49,9 +61,6 @@ def _options(**values: object) -> list[str]:
 class Up(PageAction):
     action: Literal["up"]
 
-    def words(self) -> list[str]:
-        return ["up"]
-
     def run(self, lab: Lab, _: Course) -> Result:
         from labctl.api.up import up
 
@@ -60,9 +69,6 @@ class Up(PageAction):
 
 class Validate(PageAction):
     action: Literal["validate"]
-
-    def words(self) -> list[str]:
-        return ["validate"]
 
     def run(self, lab: Lab, _: Course) -> Result:
         return lab.validate()
@@ -95,10 +101,6 @@ class InjectFault(PageAction):
     disk: Word | None = None
     amount: Line | None = None  # a clock's may be negative
     duration: Word | None = None
-
-    @property
-    def destructive(self) -> bool:
-        return True
 
     def words(self) -> list[str]:
         options = _options(**self.model_dump(include={"between", "one_way", "daemon", "disk", "amount"}))
@@ -139,12 +141,8 @@ class UseSnapshot(PageAction):
     action: Literal["snapshot.restore", "snapshot.delete"]
     name: Word
 
-    @property
-    def destructive(self) -> bool:
-        return True
-
     def words(self) -> list[str]:
-        return [*self.action.split("."), self.name]
+        return [*super().words(), self.name]
 
     def run(self, lab: Lab, _: Course) -> Result:
         if self.action == "snapshot.restore":
@@ -170,10 +168,6 @@ class DrillRequest(PageAction):
             raise ValueError(f"the drill {self.name} has no option {min(extra)}")
         return self
 
-    @property
-    def destructive(self) -> bool:
-        return True
-
     def words(self) -> list[str]:
         return ["drill", self.name, *_options(**self._given())]
 
@@ -188,10 +182,6 @@ class DrillRequest(PageAction):
 class ExerciseAction(PageAction):
     name: Word | None = None
     reset: bool = False
-
-    @property
-    def destructive(self) -> bool:
-        return True
 
     def words(self) -> list[str]:
         return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
@@ -233,10 +223,6 @@ class SolveExercise(PageAction):
 
 class OnExercise(PageAction):
     action: Literal["course.check", "course.hint", "course.finish"]
-
-    @property
-    def destructive(self) -> bool:
-        return self.action == "course.finish"
 
     def words(self) -> list[str]:
         return [self.action.removeprefix("course.")]

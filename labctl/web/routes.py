@@ -39,19 +39,13 @@ QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result]] = {
     "why": lambda lab, _, query: lab.why(query.name),
     "faults": lambda lab, *_: lab.list_faults(),
     "snapshots": lambda lab, *_: lab.list_snapshots(),
-    "logs": lambda lab, _, query: _logs(lab, query),
+    "logs": lambda lab, _, query: lab.logs(query.node or None, unit=query.unit or None, lines=query.lines),
     "course/exercises": lambda _, course, __: course.exercises(),
     "course/current": lambda _, course, query: course.current(query.node or None),
     "course/hints": lambda _, course, __: course.hints(),
     "course/debrief": lambda _, course, query: course.debrief(query.name or None),
     "course/next": lambda _, course, query: course.next_steps(query.name or None),
 }
-
-
-def _logs(lab: Lab, query: Query) -> Result:
-    from labctl.api.logs import logs
-
-    return logs(lab, query.node or None, unit=query.unit or None, lines=query.lines)
 
 
 def _respond(request: Request, value: object, status: int = 200) -> Response:

@@ -51,7 +51,7 @@ class Terminals:
                 fix=Text("close a terminal"),
                 code="web.too_many_terminals",
             )
-        connect = self._prompt if target == LABCTL else partial(self._shell, target)
+        connect = self._prompt if target == LABCTL else partial(shell.open_shell, self._lab, target)
         self._terminals[name] = Terminal(connect, size, on_state=self._post, on_command=self._on_command)
         self.follow(self._state)
         self._post()
@@ -89,9 +89,6 @@ class Terminals:
     async def close(self) -> None:
         await asyncio.gather(*map(self.end, list(self._terminals)))
         os.close(self._language)
-
-    def _shell(self, node: str, size: tuple[int, int]) -> shell.CommandChannel:
-        return shell.open_shell(self._lab, node, size)
 
     def _prompt(self, size: tuple[int, int]) -> shell.CommandChannel:
         language, home = f"/proc/{os.getpid()}/fd/{self._language}", self._settings.home

@@ -40,7 +40,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         done=sum(task.state == "done" for task in tasks),
         tasks=tasks,
         problems=_problems([check for check in checks if check.task is None]),
-        points=[_point(check) for check in checks],
+        points=[results.Point.model_validate(check, from_attributes=True) for check in checks],
     )
 
 
@@ -86,15 +86,3 @@ def _found(failed: Sequence[PointResult]) -> list[str]:
 
 def _begins(finding: str, names: Sequence[str]) -> bool:
     return len(names) == 1 and finding.startswith((f"{names[0]} ", f"{names[0]}:"))
-
-
-def _point(check: PointResult) -> results.Point:
-    return results.Point(
-        id=check.id,
-        node=check.node,
-        task=check.task,
-        status=check.status.value,
-        expected=check.expected,
-        found=list(check.found),
-        hint=check.hint,
-    )

@@ -14,19 +14,21 @@ if TYPE_CHECKING:
         faults,
         forward,
         logs,
+        node,
         power,
         snapshots,
         ssh_access,
         status,
+        terminal,
         validate,
         waits,
         why,
     )
 
-# The modules that implement the methods of Lab.
+# The modules that Lab and the command line reach as attributes, e.g. api.logs.
 __all__ = [
-    "agents", "down", "faults", "forward", "logs", "power", "snapshots", "ssh_access", "status", "validate",
-    "waits", "why",
+    "agents", "down", "faults", "forward", "logs", "node", "power", "snapshots", "ssh_access", "status",
+    "terminal", "validate", "waits", "why",
 ]  # fmt: skip
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name

@@ -113,18 +113,14 @@ class Lab(LabHandle):
 
     def node(self, name: str) -> Node:
         """A node by its short or fully qualified name."""
-        from labctl.api.node import Node
-
         require_root()
-        return Node(self, self.description().node(name))
+        return api.node.Node(self, self.description().node(name))
 
     @property
     def nodes(self) -> list[Node]:
         """All nodes, in the order of the lab file."""
-        from labctl.api.node import Node
-
         require_root()
-        return [Node(self, spec) for spec in self.description().nodes]
+        return [api.node.Node(self, spec) for spec in self.description().nodes]
 
     forward = _method(lambda: api.forward.forward)
     ssh_config = _method(lambda: api.ssh_access.ssh_config)

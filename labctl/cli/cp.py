@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
@@ -33,8 +34,6 @@ def cp(
     ] = False,
 ) -> int:
     """Copy files between the host and a node, or between nodes."""
-    from labctl.api import terminal
-
     if everywhere:
-        return terminal.copy_to_all(open_lab(lab), source, target, console.node_line)
-    return terminal.copy(open_lab(lab), source, target)
+        return api.terminal.copy_to_all(open_lab(lab), source, target, console.node_line)
+    return api.terminal.copy(open_lab(lab), source, target)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import typer
 
+from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli.help import add
 from labctl.cli.options import (
@@ -22,9 +23,7 @@ def register(app: typer.Typer) -> None:
 
 def podman(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
     """Run podman on the lab's containers. All arguments are passed on."""
-    from labctl.api import terminal
-
-    return terminal.podman(open_lab(lab), context.args)
+    return api.terminal.podman(open_lab(lab), context.args)
 
 
 def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
@@ -32,13 +31,9 @@ def virsh(context: typer.Context, lab: LabOption = DEFAULT_LAB) -> int:
 
     Node names are replaced by their libvirt domain names, such as labctl-LAB-NODE.
     """
-    from labctl.api import terminal
-
-    return terminal.virsh(open_lab(lab), context.args)
+    return api.terminal.virsh(open_lab(lab), context.args)
 
 
 def serial_console(node: NodeArgument, lab: LabOption = DEFAULT_LAB) -> int:
     """Open a VM's serial console, which needs no network. Press Ctrl-] to leave."""
-    from labctl.api import terminal
-
-    return terminal.serial_console(open_lab(lab), node)
+    return api.terminal.serial_console(open_lab(lab), node)

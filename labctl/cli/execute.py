@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
@@ -41,18 +42,14 @@ def execute(
     The command is stopped if labctl is interrupted or killed. With --all, each output line is prefixed with
     its node's name and the highest exit code is returned.
     """
-    from labctl.api import terminal
-
     argv = [*(command or []), *context.args]
     if node == "--all":
-        return terminal.execute_all(open_lab(lab), argv, console.node_line)
-    return terminal.execute(open_lab(lab), node, argv)
+        return api.terminal.execute_all(open_lab(lab), argv, console.node_line)
+    return api.terminal.execute(open_lab(lab), node, argv)
 
 
 def ssh(
     context: typer.Context, node: NodeArgument, command: CommandArgument = None, lab: LabOption = DEFAULT_LAB
 ) -> int:
     """Log in to a node as root over ssh, using the lab's key."""
-    from labctl.api import terminal
-
-    return terminal.ssh(open_lab(lab), node, [*(command or []), *context.args])
+    return api.terminal.ssh(open_lab(lab), node, [*(command or []), *context.args])

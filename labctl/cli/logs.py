@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from labctl import api
 from labctl.base.errors import FAILED, OK, UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
@@ -44,13 +45,11 @@ def logs(
 
     For a node that is off, its console output is shown instead.
     """
-    from labctl.api import logs as api
-
     if follow and as_json:
         raise UsageError(Text("--follow cannot be combined with --json."), code="logs.follow_with_json")
     if follow:
-        return api.follow(open_lab(lab), node, unit=unit, lines=lines)
-    result = api.logs(open_lab(lab), node, unit=unit, lines=lines)
+        return api.logs.follow(open_lab(lab), node, unit=unit, lines=lines)
+    result = api.logs.logs(open_lab(lab), node, unit=unit, lines=lines)
     if as_json:
         console.document(result.document())
     for log in () if as_json else result.logs:

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
@@ -43,10 +44,8 @@ def inventory(
     _json: Annotated[bool, typer.Option("--json", help="Has no effect: the output is always JSON.")] = False,
 ) -> None:
     """Print an Ansible dynamic inventory of the nodes."""
-    from labctl.api import ssh_access
-
     if host:
-        variables = ssh_access.host_variables(open_lab(lab), host)
+        variables = api.ssh_access.host_variables(open_lab(lab), host)
         console.document(variables.document() if variables else {})
     else:
         console.document(open_lab(lab).inventory().document())

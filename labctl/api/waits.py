@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Literal, get_args
 
 from pydantic import Field
@@ -58,14 +59,19 @@ def _name_of(roster: Roster, member: str) -> str:
     return roster.machine_of(member) or short(member)
 
 
+def _rosters(lab: LabHandle) -> Sequence[Roster]:
+    """The clusters as they are, with the machines that a user has added; none if the lab is not running."""
+    if not lab.running:
+        return ()
+    with lab.engine() as engine:
+        return current_rosters(engine, lab.description())
+
+
 def _machine(lab: LabHandle, name: str) -> NodeSpec:
     """The machine with this name in the lab file or in its cluster. Raises UsageError."""
     description = lab.description()
-    found = find_machine(description, (), name)
-    if found is None and lab.running:
-        with lab.engine() as engine:
-            found = find_machine(description, current_rosters(engine, description), name)
-    return found or description.node(name)
+    machine = find_machine(description, (), name) or find_machine(description, _rosters(lab), name)
+    return machine or description.node(name)
 
 
 @operation
@@ -163,7 +169,7 @@ def wait_for_node(
     """Wait until a node has this state. "offline" means fenced or cleanly stopped, not merely lost."""
     _require_choice(state, get_args(NodeState))
     spec = _machine(lab, node)
-    if state != "booted" and not (spec.is_member or spec.is_remote or _was_added(lab, spec)):
+    if state != "booted" and not (spec.is_member or spec.is_remote or roster_of(_rosters(lab), spec.name)):
         raise UsageError(
             Text("{node} is not a cluster member.", node=spec.name),
             fix=f"labctl wait node {spec.name} --state booted{lab.flag}",
@@ -172,14 +178,6 @@ def wait_for_node(
     what = Text("{node} to reach state {state}", node=spec.name, state=state)
     _, seconds = repeat(lab, what, lambda now: _require_node_state(now, spec, state), timeout)
     return NodeWaited(lab=lab.name, seconds=seconds, node=spec.name, state=state)
-
-
-def _was_added(lab: LabHandle, node: NodeSpec) -> bool:
-    """Whether a user has added a machine to a cluster."""
-    if not lab.running:
-        return False
-    with lab.engine() as engine:
-        return roster_of(current_rosters(engine, lab.description()), node.name) is not None
 
 
 def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:

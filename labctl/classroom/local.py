@@ -13,6 +13,7 @@ from starlette.types import Receive, Scope, Send
 
 from labctl.api.lab import Lab
 from labctl.api.ls import states
+from labctl.api.up import set_defaults
 from labctl.base.context import current
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.paths import state_root
@@ -36,7 +37,7 @@ class LocalPage:
 
         self._token = new_token()
         lab = student_lab(name, spec)
-        spec.set_defaults(lab)  # the student may remove the lab and create it again
+        set_defaults(lab, spec.settings)  # the student may remove the lab and create it again
         self._app = create_app(lab, self._token, hosts=hosts, courses=spec.courses)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:

@@ -39,10 +39,6 @@ class ClassLabSpec(Model):
             return self
         return self.model_copy(update={"settings": self.settings.model_copy(update={"family": family})})
 
-    def set_defaults(self, lab: Lab) -> None:
-        """Make every `up` that creates this lab use the class's settings, whoever runs it."""
-        set_defaults(lab, self.settings)
-
 
 class Start(Model):
     """Create, continue or repair the lab. The result is the lab's family."""
@@ -50,9 +46,9 @@ class Start(Model):
     task: Literal["start"] = "start"
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
-        spec.set_defaults(lab)
+        set_defaults(lab, spec.settings)  # for every `up` that creates this lab, whoever runs it
         family = up(lab, lock_timeout=LOCK_SECONDS).summary.family
-        spec.with_family(family).set_defaults(lab)
+        set_defaults(lab, spec.with_family(family).settings)
         return family
 
 

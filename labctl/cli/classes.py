@@ -6,14 +6,13 @@ import gc
 import json
 import signal
 import time
-from contextlib import AbstractContextManager, suppress
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.context import Context
 from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_CLASS, require_output_path
 from labctl.base.text import Joined, Text
@@ -97,7 +96,7 @@ def up(
     from labctl.classroom import lifecycle
 
     gateway = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
-    with _progress("up", quiet=as_json) as context:
+    with showing_progress("labctl class up", quiet=as_json) as context:
         result = lifecycle.up(
             context,
             file,
@@ -232,7 +231,7 @@ def copy(
     """Copy each Incus instance to another host at once. The gateway also does this regularly."""
     from labctl.classroom import labs
 
-    with _progress("copy", quiet=as_json) as context:
+    with showing_progress("labctl class copy", quiet=as_json) as context:
         result = labs.copy(context, name, students or (), dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -318,7 +317,7 @@ def down(
     """
     from labctl.classroom import lifecycle
 
-    with _progress("down", quiet=as_json) as context:
+    with showing_progress("labctl class down", quiet=as_json) as context:
         result = lifecycle.down(context, name, students or (), keep=keep, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -326,7 +325,7 @@ def down(
 def _act(name: str, students: list[str] | None, action: Action, *, dry_run: bool, as_json: bool) -> int:
     from labctl.classroom import labs
 
-    with _progress(action.task, quiet=as_json) as context:
+    with showing_progress(f"labctl class {action.task}", quiet=as_json) as context:
         result = labs.act(context, name, students or (), action, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -338,7 +337,3 @@ def _given(**options: object) -> dict[str, object]:
         for name, value in options.items()
         if value is not None
     }
-
-
-def _progress(verb: str, *, quiet: bool) -> AbstractContextManager[Context]:
-    return showing_progress(f"labctl class {verb}", quiet=quiet)

@@ -10,7 +10,7 @@ import contextlib
 import json
 import logging
 import secrets
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -172,20 +172,13 @@ class Gateway:
                 own.accepted = True
                 await self._announce_visitors(own)
 
+        self._connections.setdefault(own.page, set()).add(own)
         try:
-            with self._registered(own):
-                await app(scope, receive_until_revoked, send)
+            await app(scope, receive_until_revoked, send)
         finally:
+            self._connections[own.page].remove(own)
             revoked.cancel()
             await self._announce_visitors(own)
-
-    @contextlib.contextmanager
-    def _registered(self, connection: StudentSocket) -> Iterator[None]:
-        self._connections.setdefault(connection.page, set()).add(connection)
-        try:
-            yield
-        finally:
-            self._connections[connection.page].remove(connection)
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
         """Tell the student's tabs whether the teacher has any connection to their lab."""

@@ -51,7 +51,7 @@ def register(app: typer.Typer) -> None:
     examples = ["labctl class up roster.xlsx", "labctl class up roster.xlsx --incus school"]
     add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=examples)
     add(group, "status", status, result=f"{RESULTS}:ClassStatus")
-    add(group, "links", links, result=f"{RESULTS}:Links", examples=["labctl class links 07 --renew"])
+    add(group, "links", links, result=f"{RESULTS}:StudentLinks", examples=["labctl class links 07 --renew"])
     examples = ["labctl class exercise day2/first-resource"]
     add(group, "exercise", exercise, result=f"{RESULTS}:Outcomes", examples=examples)
     add(group, "fault", inject, result=f"{RESULTS}:Outcomes", examples=["labctl class fault power-off node2"])
@@ -60,7 +60,7 @@ def register(app: typer.Typer) -> None:
     examples = ["labctl class report --csv grades.csv"]
     add(group, "report", report, result=f"{RESULTS}:ClassGrades", examples=examples)
     add(group, "copy", copy, result=f"{RESULTS}:Outcomes")
-    add(group, "serve", serve, result=[f"{RESULTS}:Links", f"{RESULTS}:ClassStatus"])
+    add(group, "serve", serve, result=[f"{RESULTS}:StudentLinks", f"{RESULTS}:ClassStatus"])
     add(group, "down", down, result=f"{RESULTS}:Outcomes")
     class_material.register(group)
 

@@ -6,20 +6,19 @@ import gc
 import json
 import signal
 import time
-from contextlib import AbstractContextManager, suppress
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.context import Context
-from labctl.base.errors import OK, UsageError
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_CLASS, require_output_path
 from labctl.base.text import Joined, Text
 from labctl.cli import class_material, class_output, console, fault
 from labctl.cli.course_options import LangOption
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, cli_context, showing_progress
 
 if TYPE_CHECKING:
@@ -48,11 +47,11 @@ RESULTS = "labctl.classroom.results"
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Run a class: a lab and a link per student.", no_args_is_help=True)
+    group = add_group(app, "class", "Run a class: a lab and a link per student.")
     examples = ["labctl class up roster.xlsx", "labctl class up roster.xlsx --incus school"]
     add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=examples)
     add(group, "status", status, result=f"{RESULTS}:ClassStatus")
-    add(group, "links", links, result=f"{RESULTS}:Links", examples=["labctl class links 07 --renew"])
+    add(group, "links", links, result=f"{RESULTS}:StudentLinks", examples=["labctl class links 07 --renew"])
     examples = ["labctl class exercise day2/first-resource"]
     add(group, "exercise", exercise, result=f"{RESULTS}:Outcomes", examples=examples)
     add(group, "fault", inject, result=f"{RESULTS}:Outcomes", examples=["labctl class fault power-off node2"])
@@ -61,10 +60,9 @@ def register(app: typer.Typer) -> None:
     examples = ["labctl class report --csv grades.csv"]
     add(group, "report", report, result=f"{RESULTS}:ClassGrades", examples=examples)
     add(group, "copy", copy, result=f"{RESULTS}:Outcomes")
-    add(group, "serve", serve, result=[f"{RESULTS}:Links", f"{RESULTS}:ClassStatus"])
+    add(group, "serve", serve, result=[f"{RESULTS}:StudentLinks", f"{RESULTS}:ClassStatus"])
     add(group, "down", down, result=f"{RESULTS}:Outcomes")
     class_material.register(group)
-    app.add_typer(group, name="class")
 
 
 def up(
@@ -98,7 +96,7 @@ def up(
     from labctl.classroom import lifecycle
 
     gateway = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
-    with _progress("up", quiet=as_json) as context:
+    with showing_progress("labctl class up", quiet=as_json) as context:
         result = lifecycle.up(
             context,
             file,
@@ -120,7 +118,7 @@ def status(
     watch: Annotated[bool, typer.Option("--watch", "-w", help="Refresh the display until Ctrl-C.")] = False,
     dry_run: DryRun = False,  # noqa: ARG001 - it changes nothing anyway
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Show each student's lab, exercise, failing check and use of help."""
     from labctl.classroom import grades
 
@@ -137,7 +135,6 @@ def status(
         console.table(*class_output.status_table(result))
         for warning in class_output.status_warnings(result):
             console.warning(warning)
-    return OK
 
 
 def links(
@@ -151,7 +148,7 @@ def links(
     ] = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Print the links of the teacher and the students."""
     from labctl.classroom import lifecycle
 
@@ -162,7 +159,6 @@ def links(
         console.document(result.document())
     else:
         class_output.links(result, with_teacher=renew_teacher or not students)
-    return OK
 
 
 def exercise(
@@ -235,7 +231,7 @@ def copy(
     """Copy each Incus instance to another host at once. The gateway also does this regularly."""
     from labctl.classroom import labs
 
-    with _progress("copy", quiet=as_json) as context:
+    with showing_progress("labctl class copy", quiet=as_json) as context:
         result = labs.copy(context, name, students or (), dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -248,7 +244,7 @@ def report(
     dry_run: DryRun = False,
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
-) -> int:
+) -> None:
     """Show the grades. They remain after `class down`."""
     from labctl.base import files
     from labctl.classroom import grades
@@ -263,7 +259,6 @@ def report(
         console.document(result.document())
     else:
         class_output.grades(result)
-    return OK
 
 
 def serve(
@@ -276,7 +271,7 @@ def serve(
     stop: Annotated[bool, typer.Option("--stop", help="Stop the running gateway instead.")] = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Run the gateway in the foreground until Ctrl-C. `class up` starts it in the background."""
     from labctl.classroom import grades, lifecycle
     from labctl.classroom.serve import serve as run_gateway
@@ -290,7 +285,7 @@ def serve(
             lifecycle.stop_gateway(context, name)
         if as_json:
             console.document(grades.status(context, name).document())
-        return OK
+        return
 
     def ready(result: StudentLinks) -> None:
         url = result.teacher.partition("/teacher/")[0]
@@ -305,7 +300,6 @@ def serve(
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
     with suppress(KeyboardInterrupt):
         run_gateway(context, name, changes, ready, dry_run=dry_run)
-    return OK
 
 
 def down(
@@ -323,7 +317,7 @@ def down(
     """
     from labctl.classroom import lifecycle
 
-    with _progress("down", quiet=as_json) as context:
+    with showing_progress("labctl class down", quiet=as_json) as context:
         result = lifecycle.down(context, name, students or (), keep=keep, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -331,7 +325,7 @@ def down(
 def _act(name: str, students: list[str] | None, action: Action, *, dry_run: bool, as_json: bool) -> int:
     from labctl.classroom import labs
 
-    with _progress(action.task, quiet=as_json) as context:
+    with showing_progress(f"labctl class {action.task}", quiet=as_json) as context:
         result = labs.act(context, name, students or (), action, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 
@@ -343,7 +337,3 @@ def _given(**options: object) -> dict[str, object]:
         for name, value in options.items()
         if value is not None
     }
-
-
-def _progress(verb: str, *, quiet: bool) -> AbstractContextManager[Context]:
-    return showing_progress(f"labctl class {verb}", quiet=quiet)

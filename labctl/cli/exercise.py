@@ -47,6 +47,13 @@ OtherLabOption = Annotated[
 
 
 class ExerciseGroup(DefaultingGroup):
+    """List or start exercises, or check and test exercise files.
+
+    `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
+    """
+
+    options_of = "start"
+
     def route(self, words: list[str], flags: set[str]) -> list[str]:
         if words in ([], ["list"]):
             return ["start"] if "--reset" in flags else ["list"]
@@ -54,7 +61,7 @@ class ExerciseGroup(DefaultingGroup):
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=ExerciseGroup, callback=_group)
+    group = typer.Typer(cls=ExerciseGroup, help=ExerciseGroup.__doc__)
     add(group, "list", list_, result=f"{RESULTS}:ExerciseList")
     examples = ["labctl exercise path", "labctl exercise day2", "labctl exercise day1/names --reset"]
     add(group, "start", start, result=f"{RESULTS}:Started", examples=examples)
@@ -63,41 +70,24 @@ def register(app: typer.Typer) -> None:
     app.add_typer(group, name="exercise")
 
 
-def _group(
-    lab: LabOption = DEFAULT_LAB,
-    reset: ResetOption = False,
-    as_json: JsonOption = False,
-    lang: LangOption = None,
-    course: CourseOption = None,
-    wait: WaitOption = 0,
-    yes: YesOption = False,
-    other_lab: OtherLabOption = None,
-) -> None:
-    """List or start exercises, or check and test exercise files.
-
-    `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
-    """
-    del lab, reset, as_json, lang, course, wait, yes, other_lab  # the subcommands get them
-
-
 def list_(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """List the exercises and your progress."""
     session = open_course(lab, course, lang)
     result = session.exercises()
     if as_json:
         course_output.document(result)
-        return OK
+        return
     _print_days(result)
     _print_path(result.beginners_path)
     flag = lab_flag(lab)
     if not session.lab.exists:
         console.prose(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))
-        return OK
+        return
     console.prose(
         Text(
             "`{path}` starts the next beginners' exercise, `{day}` the next exercise of a course day, and"
@@ -107,7 +97,6 @@ def list_(
             one=f"labctl exercise day1/ssh{flag}",
         )
     )
-    return OK
 
 
 def _count_done(exercises: list[ExerciseInfo]) -> str:
@@ -159,7 +148,7 @@ def start(
     wait: WaitOption = 0,
     yes: YesOption = False,
     other_lab: OtherLabOption = None,
-) -> int:
+) -> None:
     """Reset the lab to the start of an exercise and print its tasks.
 
     If the exercise is already active, the tasks are printed and the lab is not changed. If it needs virtual
@@ -189,7 +178,6 @@ def start(
         course_output.day_complete(name or "", lab, result.skipped)
     else:
         course_output.assignment(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
-    return OK
 
 
 def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:

@@ -7,11 +7,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, LabOption, open_lab
 
 if TYPE_CHECKING:
@@ -44,8 +43,7 @@ IDS = typer.Argument(metavar="ID", help="Ids of the faults to heal, e.g. cut-1 (
 
 
 def register(app: typer.Typer) -> None:
-    about = "Inject node, network and storage faults, and heal them."
-    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    group = add_group(app, "fault", "Inject node, network and storage faults, and heal them.")
     add(group, "list", list_, result="labctl.api.faults:FaultList")
     examples = [
         "labctl fault inject power-off node2",
@@ -55,15 +53,14 @@ def register(app: typer.Typer) -> None:
     add(group, "inject", inject, result="labctl.api.faults:FaultInjected", examples=examples)
     examples = ["labctl fault heal", "labctl fault heal cut-1"]
     add(group, "heal", heal, result="labctl.api.faults:FaultsHealed", examples=examples)
-    app.add_typer(group, name="fault")
 
 
-def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """List the kinds of fault, and the faults that are active in the lab."""
     result = open_lab(lab).list_faults()
     if as_json:
         console.document(result.document())
-        return OK
+        return
     prefix = "labctl fault inject "
     console.table(
         [Text("kind"), Text("effect"), f"{prefix}…"],
@@ -77,7 +74,6 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     )
     for line in fault_lines(lab, result.active) or [_no_faults(lab)]:
         console.line(line)
-    return OK
 
 
 def inject(
@@ -92,7 +88,7 @@ def inject(
     amount: Annotated[str, AMOUNT] = "",
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Inject a fault, and return when it has taken effect.
 
     The fault stays active until `labctl fault heal` is run or the time given with --for has passed.
@@ -112,12 +108,11 @@ def inject(
         console.document(result.document())
     else:
         console.line(_describe(lab, result.fault))
-    return OK
 
 
 def heal(
     ids: Annotated[list[str] | None, IDS] = None, lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False
-) -> int:
+) -> None:
     """Heal all active faults, or only the given ones."""
     result = open_lab(lab).heal_faults(*ids or ())
     if as_json:
@@ -126,7 +121,6 @@ def heal(
         console.line(Text("Healed faults: {faults}", faults=", ".join(result.healed)))
     else:
         console.line(_no_faults(lab))
-    return OK
 
 
 def fault_lines(lab: str, faults: Iterable[FaultInfo]) -> list[str]:

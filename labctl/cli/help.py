@@ -41,13 +41,13 @@ def sections() -> dict[str, tuple[str, ...]]:
 def add(
     app: typer.Typer,
     name: str,
-    command: Callable[..., int],
+    command: Callable[..., int | None],
     *,
     result: str | Sequence[str] = (),
     examples: Sequence[str] = (),
     **settings: Any,
 ) -> None:
-    """Add a command to the app.
+    """Add a command to the app. The command returns its exit code, or None for success.
 
     result: the model of its --json document as "module:Class", or several alternatives. It is a name so that
     only `labctl schema` imports it.  examples: command lines for the end of its help.
@@ -56,6 +56,13 @@ def add(
     callback.result_models = (result,) if isinstance(result, str) else tuple(result)
     callback.examples = tuple(examples)
     app.command(name, cls=Command, **settings)(callback)
+
+
+def add_group(app: typer.Typer, name: str, about: str) -> typer.Typer:
+    """Add a group of commands to the app. Without a subcommand, it prints its help."""
+    group = typer.Typer(cls=Group, help=about, no_args_is_help=True)
+    app.add_typer(group, name=name)
+    return group
 
 
 def result_models(command: Any, name: str = "") -> dict[str, tuple[str, ...]]:

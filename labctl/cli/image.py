@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
 
 if TYPE_CHECKING:
@@ -29,7 +28,7 @@ ReferenceArgument = Annotated[
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Copy, list and remove node images.", no_args_is_help=True)
+    group = add_group(app, "image", "Copy, list and remove node images.")
     for command, model, examples in (
         (save, "ImageSaved", ["labctl image save node.tar.zst --family debian"]),
         (load, "ImageLoaded", ["labctl image load node.tar.zst"]),
@@ -39,10 +38,9 @@ def register(app: typer.Typer) -> None:
         (prune, "ImagesPruned", ["labctl image prune --dry-run"]),
     ):
         add(group, command.__name__, command, result=f"labctl.api.images:{model}", examples=examples)
-    app.add_typer(group, name="image")
 
 
-def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Write a node image to a compressed archive."""
     from labctl.api import images
 
@@ -50,37 +48,37 @@ def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption 
         result = images.save(context, file, family or "auto")
     size = result.file_size / 1e6
     done = Text("Saved {image} to {path} ({size:.0f} MB).", image=result.image, path=file, size=size)
-    return _report(result, done, as_json)
+    _report(result, done, as_json)
 
 
-def load(file: FileArgument, as_json: JsonOption = False) -> int:
+def load(file: FileArgument, as_json: JsonOption = False) -> None:
     """Load a node image from an archive, so that `up` needs no build and no network."""
     from labctl.api import images
 
     with showing_progress("labctl image load") as context:
         result = images.load(context, file)
-    return _report(result, _ready(result), as_json)
+    _report(result, _ready(result), as_json)
 
 
-def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Upload a node image to a registry."""
     from labctl.api import images
 
     with showing_progress("labctl image push") as context:
         result = images.push(context, reference, family or "auto")
-    return _report(result, Text("Pushed {image}.", image=result.reference), as_json)
+    _report(result, Text("Pushed {image}.", image=result.reference), as_json)
 
 
-def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> int:
+def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
     """Download a node image from a registry."""
     from labctl.api import images
 
     with showing_progress("labctl image pull") as context:
         result = images.pull(context, reference, family or "auto")
-    return _report(result, _ready(result), as_json)
+    _report(result, _ready(result), as_json)
 
 
-def ls(as_json: JsonOption = False) -> int:
+def ls(as_json: JsonOption = False) -> None:
     """List the stored images, and the labs and snapshots that use them."""
     from labctl.api import images
 
@@ -92,7 +90,6 @@ def ls(as_json: JsonOption = False) -> int:
         _table(result.images)
     else:
         console.line(Text("There are no images. `labctl build` builds one."))
-    return OK
 
 
 def prune(
@@ -102,7 +99,7 @@ def prune(
     ] = False,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only list the images to remove.")] = False,
     as_json: JsonOption = False,
-) -> int:
+) -> None:
     """Remove outdated images. An image that a lab or snapshot uses is always kept."""
     from labctl.api import images
 
@@ -110,14 +107,13 @@ def prune(
         result = images.prune(context, everything=everything, dry_run=dry_run)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     if shown := [image for image in result.removed if not image.is_unused_cache]:
         _table(shown)
     if dry_run:
         console.line(Text("Would free {size:.0f} MB.", size=result.freed / 1e6))
     else:
         console.line(Text("Freed {size:.0f} MB.", size=result.freed / 1e6))
-    return OK
 
 
 def _ready(image: NodeImage) -> Text:
@@ -125,12 +121,11 @@ def _ready(image: NodeImage) -> Text:
     return Text("{image} is ready. Start a lab with: {command}", image=image.image, command=command)
 
 
-def _report(image: NodeImage, sentence: str, as_json: bool) -> int:
+def _report(image: NodeImage, sentence: str, as_json: bool) -> None:
     if as_json:
         console.document(image.document())
     else:
         console.line(sentence)
-    return OK
 
 
 def _table(images: Sequence[ImageInfo]) -> None:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.cli import console
@@ -29,12 +28,19 @@ StudentOption = Annotated[
 
 
 class ProgressGroup(DefaultingGroup):
+    """Show or export your progress in the course, or report on a class.
+
+    `labctl progress` alone is short for `labctl progress show`.
+    """
+
+    options_of = "show"
+
     def route(self, words: list[str], flags: set[str]) -> list[str]:  # noqa: ARG002
         return words or ["show"]
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=ProgressGroup, callback=_group)
+    group = typer.Typer(cls=ProgressGroup, help=ProgressGroup.__doc__)
     add(group, "show", show, result=f"{RESULTS}:Export")
     examples = ["labctl progress export kim.json --student kim"]
     add(group, "export", export, result=f"{RESULTS}:Export", examples=examples)
@@ -44,34 +50,19 @@ def register(app: typer.Typer) -> None:
     app.add_typer(group, name="progress")
 
 
-def _group(
-    lab: LabOption = DEFAULT_LAB,
-    student: StudentOption = None,
-    as_json: JsonOption = False,
-    lang: LangOption = None,
-    course: CourseOption = None,
-) -> None:
-    """Show or export your progress in the course, or report on a class.
-
-    `labctl progress` alone is short for `labctl progress show`.
-    """
-    del lab, student, as_json, lang, course  # the subcommands get them
-
-
 def show(
     lab: LabOption = DEFAULT_LAB,
     student: StudentOption = None,
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Show your progress in every exercise."""
     result = open_course(lab, course, lang).progress(student)
     if as_json:
         console.document(result.document())
     else:
         _print_exercises(result)
-    return OK
 
 
 def export(
@@ -83,7 +74,7 @@ def export(
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Export your progress as JSON, to hand in to a teacher."""
     result = open_course(lab, course, lang).progress(student)
     if file is not None:
@@ -92,7 +83,6 @@ def export(
         console.document(result.document())
     else:
         console.line(str(file))
-    return OK
 
 
 def report(
@@ -108,7 +98,7 @@ def report(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
-) -> int:
+) -> None:
     """Summarize a class: who has done what, who used solutions, and who is stuck on which check."""
     from labctl.api.course import offline
 
@@ -124,7 +114,6 @@ def report(
         console.line(Text("Nobody has started an exercise on this host."))
     else:
         console.prose(Text("No exports found in {path}.", path=directory))
-    return OK
 
 
 def _print_exercises(result: Export) -> None:

@@ -8,11 +8,10 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.base.context import Context
-from labctl.base.errors import OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.help import Group, add
+from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 
 if TYPE_CHECKING:
@@ -23,14 +22,13 @@ NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `
 
 
 def register(app: typer.Typer) -> None:
-    group = typer.Typer(cls=Group, help="Save the state of a lab and restore it later.", no_args_is_help=True)
+    group = add_group(app, "snapshot", "Save the state of a lab and restore it later.")
     examples = ["labctl snapshot create before-upgrade --note 'web is running'"]
     add(group, "create", create, result="labctl.api.snapshots:SnapshotCreated", examples=examples)
     add(group, "list", list_, result="labctl.api.snapshots:SnapshotList")
     examples = ["labctl snapshot restore fresh"]
     add(group, "restore", restore, result="labctl.api.snapshots:SnapshotRestored", examples=examples)
     add(group, "delete", delete, result="labctl.api.snapshots:SnapshotsDeleted")
-    app.add_typer(group, name="snapshot")
 
 
 def create(
@@ -39,13 +37,13 @@ def create(
     note: Annotated[str, NOTE] = "",
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Save the nodes, the cluster configuration and the shared disks. The lab pauses briefly."""
     with _progress("create", lab, quiet=as_json) as context:
         result = open_lab(lab, context).create_snapshot(name, note=note, lock_timeout=wait)
     if as_json:
         console.document(result.document())
-        return OK
+        return
     snapshot = result.snapshot
     done = Text(
         "Created snapshot {name} of lab {lab}: {size} in {seconds:.1f} s.",
@@ -59,15 +57,14 @@ def create(
     console.line(done)
     command = f"labctl snapshot restore {snapshot.name}{lab_flag(lab)}"
     console.line(Text("To restore it: {command}", command=command))
-    return OK
 
 
-def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
+def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     """List the lab's snapshots, newest first."""
     result = open_lab(lab).list_snapshots()
     if as_json:
         console.document(result.document())
-        return OK
+        return
     for damaged in result.damaged:
         console.warning(damaged.problem)
     if result.snapshots:
@@ -78,7 +75,6 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> int:
     else:
         command = f"labctl snapshot create{lab_flag(lab)}"
         console.line(Text("Lab {lab} has no snapshots. To create one: {command}", lab=lab, command=command))
-    return OK
 
 
 def restore(
@@ -86,7 +82,7 @@ def restore(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Restore a snapshot and start the lab. The current state is discarded."""
     with _progress("restore", lab, quiet=as_json) as context:
         result = open_lab(lab, context).restore_snapshot(name, lock_timeout=wait)
@@ -101,7 +97,6 @@ def restore(
         )
     else:
         console.line(Text("Restored snapshot {name} of lab {lab} in {seconds:.1f} s.", **values))
-    return OK
 
 
 def delete(
@@ -109,7 +104,7 @@ def delete(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
-) -> int:
+) -> None:
     """Delete snapshots."""
     with _progress("delete", lab, quiet=as_json) as context:
         result = open_lab(lab, context).delete_snapshot(*name, lock_timeout=wait)
@@ -117,7 +112,6 @@ def delete(
         console.document(result.document())
     else:
         console.line(Text("Deleted: {names}.", names=", ".join(result.deleted)))
-    return OK
 
 
 def _progress(verb: str, lab: str, *, quiet: bool) -> AbstractContextManager[Context]:

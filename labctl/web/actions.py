@@ -12,12 +12,23 @@ from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
 from labctl.web.protocol import Incoming
-from labctl.web.settings import WebSettings
 
 # It cannot be taken for an option, in the command that is shown or in one that labctl runs.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
 Words = Annotated[tuple[Word, ...], Field(max_length=64)]
+# For `power` and `course.solve`, it depends on the arguments.
+DESTRUCTIVE = frozenset(
+    {
+        "fault.inject",
+        "snapshot.restore",
+        "snapshot.delete",
+        "drill",
+        "course.start",
+        "course.continue",
+        "course.finish",
+    }
+)
 
 
 class PageAction(Incoming):
@@ -26,29 +37,14 @@ class PageAction(Incoming):
     @property
     def destructive(self) -> bool:
         """Whether it interrupts the cluster or discards work, so that the page asks first."""
-        return False
+        return self.action in DESTRUCTIVE
 
     def words(self) -> list[str]:
         """The arguments of the equivalent command, without --lab."""
-        raise NotImplementedError
+        return self.action.split(".")
 
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        raise NotImplementedError
-
-
-class LabAction(PageAction):
-    def run(self, lab: Lab, settings: WebSettings) -> Result:  # noqa: ARG002
-        return self.on_lab(lab)
-
-    def on_lab(self, lab: Lab) -> Result:
-        raise NotImplementedError
-
-
-class CourseAction(PageAction):
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        return self.on_course(settings.course(lab.context))
-
-    def on_course(self, course: Course) -> Result:
+    def run(self, lab: Lab, course: Course, /) -> Result:
+        """course: that of the server's own lab, in the context of `lab`."""
         raise NotImplementedError
 
 
@@ -62,29 +58,23 @@ def _options(**values: object) -> list[str]:
     return words
 
 
-class Up(LabAction):
+class Up(PageAction):
     action: Literal["up"]
 
-    def words(self) -> list[str]:
-        return ["up"]
-
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         from labctl.api.up import up
 
         return up(lab)
 
 
-class Validate(LabAction):
+class Validate(PageAction):
     action: Literal["validate"]
 
-    def words(self) -> list[str]:
-        return ["validate"]
-
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.validate()
 
 
-class PowerRequest(LabAction):
+class PowerRequest(PageAction):
     action: Literal["power"]
     node: Word
     switch: PowerAction
@@ -96,11 +86,11 @@ class PowerRequest(LabAction):
     def words(self) -> list[str]:
         return ["power", self.switch, self.node]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.power(self.switch, self.node)
 
 
-class InjectFault(LabAction):
+class InjectFault(PageAction):
     action: Literal["fault.inject"]
     kind: Word
     nodes: Words = ()
@@ -112,32 +102,30 @@ class InjectFault(LabAction):
     amount: Line | None = None  # a clock's may be negative
     duration: Word | None = None
 
-    @property
-    def destructive(self) -> bool:
-        return True
-
     def words(self) -> list[str]:
         options = _options(**self.model_dump(include={"between", "one_way", "daemon", "disk", "amount"}))
         networks = [word for name in self.networks for word in _options(network=name)]
         return ["fault", "inject", self.kind, *self.nodes, *options, *networks, *_options(for_=self.duration)]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         given = self.model_dump(exclude={"action", "kind", "nodes"})
-        return lab.inject_fault(self.kind, *self.nodes, **{key: one for key, one in given.items() if one})
+        return lab.inject_fault(
+            self.kind, *self.nodes, **{key: value for key, value in given.items() if value}
+        )
 
 
-class HealFaults(LabAction):
+class HealFaults(PageAction):
     action: Literal["fault.heal"]
     ids: Words = ()
 
     def words(self) -> list[str]:
         return ["fault", "heal", *self.ids]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.heal_faults(*self.ids)
 
 
-class CreateSnapshot(LabAction):
+class CreateSnapshot(PageAction):
     action: Literal["snapshot.create"]
     name: Word | None = None
     note: Line | None = None
@@ -145,28 +133,24 @@ class CreateSnapshot(LabAction):
     def words(self) -> list[str]:
         return ["snapshot", "create", *filter(None, [self.name]), *_options(note=self.note)]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.create_snapshot(self.name or None, note=self.note or "")
 
 
-class UseSnapshot(LabAction):
+class UseSnapshot(PageAction):
     action: Literal["snapshot.restore", "snapshot.delete"]
     name: Word
 
-    @property
-    def destructive(self) -> bool:
-        return True
-
     def words(self) -> list[str]:
-        return [*self.action.split("."), self.name]
+        return [*super().words(), self.name]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         if self.action == "snapshot.restore":
             return lab.restore_snapshot(self.name)
         return lab.delete_snapshot(self.name)
 
 
-class DrillRequest(LabAction):
+class DrillRequest(PageAction):
     """There is no `probe`, which is a command on the host."""
 
     action: Literal["drill"]
@@ -184,14 +168,10 @@ class DrillRequest(LabAction):
             raise ValueError(f"the drill {self.name} has no option {min(extra)}")
         return self
 
-    @property
-    def destructive(self) -> bool:
-        return True
-
     def words(self) -> list[str]:
         return ["drill", self.name, *_options(**self._given())]
 
-    def on_lab(self, lab: Lab) -> Result:
+    def run(self, lab: Lab, _: Course) -> Result:
         return lab.drill(self.name, **self._given())
 
     def _given(self) -> dict[str, Any]:
@@ -199,13 +179,9 @@ class DrillRequest(LabAction):
         return {key: value for key, value in given.items() if value not in (None, "")}
 
 
-class ExerciseAction(CourseAction):
+class ExerciseAction(PageAction):
     name: Word | None = None
     reset: bool = False
-
-    @property
-    def destructive(self) -> bool:
-        return True
 
     def words(self) -> list[str]:
         return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
@@ -214,7 +190,7 @@ class ExerciseAction(CourseAction):
 class StartRequest(ExerciseAction):
     action: Literal["course.start"]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         return course.start(self.name, reset=self.reset)
 
 
@@ -226,11 +202,11 @@ class ContinueElsewhere(ExerciseAction):
     def words(self) -> list[str]:
         return [*super().words(), "--yes"]
 
-    def run(self, lab: Lab, settings: WebSettings) -> Result:
-        return start_anywhere(settings.course(lab.context), self.name, reset=self.reset)
+    def run(self, _: Lab, course: Course) -> Result:
+        return start_anywhere(course, self.name, reset=self.reset)
 
 
-class SolveExercise(CourseAction):
+class SolveExercise(PageAction):
     action: Literal["course.solve"]
     execute: bool = Field(default=False, alias="run")
 
@@ -241,21 +217,17 @@ class SolveExercise(CourseAction):
     def words(self) -> list[str]:
         return ["solve", *_options(show=not self.execute)]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         return course.solve(run=self.execute)
 
 
-class OnExercise(CourseAction):
+class OnExercise(PageAction):
     action: Literal["course.check", "course.hint", "course.finish"]
-
-    @property
-    def destructive(self) -> bool:
-        return self.action == "course.finish"
 
     def words(self) -> list[str]:
         return [self.action.removeprefix("course.")]
 
-    def on_course(self, course: Course) -> Result:
+    def run(self, _: Lab, course: Course) -> Result:
         if self.action == "course.check":
             return course.check()
         return course.hint() if self.action == "course.hint" else course.finish()

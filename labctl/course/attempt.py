@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from labctl.base.errors import BadFile, Busy, LabError, UsageError, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
-from labctl.base.threads import ThreadPool
 from labctl.course import journal, progress, record, shell_history
-from labctl.course.environment import ExerciseEnv
+from labctl.course.environment import ExerciseEnv, on_each
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
 from labctl.course.needs import require
@@ -104,7 +103,7 @@ def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Non
         )
     run_steps(env, exercise, exercise.prepare)
     if exercise.keep:
-        _on_every_node(env, lambda node: await_boot(env, node))
+        on_each(env.node_names, lambda node: await_boot(env, node))
     if exercise.prepare:
         await_pcsd_everywhere(env)
 
@@ -116,12 +115,7 @@ def await_pcsd_everywhere(env: ExerciseEnv) -> None:
         with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
             await_pcsd(env.node(node))
 
-    _on_every_node(env, wait)
-
-
-def _on_every_node(env: ExerciseEnv, action: Callable[[str], None]) -> None:
-    with ThreadPool(len(env.lab.nodes)) as pool:
-        list(pool.map(action, [node.name for node in env.lab.nodes]))
+    on_each(env.node_names, wait)
 
 
 def _deactivate(paths: LabPaths) -> None:
@@ -158,7 +152,7 @@ def is_unchanged(env: ExerciseEnv, recorded: str) -> bool:
 
 
 def _digest(env: ExerciseEnv) -> str:
-    return digest(gather_facts(env, [node.name for node in env.lab.nodes]))
+    return digest(gather_facts(env, env.node_names))
 
 
 def reveal_hint(paths: LabPaths, exercise: Exercise) -> int:

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
+from labctl.base.threads import ThreadPool
 from labctl.course.variables import fill
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, NodeAccess
 
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
+T = TypeVar("T")
 
 
 class LabControl(Protocol):
@@ -75,6 +77,10 @@ class ExerciseEnv:
             self._engine.close()
             self._engine = None
 
+    @property
+    def node_names(self) -> list[str]:
+        return [node.name for node in self.lab.nodes]
+
     def node(self, name: str) -> NodeAccess:
         return self.engine.node(name)
 
@@ -89,3 +95,9 @@ class ExerciseEnv:
 def with_lab(text: str, lab: str) -> str:
     """Add --lab to each `labctl ...` command in a text."""
     return LABCTL_COMMAND.sub(lambda match: f"`{for_lab(lab, match[1])}`", text)
+
+
+def on_each(nodes: Sequence[str], action: Callable[[str], T]) -> list[T]:
+    """Call a function for all nodes in parallel. Raises the first error after all calls have ended."""
+    with ThreadPool(len(nodes)) as pool:
+        return list(pool.map(action, nodes))

@@ -11,7 +11,6 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
 from labctl.course import event_checks
 from labctl.course.check_types import (
     CibCheck,
@@ -24,7 +23,7 @@ from labctl.course.check_types import (
     RestoredCheck,
     SchedulerCheck,
 )
-from labctl.course.environment import ExerciseEnv
+from labctl.course.environment import ExerciseEnv, on_each
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
@@ -80,11 +79,12 @@ def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[Po
     return _each(observed, check, lambda name: _port(env, observed, check, name))
 
 
-def _each(observed: ExerciseFacts, check: QueryCheck, one: Callable[[str], list[str]]) -> list[PointResult]:
-    names = observed.targets(check)
-    with ThreadPool(len(names)) as pool:
-        problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
-        return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
+def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list[str]]) -> list[PointResult]:
+    def result_of(node: str) -> PointResult:
+        why = silent(observed, node)
+        return result(observed, check, node, [why] if why else test(node))
+
+    return on_each(observed.targets(check), result_of)
 
 
 def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:

@@ -7,8 +7,7 @@ import datetime as dt
 import re
 
 from labctl.base.errors import LabError
-from labctl.base.threads import ThreadPool
-from labctl.course.environment import ExerciseEnv
+from labctl.course.environment import ExerciseEnv, on_each
 
 SECONDS = 15.0
 # By default bash writes its history only on exit. With HISTTIMEFORMAT set, even if empty, a timestamp line
@@ -58,6 +57,4 @@ def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
             return env.node(name).run(["sh", "-c", script], timeout=SECONDS, check=False).stdout
         return ""
 
-    names = [node.name for node in env.lab.nodes]
-    with ThreadPool(len(names)) as pool:
-        return dict(zip(names, pool.map(on, names), strict=True))
+    return dict(zip(env.node_names, on_each(env.node_names, on), strict=True))

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
 from labctl.diagnose.checks.roster import Roster, rosters_from
+from labctl.lab.parallel import in_parallel
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member
@@ -82,8 +82,7 @@ def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
         with suppress(LabError):  # it may lose power at any time
             known[name] = state.membership(engine.node(name))
 
-    with ThreadPool(max_workers=max(1, len(on))) as pool:
-        list(pool.map(ask, on))
+    in_parallel(ask, on)
     return rosters_from(lab, known)
 
 
@@ -112,9 +111,8 @@ def observe(
     }
     # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
     unprobed = [name for name in on if name not in probed]
-    with ThreadPool(max_workers=max(1, len(unprobed))) as pool:
-        answers = pool.map(lambda name: state.ask(engine.node(name), more), unprobed)
-        members = dict(zip(unprobed, answers, strict=True))
+    answers = in_parallel(lambda name: state.ask(engine.node(name), more), unprobed)
+    members = dict(zip(unprobed, answers, strict=True))
     members |= {name: state.member_of(own) for name, own in probed.items()}
     storage = ObservedStorage()
     if driver:

@@ -15,8 +15,8 @@ from typing import NamedTuple
 from labctl.base.context import current
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
 from labctl.guest import scripts
+from labctl.lab.parallel import in_parallel
 from labctl.labfile.family import Family, load_family
 from labctl.nodes.engine.base import File, NodeAccess
 
@@ -53,9 +53,7 @@ def refresh(nodes: Iterable[NodeAccess], family: str) -> None:
         with contextlib.suppress(LabError):
             node.run(["sh", "-c", 'cat >"$0"', PATH], stdin=content, timeout=SECONDS, check=False)
 
-    listed = list(nodes)
-    with ThreadPool(len(listed)) as pool:
-        list(pool.map(write, listed))
+    in_parallel(write, list(nodes))
 
 
 def _message(rule: Rule) -> str:

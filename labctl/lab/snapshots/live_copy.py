@@ -14,6 +14,7 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import machines as machines_of_lab
+from labctl.lab.parallel import in_parallel
 from labctl.lab.snapshots import copying, memory, swap
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
@@ -102,7 +103,7 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
         except LabError as error:
             say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
 
-    memory.in_parallel(one, names)
+    in_parallel(one, names)
 
 
 def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
@@ -180,4 +181,4 @@ def _observe(
                 )
         return Member() if fast else state.ask(engine.node(name))
 
-    return machines, any(member.view and member.view.quorate for member in memory.in_parallel(one, on))
+    return machines, any(member.view and member.view.quorate for member in in_parallel(one, on))

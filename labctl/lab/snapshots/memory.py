@@ -10,23 +10,20 @@ import contextlib
 import json
 import shutil
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
-from typing import TypeVar
 
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
-from labctl.base.threads import ThreadPool
 from labctl.lab.engine import engine_of
+from labctl.lab.parallel import in_parallel
 from labctl.lab.snapshots import copying
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.libvirt import LibvirtEngine
 
 MEMORY = "memory"  # directory in a snapshot, with one file per running VM
 CLOCK_SECONDS = 20.0
-
-T = TypeVar("T")
 
 
 @contextlib.contextmanager
@@ -112,12 +109,6 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
 def size(folder: Path) -> int:
     """Return the total size of the directory's files; 0 if it does not exist."""
     return sum(path.stat().st_size for path in folder.iterdir()) if folder.is_dir() else 0
-
-
-def in_parallel(function: Callable[[str], T], names: Sequence[str]) -> list[T]:
-    """Call a function for each name in parallel. Raises the first error after all calls have ended."""
-    with ThreadPool(max_workers=max(1, min(len(names), 16))) as pool:
-        return list(pool.map(function, names))
 
 
 def _resume(engine: Engine, paths: LabPaths) -> None:

@@ -13,6 +13,7 @@ from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
 from labctl.bubble.faults.registry import KINDS
+from labctl.lab.parallel import in_parallel
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills.cleanup import Undo, undo_on_failure
@@ -115,7 +116,7 @@ class ClusterActions:
     def stop(self, *nodes: str) -> None:
         """Stop the cluster services on these nodes in parallel, skipping nodes that are off."""
         running = [node for node in self.members.running() if node in nodes]
-        self.members.each(running, lambda node: self.members.on(node, *STOP, timeout=STOP_SECONDS))
+        in_parallel(lambda node: self.members.on(node, *STOP, timeout=STOP_SECONDS), running)
 
     def start(self, *nodes: str) -> None:
         """Start the cluster services in parallel. A node that is fenced meanwhile starts them at boot."""

@@ -6,17 +6,16 @@ import contextlib
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TypeVar
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.observe import current_rosters
+from labctl.lab.parallel import in_parallel
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State
@@ -26,8 +25,6 @@ from labctl.pacemaker.status import ClusterView, parse_crm_mon
 COMMAND_SECONDS = 60.0
 STOP_SECONDS = 180.0  # cluster services stop their resources first
 FORM_SECONDS = 60.0
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -122,20 +119,15 @@ class Members:
         """
         left = list(nodes)
 
-        def one(node: str) -> bool:
+        def attempt(node: str) -> bool:
             with contextlib.suppress(LabError):
                 return self.on(node, *argv).ok
             return False
 
         def all_done() -> bool:  # a single wait for all nodes
             on_poll()
-            left[:] = [node for node, done in zip(left, self.each(left, one), strict=True) if not done]
+            left[:] = [node for node, done in zip(left, in_parallel(attempt, left), strict=True) if not done]
             return not left
 
         deadline = Deadline(timeout, self.engine)
         wait_until(what, all_done, timeout=deadline, every=1.0, last_seen=lambda: ", ".join(left))
-
-    def each(self, nodes: Iterable[str], do: Callable[[str], T]) -> Sequence[T]:
-        """Call a function for each node in parallel. Raises the first error after all calls have ended."""
-        with ThreadPool(len(self.machines)) as pool:
-            return list(pool.map(do, nodes))

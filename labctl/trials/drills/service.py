@@ -17,6 +17,7 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
+from labctl.lab.parallel import in_parallel
 from labctl.nodes.cluster.removal import removal_command
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
@@ -70,11 +71,11 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
         at_boot(UNIT, UNITS),
     ]
 
-    def one(node: str) -> None:
+    def install_on(node: str) -> None:
         members.engine.node(node).put(files)
         members.on(node, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}")
 
-    members.each(members.traced, one)
+    in_parallel(install_on, members.traced)
 
 
 def uninstall(members: Members) -> None:

@@ -13,6 +13,7 @@ from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
+from labctl.lab.parallel import in_parallel
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import TRACE_FILE, UNIT
 from labctl.trials.drills.trace import NodeTrace, is_healthy, parse
@@ -38,7 +39,7 @@ class TraceReader:
     def begin(self, *, timeout: float) -> None:
         """Start a new trace on every node, and wait until all see a healthy cluster. Raises ActionFailed."""
         kill = ["systemctl", "kill", "--signal=USR1", UNIT]
-        self._members.each(self._members.traced, lambda node: self._members.on(node, *kill))
+        in_parallel(lambda node: self._members.on(node, *kill), self._members.traced)
         since = time.time()
         seen = self.await_(
             Text("all nodes to report that the cluster is healthy"),

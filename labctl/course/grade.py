@@ -6,23 +6,20 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import TimedOut
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.base.wait import wait_until
 from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, judge, skipped
-from labctl.course.observe import observe, pause
+from labctl.course.observe import observe
 from labctl.course.proofs import prove
 from labctl.course.query_checks import ask
-from labctl.course.quiescence import recovered, too_slow, unsettled
+from labctl.course.quiescence import recovered, too_slow, unsettled, wait_while
 from labctl.diagnose.checks.result import CheckStatus
 
-STABLE_SECONDS, STABLE_MAX_SECONDS = 150.0, 600.0
+STABLE_SECONDS = 150.0
 
 PARALLEL_CHECKS = 6
 # How often grading is repeated because a node answered too late.
@@ -123,33 +120,23 @@ def _one(
 def _until_stable(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
 ) -> tuple[ExerciseFacts, list[PointResult]]:
-    """Evaluate the checks until all pass or the lab has stopped changing."""
+    """Evaluate the checks until all pass or the lab has stopped changing. The last results count."""
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
     results: list[PointResult] = []
-    reported = ""
     retries = 0
 
-    def stable() -> bool:
-        nonlocal observed, results, reported, retries
+    def busy() -> str:
+        nonlocal observed, results, retries
         observed, results = _once(env, exercise, checks)
-        wrong = {one.id for one in results if one.failed}
-        reason = ""
-        failing = [check for check in checks if check.id in wrong]
-        if failing and not any(check.final for check in failing):
-            reason = unsettled(observed, failing)
-            if not reason and retries < SLOW_RETRIES and (slow := too_slow(observed)):
-                retries += 1
-                reason = Text("slow response from {node}", node=", ".join(slow))
-        if reason and reason != reported:
-            say(Text("waiting: {reason}", reason=reason))
-            reported = reason
-        return not reason
+        failed_ids = {result.id for result in results if result.failed}
+        failing = [check for check in checks if check.id in failed_ids]
+        if not failing or any(check.final for check in failing):
+            return ""
+        reason = unsettled(observed, failing)
+        if not reason and retries < SLOW_RETRIES and (slow := too_slow(observed)):
+            retries += 1
+            return Text("slow response from {node}", node=", ".join(slow))
+        return reason
 
-    with contextlib.suppress(TimedOut):  # then the last results count
-        wait_until(
-            Text("the lab to become stable"),
-            stable,
-            timeout=Deadline.fixed(min(scaled(STABLE_SECONDS, env.engine), STABLE_MAX_SECONDS)),
-            every=pause(env, 0.3),
-        )
+    wait_while(env, Text("the lab to become stable"), busy, say, limit=STABLE_SECONDS, every=0.3)
     return observed, results

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import TimedOut
@@ -24,31 +24,45 @@ CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0
 RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boots
 # How long nodes may take to come back after a proof. Pacemaker 2.1 needs two minutes just to
 # give up a fencing that was interrupted by the end of a split.
-RECOVERY_SECONDS, RECOVERY_MAX_SECONDS = 180.0, 600.0
+RECOVERY_SECONDS = 180.0
+MAX_WAIT_SECONDS = 600.0  # at any timeout factor
 
 
-def recovered(
-    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
+def wait_while(
+    env: ExerciseEnv, what: str, busy: Callable[[], str], say: ProgressCallback, *, limit: float, every: float
 ) -> None:
-    """Wait, for a limited time, until the lab has recovered from the previous proof.
+    """Wait while busy() returns a reason, and report each new one. A timeout is not an error.
 
-    before: the lab before the first proof.  proof: the next one.
+    limit, every: nominal seconds for the whole wait, and between two calls.
     """
     reported = ""
 
     def stable() -> bool:
         nonlocal reported
-        reason = not_ready(before, observe(env, exercise), proof)
+        reason = busy()
         if reason and reason != reported:
             say(Text("waiting: {reason}", reason=reason))
             reported = reason
         return not reason
 
-    deadline = Deadline.fixed(min(scaled(RECOVERY_SECONDS, env.engine), RECOVERY_MAX_SECONDS))
-    with contextlib.suppress(TimedOut):  # the next proof reports the problem
-        wait_until(
-            Text("the lab to recover from the previous test"), stable, timeout=deadline, every=pause(env, 1)
-        )
+    deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
+    with contextlib.suppress(TimedOut):
+        wait_until(what, stable, timeout=deadline, every=pause(env, every))
+
+
+def recovered(
+    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
+) -> None:
+    """Wait until the lab has recovered from the previous proof. If it does not, the next one reports that.
+
+    before: the lab before the first proof.  proof: the next one.
+    """
+
+    def busy() -> str:
+        return not_ready(before, observe(env, exercise), proof)
+
+    what = Text("the lab to recover from the previous test")
+    wait_while(env, what, busy, say, limit=RECOVERY_SECONDS, every=1)
 
 
 def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
